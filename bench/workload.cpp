@@ -40,14 +40,14 @@ std::uint64_t Keys::number() {  // splitmix64
 void Keys::next(std::string& key) {
     static constexpr char digits[] = "0123456789abcdef";
     key.resize(36);
-    std::size_t at = 0;
-    for (int half = 0; half < 2; ++half) {
-        std::uint64_t random = number();
-        for (int i = 0; i < 16; ++i, random >>= 4) {
-            if (at == 8 || at == 13 || at == 18 || at == 23) key[at++] = '-';
-            key[at++] = digits[random & 15];
-        }
-    }
+    char* out = key.data();
+    const auto group = [&out](std::uint64_t random, int size) {
+        for (int i = 0; i < size; ++i, random >>= 4) *out++ = digits[random & 15];
+        return random;
+    };
+    const auto dashed = [&](std::uint64_t random, int size) { return *out++ = '-', group(random, size); };
+    dashed(dashed(group(number(), 8), 4), 4);
+    dashed(dashed(number(), 4), 12);
 }
 
 Request order_request(const std::string& key) {

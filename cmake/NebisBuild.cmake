@@ -77,6 +77,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     target_compile_options(nebis_flags INTERFACE -Wno-restrict)
     # At -O3 it reports its own clean-up of nested aggregates; the preset dev keeps this warning.
     target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-maybe-uninitialized>)
+    # It stops inlining once a file has grown by 40 %, and then the move of a string is a call on every request's way.
+    target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:--param=inline-unit-growth=300>)
     if(NEBIS_BATCHES)
         # It takes the sources of a batch for headers.
         target_compile_options(nebis_flags INTERFACE -Wno-subobject-linkage)

@@ -184,15 +184,17 @@ public:
     enum class Fault : std::uint8_t { none, repeated_member, bad_number };
 
     BodyWriter(Sink& sink, const JsonTape& tape, const NoiseFilter& noise, const HashLimits& limits, bool repeats)
-        : sink_(sink), tape_(tape), noise_(noise), limits_(limits), repeats_(repeats) {
-        stack_.clear();
+        : sink_(sink), tape_(tape.nodes().data()), noise_(noise), limits_(limits), repeats_(repeats) {
+        auto& members = PerThread<Scratch>::get().members;
+        if (members.size() < tape.nodes().size()) members.resize(tape.nodes().size());
+        free_ = members.data();
     }
 
     Fault write() { return value(0, noise_.root(), 0); }
     std::size_t values() const noexcept { return values_; }
 
 private:
-    Fault value(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
+    [[gnu::always_inline]] Fault value(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
         const JsonNode& node = tape_[index];
         switch (node.kind) {
             case JsonKind::null: sink_.byte('0'); return Fault::none;
@@ -214,6 +216,9 @@ private:
             sink_.tagged('n', plain);
             return true;
         }
+        return odd_number(text);
+    }
+    [[gnu::noinline]] bool odd_number(std::string_view text) {
         number_.clear();
         if (!append_decimal(number_, text, limits_.numbers)) return false;
         sink_.tagged('n', number_);
@@ -234,57 +239,55 @@ private:
     }
 
     [[gnu::noinline]] Fault object(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
-        auto& stack = stack_;
-        const std::size_t start = stack.size();
-        push_members(index);
+        Member* const first = free_;
+        Member* const last = free_ = sort_members(index, first);
         sink_.byte('{');
-        for (std::size_t i = start, end = stack.size(); i < end; ++i) {
-            if (!repeats_ && i > start && order(stack[i - 1], stack[i]) == 0) return Fault::repeated_member;
-            const std::uint32_t member = stack[i].index;
-            const std::string_view name = tape_[member].name_view();
+        for (const Member* member = first; member != last; ++member) {
+            if (member != first && order(member[-1], *member) == 0 && !repeats_) return Fault::repeated_member;
+            const std::string_view name = tape_[member->index].name_view();
             const auto step = noise_.member(candidates, depth, name);
             if (step.noise) continue;
             sink_.tagged('m', name);
-            if (const Fault fault = value(member, step.inside, depth + 1); fault != Fault::none) return fault;
+            if (const Fault fault = value(member->index, step.inside, depth + 1); fault != Fault::none) return fault;
         }
         sink_.byte('}');
-        stack.resize(start);
+        free_ = first;
         return Fault::none;
     }
 
-    /// Sorted by name; equal names as they came.
-    void push_members(std::uint32_t object) {
-        constexpr std::size_t few = 24;  // so many are put in place one by one
-        const auto before = [this](const Member& a, const Member& b) {
-            const int by_name = order(a, b);
-            return by_name != 0 ? by_name < 0 : a.index < b.index;
-        };
-        const std::size_t start = stack_.size();
-        for (std::uint32_t i = object + 1; i < tape_[object].end; i = tape_[i].end) {
+    /// By name; equal names as they came. Returns their end.
+    Member* sort_members(std::uint32_t object, Member* const first) const {
+        constexpr std::ptrdiff_t few = 24;  // so many are put in place one by one
+        Member* last = first;
+        for (std::uint32_t i = object + 1, end = tape_[object].end; i < end; i = tape_[i].end, ++last) {
             const Member member{prefix_of(tape_[i].name_view()), i};
-            std::size_t at = stack_.size();
-            stack_.emplace_back();
-            if (at - start < few)
-                for (; at > start && before(member, stack_[at - 1]); --at) stack_[at] = stack_[at - 1];
-            stack_[at] = member;
+            Member* at = last;
+            if (last - first < few)
+                for (; at != first && order(member, at[-1]) < 0; --at) *at = at[-1];
+            *at = member;
         }
-        if (stack_.size() - start > few)
-            std::sort(stack_.begin() + static_cast<std::ptrdiff_t>(start), stack_.end(), before);
+        if (last - first > few) {
+            std::sort(first, last, [this](const Member& a, const Member& b) {
+                const int by_name = order(a, b);
+                return by_name != 0 ? by_name < 0 : a.index < b.index;
+            });
+        }
+        return last;
     }
 
     int order(const Member& a, const Member& b) const noexcept {
-        if (a.prefix != b.prefix) return a.prefix < b.prefix ? -1 : 1;
+        if (a.prefix != b.prefix) [[likely]]
+            return a.prefix < b.prefix ? -1 : 1;
         return tape_[a.index].name_view().compare(tape_[b.index].name_view());
     }
 
     Sink& sink_;
-    const JsonTape& tape_;
+    const JsonNode* const tape_;
     const NoiseFilter& noise_;
     const HashLimits& limits_;
     bool repeats_;
     std::size_t values_ = 0;
-    // Each object uses what lies behind its own start; the recursion is bounded by max_depth.
-    std::vector<Member>& stack_ = PerThread<Scratch>::get().members;
+    Member* free_;  ///< behind those of the objects that are open; there is room for every node
     std::string& number_ = PerThread<Scratch>::get().number;
 };
 

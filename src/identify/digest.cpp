@@ -65,12 +65,14 @@ bool fill_random(std::span<unsigned char> out) noexcept {
 }
 
 std::string to_hex(std::span<const unsigned char> bytes) {
-    constexpr char digits[] = "0123456789abcdef";
+    // Computed, not looked up: so the compiler does sixteen at a time.
+    const auto digit = [](unsigned char half) { return static_cast<char>(half + (half < 10 ? '0' : 'a' - 10)); };
     std::string text(bytes.size() * 2, '0');
-    char* out = text.data();
-    for (const unsigned char byte : bytes) {
-        *out++ = digits[byte >> 4];
-        *out++ = digits[byte & 15];
+    char* const out = text.data();
+    for (std::size_t i = 0; i < bytes.size(); ++i) {
+        const unsigned char byte = bytes[i];
+        out[2 * i] = digit(byte >> 4);
+        out[2 * i + 1] = digit(byte & 15);
     }
     return text;
 }

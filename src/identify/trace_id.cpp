@@ -24,12 +24,10 @@ std::string make_trace_id(std::string_view tenant, std::string_view principal, s
     const std::size_t size = tenant.size() + principal.size() + operation.size() + key.size() + 3;
     if (size <= max_trace_id && is_clean_part(tenant) && is_clean_part(principal) && is_clean_part(operation) &&
         is_clean(key) && !tenant.starts_with(hashed_tag) && !key.starts_with(hashed_tag)) {
-        std::string id;
-        id.reserve(size);
-        id.append(tenant).push_back(separator);
-        id.append(principal).push_back(separator);
-        id.append(operation).push_back(separator);
-        id.append(key);
+        std::string id(size, separator);
+        std::size_t at = 0;
+        for (const std::string_view part : {tenant, principal, operation, key})
+            at += part.copy(id.data() + at, part.size()) + 1;
         return id;
     }
     std::string framed;

@@ -59,7 +59,7 @@ public:
     static constexpr std::size_t max_waiting_per_key = 1'000;
 
 private:
-    static constexpr std::size_t shard_count = 64;
+    static constexpr std::size_t shard_count = 16;
     struct Flight {
         const Call* leader = nullptr;
         RequestHash hash;

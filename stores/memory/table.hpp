@@ -90,7 +90,7 @@ private:
         std::uint64_t version_floor = 0;  ///< greatest version ever deleted here
         const Origin* last_origin = nullptr;
     };
-    static constexpr std::size_t shard_count = 256;
+    static constexpr std::size_t shard_count = 64;
 
     Shard& shard_of(const Key& key) noexcept;
     const Origin* origin_of(const BeginRequest& request, Shard& shard);
