@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <condition_variable>
 #include <functional>
-#include <iterator>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -61,12 +60,11 @@ private:
 
     /// One that is idle, of that kind; of another it makes room.
     std::unique_ptr<Connection> pick(const std::string& kind) {
-        std::erase_if(idle_, [](const Idle& one) { return !one.connection->usable(); });
-        const auto fits = std::find_if(idle_.rbegin(), idle_.rend(), [&](const Idle& one) { return one.kind == kind; });
-        if (fits != idle_.rend()) {
-            auto connection = std::move(fits->connection);
-            idle_.erase(std::next(fits).base());
-            return connection;
+        for (auto one = idle_.end(); one != idle_.begin();) {
+            if ((--one)->kind != kind) continue;
+            auto connection = std::move(one->connection);
+            one = idle_.erase(one);
+            if (connection->usable()) return connection;  // a system call: not for those that stay
         }
         if (lent_ + idle_.size() > most_) idle_.erase(idle_.begin());
         return nullptr;

@@ -6,6 +6,7 @@
 #include "pool.hpp"
 #include "postgres_store.hpp"
 #include "requests.hpp"
+#include "runtime/snapshot.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -41,12 +42,10 @@ public:
         connection_ = lent->get();
         AtomicReport report = in_transaction(body);
         if (report.kind != Kind::committed || connection_->in_transaction()) roll_back();
-        connection_->forget_timeouts();
         return report;
     }
 
 private:
-    static constexpr std::size_t guarded = 1;     ///< which step's rows tell the transaction's number
     using Refused = std::optional<AtomicReport>;  ///< empty: the record is ours and locked, the body may run
 
     /// No step of ours waits longer for the server than a statement may take.
@@ -75,58 +74,45 @@ private:
 
     Refused claim_nothing() {
         const Params left = time_left();
-        auto rows = connection_->run({{Sql::open_atomic}, {Sql::guard}, {Sql::body_settings, &left}, {Sql::save_body}},
-                                     bounded());
+        auto rows = connection_->go_on(
+            {{Sql::open_atomic}, {Sql::guard}, {Sql::body_settings, &left}, {Sql::save_body}}, bounded());
         if (!rows) return failed(std::move(rows).error());
-        transaction_ = rows->at(guarded).bytes(0, 0);
         return {};
     }
 
     Refused claim_before() {
-        const Params left = time_left();
-        Params mine;
-        mine.add(std::string(claim_.trace_id));
-        mine.add(to_signed(claim_.version));
-        mine.add(std::string(bytes_of(claim_.owner)));
-        auto rows = connection_->run(
-            {{Sql::open_atomic}, {Sql::guard}, {Sql::lock_mine, &mine}, {Sql::body_settings, &left}, {Sql::save_body}},
+        const Params bounds = own_timeouts(lock_timeout), row = mine(time_left());
+        auto rows = connection_->go_on(
+            {{Sql::open_atomic}, {Sql::guard}, {Sql::own_settings, &bounds}, {Sql::lock_mine, &row}, {Sql::save_body}},
             bounded());
         if (!rows) return failed(std::move(rows).error());
-        transaction_ = rows->at(guarded).bytes(0, 0);
-        if (rows->at(2).size() == 0) return ended(Kind::fenced_off);
+        if (rows->at(3).size() == 0) return ended(Kind::fenced_off);
         return {};
     }
 
     // ---- claim inside
 
     Refused claim_inside() {
-        const std::span<const BeginRequest> alone(&claim_.begin, 1);
-        const std::size_t place = 0;
-        const Params turn = key_and_longest_wait(), asked = asked_rows(alone, std::span(&place, 1)), left = time_left(),
-                     fresh = new_rows(alone);
-        auto rows = connection_->run({{Sql::open_atomic},
-                                      {Sql::guard},
-                                      {Sql::wait_for_key, &turn},
-                                      {Sql::insert_new, &fresh},
-                                      {Sql::body_settings, &left},
-                                      {Sql::save_body}},
-                                     bounded());
-        if (!rows) return is_lock_fault(rows.error()) ? held_too_long(asked) : failed(std::move(rows).error());
-        transaction_ = rows->at(guarded).bytes(0, 0);
+        const Params turn = longest_wait_and_key(), row = new_row();
+        auto rows = connection_->go_on(
+            {{Sql::open_atomic}, {Sql::guard}, {Sql::wait_for_key, &turn}, {Sql::insert_mine, &row}, {Sql::save_body}},
+            bounded());
+        if (!rows) return is_lock_fault(rows.error()) ? held_too_long() : failed(std::move(rows).error());
         const Rows& inserted = rows->at(3);
-        if (inserted.size() == 0) return claim_existing(asked);
-        ours(driver::acquired(static_cast<std::uint64_t>(inserted.number(0, 1)), 1, claim_.owner,
-                              inserted.number(0, 2)));
+        if (inserted.size() == 0) return claim_existing();
+        ours(driver::acquired(static_cast<std::uint64_t>(inserted.number(0, 0)), 1, claim_.owner,
+                              inserted.number(0, 1)));
         return {};
     }
 
-    Refused claim_existing(const Params& asked) {
+    Refused claim_existing() {
+        const Params asked = asked_row();
         auto rows = connection_->go_on({{Sql::own_plans}, {Sql::lock, &asked}, {Sql::now}}, bounded());
         if (!rows) return failed(std::move(rows).error());
         const Rows& locked = rows->at(1);
         const StoreMillis now = rows->at(2).number(0, 0);
         if (runtime::late(claim_.begin, now)) return found(driver::late_at(now));
-        if (locked.size() == 0) return tell_what_is_committed(asked);
+        if (locked.size() == 0) return tell_what_is_committed();
         return judge(locked, now);
     }
 
@@ -176,17 +162,19 @@ private:
     }
 
     /// The insert waited in vain.
-    AtomicReport held_too_long(const Params& asked) {
+    AtomicReport held_too_long() {
         roll_back();
-        return tell_what_is_committed(asked);
+        return tell_what_is_committed();
     }
 
     /// Somebody holds the key or its row. That needn't be an attempt: duplicates and upkeep lock finished rows too.
-    AtomicReport tell_what_is_committed(const Params& asked) {
-        auto rows = connection_->usable() ? connection_->go_on({{Sql::own_plans}, {Sql::look, &asked}}, bounded())
-                                          : Result<std::vector<Rows>>(lost("the connection ended"));
+    AtomicReport tell_what_is_committed() {
+        if (!connection_->usable()) return failed(lost("the connection ended"));
+        const Params bounds = own_timeouts(lock_timeout), asked = asked_row();
+        auto rows =
+            connection_->go_on({{Sql::own_settings, &bounds}, {Sql::own_plans}, {Sql::look, &asked}}, bounded());
         if (!rows) return failed(std::move(rows).error());
-        const Rows& seen = rows->at(1);
+        const Rows& seen = rows->at(2);
         const StoreMillis now = seen.number(0, now_column);
         if (seen.is_null(0, record_column)) return found(driver::held_by_somebody(now));
         auto head = read_head(seen, 0, record_column);
@@ -204,13 +192,52 @@ private:
         driver::tell(execution_, begun);
     }
 
-    Params key_and_longest_wait() const {
-        // Below what the server allows the whole statement, which may be half of what is left (see Connection::run).
-        auto longest = std::chrono::duration_cast<milliseconds>(bounded() - steady_clock::now()) / 2;
-        if (claim_.lock_wait.count() > 0) longest = std::min(longest, claim_.lock_wait);
-        Params params;
+    // ---- what the statements are given
+
+    /// `params`, and then what tells this attempt's row.
+    Params mine(Params params) const {
         params.add(std::string(claim_.trace_id));
-        params.add(std::max<std::int64_t>(longest.count(), 1));
+        params.add(to_signed(version_));
+        params.add(std::string(bytes_of(claim_.owner)));
+        return params;
+    }
+    Params new_row() const {
+        const BeginRequest& begin = claim_.begin;
+        Params params = time_left();
+        params.add(std::string(begin.trace_id));
+        params.add(std::string(begin.operation));
+        params.add(std::string(bytes_of(begin.owner)));
+        params.add(stored(begin.request_hash));
+        params.add(begin.lease_millis);
+        params.add(std::max(begin.retention_millis, begin.lease_millis));
+        params.add(begin.not_after != 0 ? begin.not_after : std::numeric_limits<StoreMillis>::max());
+        params.add(std::string(begin.instance));
+        params.add(std::string(begin.request_snapshot));
+        return params;
+    }
+    Params finished_row(RecordStatus status, const Response& response) const {
+        Params first;
+        first.add(static_cast<std::int64_t>(status));
+        Params params = mine(std::move(first));
+        params.add(runtime::encode_response(response));
+        params.add(claim_.retention_millis);
+        return params;
+    }
+    Params asked_row() const {
+        const std::size_t alone = 0;
+        return asked_rows(std::span(&claim_.begin, 1), std::span(&alone, 1));
+    }
+    /// The server gives up no later than we do, and on a lock early enough for a look at the row.
+    Params own_timeouts(std::int64_t lock_millis) const {
+        const auto left = std::chrono::duration_cast<milliseconds>(bounded() - steady_clock::now()).count();
+        Params params;
+        params.add(std::max<std::int64_t>(left, 1));
+        params.add(std::max<std::int64_t>(std::min(lock_millis, left / 2), 1));
+        return params;
+    }
+    Params longest_wait_and_key() const {
+        Params params = own_timeouts((claim_.lock_wait.count() > 0 ? claim_.lock_wait : milliseconds::max()).count());
+        params.add(std::string(claim_.trace_id));
         return params;
     }
     /// What the server allows a statement of the body.
@@ -236,27 +263,18 @@ private:
         const auto response = driver::kept(execution_, version_, report.response, claim_.max_response_bytes,
                                            std::chrono::milliseconds(claim_.retention_millis));
         if (!response) return not_committed(std::move(report), response.error());
-        const FinishRequest request = driver::end_of(claim_, version_, report.status, *response);
-        const Params end = finished_rows(std::span(&request, 1));
+        // Once COMMIT has been sent to a server that is gone, nobody knows.
+        if (!connection_->usable())
+            return not_committed(std::move(report), surely_not_applied(lost("the connection ended")));
+        const Params row = finished_row(report.status, *response);
         const Sql first = report.status == RecordStatus::rejected ? Sql::undo_body : Sql::release_body;
-        auto written = claim_.unprotected
-                           ? connection_->go_on({{first}, {Sql::unguard}}, bounded())
-                           : connection_->go_on({{first}, {Sql::unguard}, {Sql::finish, &end}}, bounded());
-        // An open transaction needn't be ours: its savepoint or its number tells.
-        if (!written) {
-            const bool no_savepoint = written.error().code() == "postgres-3B001";
-            return not_committed(std::move(report), no_savepoint ? driver::body_ended_it()
-                                                                 : surely_not_applied(std::move(written).error()));
-        }
-        const Rows& guard = written->at(guarded);
-        if (guard.size() == 0 || guard.bytes(0, 0) != transaction_)
-            return not_committed(std::move(report), driver::body_ended_it());
-        if (!claim_.unprotected && written->at(2).size() == 0) return ended(Kind::fenced_off);
-        return commit(std::move(report));
-    }
-
-    AtomicReport commit(AtomicReport report) {
-        auto committed = connection_->go_on({{Sql::commit}}, bounded());
+        auto committed =
+            claim_.unprotected
+                ? connection_->go_on({{first}, {Sql::unguard}, {Sql::commit}}, bounded())
+                : connection_->go_on(
+                      {{first}, {Sql::unguard}, {Sql::by_index}, {Sql::finish_mine, &row}, {Sql::commit}}, bounded());
+        if (!committed && connection_->refused().value_or(Sql::commit) != Sql::commit)
+            return stopped_before_commit(std::move(report), std::move(committed).error());
         if (!committed && committed.error().kind() != ErrorKind::maybe_applied)
             return not_committed(std::move(report), std::move(committed).error());
         report.kind = committed ? Kind::committed : Kind::ambiguous;
@@ -267,6 +285,14 @@ private:
         return report;
     }
 
+    static AtomicReport stopped_before_commit(AtomicReport report, Error error) {
+        // An open transaction needn't be ours: another has neither our savepoint nor our cursor.
+        if (error.code() == "postgres-3B001" || error.code() == "postgres-34000")
+            return not_committed(std::move(report), driver::body_ended_it());
+        if (error.detail() == "SQLSTATE 22012") return ended(Kind::fenced_off);  // see `Sql::finish_mine`
+        return not_committed(std::move(report), surely_not_applied(std::move(error)));
+    }
+
     detail::Pool& pool_;
     const AtomicClaim& claim_;
     const std::string table_;
@@ -274,7 +300,6 @@ private:
     const Deadline deadline_;
     Connection* connection_ = nullptr;
     std::uint64_t version_;
-    std::string transaction_;  ///< its number on the server
 };
 
 class Runner final : public TransactionRunner {

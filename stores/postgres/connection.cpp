@@ -18,9 +18,6 @@ using std::chrono::steady_clock;
 
 namespace {
 
-/// Longer than the other sessions' own short transactions, short enough to be "at once" for a caller.
-constexpr std::int64_t lock_timeout = 200;
-
 constexpr const char* pinned =
     "SET default_transaction_isolation = 'read committed'; SET default_transaction_deferrable = off; SET TimeZone = "
     "'UTC'; SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off; SET plan_cache_mode = "
@@ -181,6 +178,7 @@ Result<void> Connection::prepare(const std::string& table, Deadline deadline, Us
 }
 
 Result<std::vector<Rows>> Connection::run(std::initializer_list<Step> steps, Deadline deadline) {
+    refused_.reset();
     const auto left = millis_until(deadline);
     if (left <= 0) return too_late();
     // The server gives up no later than we do. In powers of two, so that it is told seldom.
@@ -197,6 +195,7 @@ Result<std::vector<Rows>> Connection::run(std::initializer_list<Step> steps, Dea
 }
 
 Result<std::vector<Rows>> Connection::go_on(std::initializer_list<Step> steps, Deadline deadline) {
+    refused_.reset();
     if (millis_until(deadline) <= 0) return too_late();
     return exchange(steps, nullptr, deadline);
 }
@@ -248,7 +247,9 @@ Result<std::vector<Rows>> Connection::exchange(std::initializer_list<Step> steps
                     const Error said = answered(*result);
                     return lost(said.message() + ": " + said.detail());
                 }
-                if (!fault) fault = answered(*result);
+                if (fault) break;
+                fault = answered(*result);
+                if (syncs == 1 && rows.size() < steps.size()) refused_ = std::data(steps)[rows.size()].sql;
         }
     }
     if (!fault) return rows;

@@ -6,12 +6,16 @@
 #include "statements.hpp"
 
 #include <initializer_list>
+#include <optional>
 #include <span>
 
 namespace nebis::postgres {
 
 /// What the server answered to a statement that failed.
 Error answered(PGresult* result);
+
+/// Milliseconds. Longer than the other sessions' own short transactions, short enough to be "at once" for a caller.
+constexpr std::int64_t lock_timeout = 200;
 
 struct Step {
     Sql sql;
@@ -39,8 +43,11 @@ public:
     /// connection is spent.
     Result<std::vector<Rows>> run(std::initializer_list<Step> steps, Deadline deadline);
 
-    /// The same inside a transaction that an earlier `run` opened: its time-outs stay as they are.
+    /// The same for a transaction that sets the server's time-outs by itself.
     Result<std::vector<Rows>> go_on(std::initializer_list<Step> steps, Deadline deadline);
+
+    /// After an error of those two: the step that the server refused, if it came to that.
+    std::optional<Sql> refused() const noexcept { return refused_; }
 
     /// For the body of an `atomic` transaction: blocking, no pipeline. Until `take_back`. Null: it broke.
     PGconn* lend() noexcept;
@@ -53,8 +60,6 @@ public:
     /// How the body left it.
     Left take_back() noexcept;
     bool in_transaction() const noexcept { return PQtransactionStatus(connection_) != PQTRANS_IDLE; }
-    /// Somebody else may have set other time-outs.
-    void forget_timeouts() noexcept { server_timeout_ = 0; }
 
     /// False: it must not be used again. Looks whether the server has hung up meanwhile, so that a restart costs an
     /// idle connection and not an unknown outcome.
@@ -77,6 +82,7 @@ private:
     PGconn* connection_;
     std::int64_t statement_timeout_;
     std::int64_t server_timeout_ = 0;  ///< what the server was told last
+    std::optional<Sql> refused_;
     bool spent_ = false;
 };
 

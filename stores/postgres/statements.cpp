@@ -195,25 +195,40 @@ constexpr std::array texts{
          "SELECT 0::int8, $millis, $columns FROM @ r WHERE (r.trace_id, r.version) > ($1::bytea, $2::int8) ORDER BY "
          "r.trace_id, r.version LIMIT $3::int8"},
     Text{"open_atomic", "BEGIN READ WRITE"},
-    // A reference to nothing, which the end of the transaction doesn't allow: a COMMIT of the body's own is refused by
-    // the server, which rolls back. What the body writes after that, or after a ROLLBACK, is refused too: the session
-    // is read-only outside of `open_atomic`.
-    Text{"guard", "UPDATE pg_temp.nebis_commit_guard SET one = 1 RETURNING $transaction, $own_plans"},
-    Text{"unguard", "UPDATE pg_temp.nebis_commit_guard SET one = NULL RETURNING $transaction, $own_plans"},
+    // A commit has to read such a cursor to its end, and this one can't be read: a COMMIT of the body's own is refused
+    // by the server, which rolls back. What the body writes after that, or after a ROLLBACK, is refused too: the
+    // session is read-only outside of `open_atomic`. In any other transaction there is no cursor to close.
+    Text{"guard",
+         "DECLARE nebis_guard NO SCROLL CURSOR WITH HOLD FOR SELECT current_setting('nebis: the body must not end the "
+         "transaction')"},
+    Text{"unguard", "CLOSE nebis_guard"},
     // With the business's planner settings ours would be planned once, for a table that is still small, and read all of
-    // it ever after. `guard` and `unguard` change over, too.
+    // it ever after. Those of batches need all of `own_plans`; those for one key join nothing.
     Text{"own_plans", "SELECT $own_plans"},
-    Text{"body_settings",
-         "SELECT set_config('statement_timeout', $1::int8::text, true), set_config('lock_timeout', '0', true), "
-         "$business_plans"},
+    Text{"by_index", "SET LOCAL enable_seqscan = off"},
+    Text{"own_settings", "SELECT $own_settings"},
+    Text{"body_settings", "SELECT $body_timeouts, $business_plans"},
     // The lock that `insert_new` tries: who has it may insert without waiting, and whose transaction had it has ended.
     // The condition comes first, and bounds the wait, and the one for whoever inserts without that lock.
     Text{"wait_for_key",
-         "SELECT pg_advisory_xact_lock(hashtextextended('$table/' || encode($1::bytea, 'hex'), 0)) WHERE "
-         "set_config('lock_timeout', $2::int8::text, true) IS NOT NULL"},
-    Text{"lock_mine",
-         "SELECT 1 FROM @ r WHERE r.trace_id = $1::bytea AND r.version = $2::int8 AND r.owner = $3::bytea AND r.status "
-         "IN (0, 4) FOR UPDATE"},
+         "SELECT pg_advisory_xact_lock(hashtextextended('$table/' || encode($3::bytea, 'hex'), 0)) WHERE "
+         "num_nulls($own_settings) = 0"},
+    // `insert_new` for one key whose lock is had: to set up a batch's plan costs the server more than to write a row.
+    // This one and the next leave the body its settings once they have the row.
+    Text{"insert_mine",
+         "INSERT INTO @ AS r (trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, "
+         "expire_time, create_time, update_time, instance, request_body) "
+         "SELECT $2::bytea, $3::text, 0, greatest(micros, (SELECT value + 1 FROM idempotent_meta WHERE name = "
+         "'$table/version_floor')), $4::bytea, 1, $5::bytea, micros / 1000 + $6::int8, micros / 1000 + $7::int8, "
+         "micros / 1000, micros / 1000, $9::text, $10::bytea FROM (SELECT $micros AS micros) clock "
+         "WHERE micros / 1000 <= $8::int8 AND NOT EXISTS (SELECT FROM @ e WHERE e.trace_id = $2::bytea) "
+         "ON CONFLICT (trace_id) DO NOTHING RETURNING r.version, r.update_time, $body_timeouts, $business_scans"},
+    Text{"lock_mine", "SELECT $body_timeouts, $business_scans FROM (SELECT FROM @ r WHERE $mine FOR UPDATE) locked"},
+    // Without its row it divides by zero, and the COMMIT that travels behind it isn't run.
+    Text{"finish_mine",
+         "WITH done AS (UPDATE @ r SET status = $1::int8, response_body = $5::bytea, (lease_expire_time, update_time, "
+         "expire_time) = (SELECT now, now, now + $6::int8 FROM (SELECT $millis AS now) clock) WHERE $mine RETURNING 1) "
+         "SELECT 1 / (EXISTS (SELECT FROM done))::int4, $business_scans"},
     Text{"save_body", "SAVEPOINT nebis_body"},
     Text{"undo_body", "ROLLBACK TO SAVEPOINT nebis_body"},
     Text{"release_body", "RELEASE SAVEPOINT nebis_body"},
@@ -272,9 +287,18 @@ std::string text_of(Sql sql, const std::string& table) {
     replace(text, "$names", record_names);
     replace(text, "$own_plans", set_plans(true));
     replace(text, "$business_plans", set_plans(false));
-    replace(text, "$transaction", "coalesce(pg_current_xact_id_if_assigned()::text, '')");
-    replace(text, "$micros", "(extract(epoch FROM clock_timestamp()) * 1000000)::int8");
-    replace(text, "$millis", "floor(extract(epoch FROM clock_timestamp()) * 1000)::int8");
+    replace(text, "$own_settings",
+            "set_config('statement_timeout', $1::int8::text, true), set_config('lock_timeout', $2::int8::text, true), "
+            "set_config('enable_seqscan', 'off', true)");
+    replace(text, "$body_timeouts",
+            "set_config('statement_timeout', $1::int8::text, true), set_config('lock_timeout', '0', true)");
+    replace(text, "$business_scans", "set_config('enable_seqscan', current_setting('nebis.enable_seqscan'), true)");
+    // The sum hides the status from the planner, to whom the index of leases looks like a short way while it is empty.
+    replace(text, "$mine",
+            "r.trace_id = $2::bytea AND r.version = $3::int8 AND r.owner = $4::bytea AND r.status + 0 IN (0, 4)");
+    replace(text, "$millis", "($micros / 1000)");
+    // `extract` computes in decimals, slowly; a double holds these microseconds until the year 2106.
+    replace(text, "$micros", "(date_part('epoch', clock_timestamp()) * 1000000)::int8");
     return text;
 }
 
@@ -288,17 +312,12 @@ std::vector<std::pair<const char*, std::string>> statements_of(const std::string
 }
 
 // The plans that keep batches from deadlocks are not for the business's own statements, whose settings are noted down
-// under names that nobody else uses. The guard is one row that is written over and over, in place: emptying a table at
-// each commit costs milliseconds in the file system.
+// under names that nobody else uses.
 std::string atomic_settings() {
     std::string all;
     for (const std::string name : planner_settings)
         all += "RESET " + name + "; SELECT set_config('nebis." + name + "', current_setting('" + name + "'), false); ";
-    return all +
-           "RESET TimeZone; CREATE TEMPORARY TABLE nebis_nothing (one integer PRIMARY KEY); CREATE TEMPORARY TABLE "
-           "nebis_commit_guard (one integer CONSTRAINT nebis_the_body_must_not_end_the_transaction REFERENCES "
-           "nebis_nothing DEFERRABLE INITIALLY DEFERRED); INSERT INTO nebis_commit_guard VALUES (NULL); SET "
-           "default_transaction_read_only = on";
+    return all + "RESET TimeZone; SET default_transaction_read_only = on";
 }
 
 }  // namespace nebis::postgres

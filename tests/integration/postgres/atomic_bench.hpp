@@ -42,7 +42,9 @@ public:
         : PostgresParts{std::move(address), Table(options), postgres::Database(options)},
           RunnerBench(PostgresParts::table, postgres::runner(PostgresParts::database)),
           orders_(PostgresParts::table.name() + "_orders") {
-        ForeignSession(PostgresParts::address).run("CREATE TABLE " + orders_ + " (id text PRIMARY KEY)");
+        // It has to outlive a kill that comes at once.
+        ForeignSession(PostgresParts::address)
+            .run("SET synchronous_commit = local; CREATE TABLE " + orders_ + " (id text PRIMARY KEY)");
     }
 
     const Table& table() const { return PostgresParts::table; }

@@ -184,6 +184,24 @@ TEST(PostgresAtomicInside, a_begin_that_comes_too_late_runs_nothing) {
     EXPECT_EQ(bench.count(), 0);
 }
 
+TEST(PostgresAtomicInside, the_version_lies_above_all_deleted_ones_and_the_retention_counts_from_the_finish) {
+    const AtomicBench bench(server());
+    constexpr std::uint64_t deleted = std::uint64_t{1} << 60;
+    ForeignSession(bench.address())
+        .run("INSERT INTO idempotent_meta VALUES ('" + bench.table().name() + "/version_floor', " +
+             std::to_string(deleted) + ")");
+    const auto claim = bench.inside("k");
+    const auto report = bench.run(claim, [&](void* tx) {
+        sql_state(tx, "SELECT pg_sleep(0.02)");
+        return bench.place(tx);
+    });
+    ASSERT_EQ(report.kind, Kind::committed);
+    const auto row = bench.row("k");
+    EXPECT_EQ(row.version, deleted + 1);
+    EXPECT_GT(row.update_time, row.create_time);
+    EXPECT_EQ(row.expire_time, row.update_time + claim.retention_millis);
+}
+
 TEST(PostgresAtomicInside, a_failure_leaves_nothing_and_a_refusal_the_record_alone) {
     const AtomicBench bench(server());
     auto report = bench.run(bench.inside("failed"), [&](void* tx) -> Response {
@@ -454,6 +472,8 @@ TEST(PostgresAtomicInside, no_attempt_reads_the_whole_table_and_the_body_has_the
     EXPECT_EQ(watcher.run("SELECT seq_scan FROM pg_stat_user_tables" + where),
               watcher.run("SELECT count(*) FROM pg_stat_user_indexes" + where))
         << "each index has read the table once, when it was made";
+    EXPECT_EQ(watcher.run("SELECT idx_scan FROM pg_stat_user_indexes WHERE indexrelname = '" + table + "_lease'"), "0")
+        << "nor is a key looked for among all leases";
 }
 
 TEST(PostgresAtomicInside, many_clients_place_each_order_once) {

@@ -95,9 +95,9 @@ TEST(PostgresAtomic, S53_large_answer_leaves_a_tombstone) {
 TEST(PostgresAtomic, body_that_ends_the_transaction_itself_has_committed_nothing_and_is_told) {
     const AtomicBench bench(server());
     const auto version = bench.acquire("k");
-    for (const std::string end :
-         {"COMMIT", "ROLLBACK", "COMMIT AND CHAIN", "ROLLBACK AND CHAIN", "ROLLBACK; BEGIN", "ABORT",
-          "ROLLBACK AND CHAIN; SAVEPOINT nebis_body", "RELEASE SAVEPOINT nebis_body", "PREPARE TRANSACTION 'x'"}) {
+    for (const std::string end : {"COMMIT", "ROLLBACK", "COMMIT AND CHAIN", "ROLLBACK AND CHAIN", "ROLLBACK; BEGIN",
+                                  "ABORT", "ROLLBACK AND CHAIN; SAVEPOINT nebis_body", "RELEASE SAVEPOINT nebis_body",
+                                  "PREPARE TRANSACTION 'x'", "CLOSE ALL"}) {
         const auto report = bench.run(bench.before("k", version), [&](void* tx) {
             bench.place(tx, "before");
             sql_state(tx, end);
@@ -117,7 +117,7 @@ TEST(PostgresAtomic, a_refusal_after_the_body_ended_the_transaction_is_not_on_re
     const AtomicBench bench(server());
     const auto version = bench.acquire("k");
     const auto report = bench.run(bench.before("k", version), [&](void* tx) -> Response {
-        EXPECT_EQ(sql_state(tx, "COMMIT"), "23503");
+        EXPECT_EQ(sql_state(tx, "COMMIT"), "42704");
         EXPECT_EQ(sql_state(tx, bench.insert("after")), "25006");
         throw Rejected("no");
     });
@@ -354,19 +354,57 @@ TEST(PostgresAtomic, F38_a_connection_is_waited_for_a_bounded_time) {
     EXPECT_EQ(postgres::Options().connection_wait, milliseconds(800));
 }
 
-TEST(PostgresAtomic, without_the_right_to_make_temporary_tables_it_is_told) {
+TEST(PostgresAtomic, rights_on_rows_are_all_that_it_needs) {
     PostgresServer own;
     const AtomicBench bench(own);
     const auto version = bench.acquire("k");
     ForeignSession foreign(own.address());
-    foreign.run("CREATE ROLE clerk LOGIN; REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC");
+    foreign.run(
+        "CREATE ROLE clerk LOGIN; REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC; GRANT SELECT, INSERT, UPDATE, "
+        "DELETE ON ALL TABLES IN SCHEMA public TO clerk");
     auto options = own.options();
     options.username = "clerk";
     Execution execution(std::make_shared<runtime::ExecutionState>());
     const auto report = postgres::runner(postgres::Database(options))
                             ->run(bench.before("k", version), execution, bench.placing(), soon());
-    EXPECT_EQ(report.kind, Kind::rolled_back);
-    EXPECT_EQ(code_of(report), "postgres-temporary");
+    EXPECT_EQ(report.kind, Kind::committed) << code_of(report);
+    EXPECT_EQ(bench.count(), 1);
+}
+
+TEST(PostgresAtomic, a_body_may_have_all_constraints_checked_at_once) {
+    const AtomicBench bench(server());
+    const auto report = bench.run(bench.before("k", bench.acquire("k")), [&](void* tx) {
+        EXPECT_EQ(sql_state(tx, "SET CONSTRAINTS ALL IMMEDIATE"), "");
+        return bench.place(tx);
+    });
+    EXPECT_EQ(report.kind, Kind::committed);
+}
+
+TEST(PostgresAtomic, a_check_at_the_commit_has_the_servers_own_planner_and_its_division_by_zero_is_no_fence) {
+    const AtomicBench bench(server());
+    ForeignSession(bench.address())
+        .run("CREATE FUNCTION " + bench.orders() +
+             "_f() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM 1 / (current_setting('enable_seqscan') = "
+             "NEW.id)::int; RETURN NULL; END $$; CREATE CONSTRAINT TRIGGER late AFTER INSERT ON " +
+             bench.orders() + " DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION " + bench.orders() +
+             "_f()");
+    const auto claim = bench.before("k", bench.acquire("k"));
+    EXPECT_EQ(bench.run(claim, bench.placing("off")).kind, Kind::rolled_back);
+    EXPECT_EQ(bench.run(claim, bench.placing("on")).kind, Kind::committed);
+}
+
+TEST(PostgresAtomic, a_held_row_is_waited_for_briefly_whatever_an_earlier_body_has_set) {
+    const AtomicBench bench(server());
+    const auto first = bench.run(bench.before("first", bench.acquire("first")), [&](void* tx) {
+        EXPECT_EQ(sql_state(tx, "SELECT 1 / (current_setting('lock_timeout') = '0')::int"), "");
+        EXPECT_EQ(sql_state(tx, "SET lock_timeout = 0; SET statement_timeout = 0"), "");
+        return bench.place(tx);
+    });
+    ASSERT_EQ(first.kind, Kind::committed);
+    const auto claim = bench.before("k", bench.acquire("k"));
+    ForeignSession holder(bench.address());
+    holder.run("BEGIN; SELECT 1 FROM " + bench.table().name() + " FOR UPDATE");
+    EXPECT_EQ(code_of(bench.run(claim, bench.placing("o2"))), "postgres-lock-timeout");
 }
 
 TEST(PostgresAtomic, S15_serves_every_table_of_its_own_database_only) {
