@@ -99,21 +99,19 @@ private:
         const BeginRequest& wanted = claim_.begin;
         Script script;
         // Who has the key's lock may insert without waiting, and whose transaction had it has ended.
-        script.open("SELECT ");
-        write_key_lock(script, table_, wanted.trace_id, longest_wait());
-        script.sql(" INTO @free").close();
+        write_key_lock(script.open("SET @had="), table_, wanted.trace_id, longest_wait());
+        script.close();
         transaction_->write_start(script);
-        write_clock(script);
-        script.open("SELECT @free");
-        if (wanted.not_after != 0) script.sql(" AND @ms<=").number(wanted.not_after);
+        // A statement costs the server more than a row does: this one reads the clock, decides and tells.
+        script.open("SELECT @ms:=").sql(server_micros).sql(" DIV 1000,@v:=");
+        write_new_version(script, table_, server_micros);
+        script.sql(",@free:=(@had");
+        if (wanted.not_after != 0) script.sql(" AND ").sql(server_micros).sql(" DIV 1000<=").number(wanted.not_after);
         script.sql(" AND NOT EXISTS (SELECT 1 FROM ").sql(quoted_).sql(" WHERE trace_id=").bytes(wanted.trace_id);
-        script.sql("),");
-        write_new_version(script, table_);
-        script.sql(" INTO @free,@v").close();
+        const auto clock = script.sql("))").close();
         script.open("INSERT INTO ").sql(quoted_).sql(new_columns).sql(" SELECT ");
         write_values(script, wanted);
         const auto inserted = script.sql(" FROM DUAL WHERE @free").close();
-        const auto clock = script.statement("SELECT @ms,@v");
         transaction_->write_body(script, left());
         auto answers = connection_->run(script, bounded());
         if (!answers) return held_or_failed(std::move(answers).error());
@@ -243,15 +241,15 @@ private:
         Script script;
         transaction_->write_after_body(script, report.status == RecordStatus::rejected);
         std::optional<std::size_t> update;
+        CommitLocks locks;
         if (!claim_.unprotected) {
-            write_clock(script);
             script.open("UPDATE ").sql(quoted_);
             write_finished(script, {&request, 1});
             write_finishable(script, request);
             update = script.close();
-            CommitLocks().add(std::span(&request, 1)).write_taking(script);
+            locks.add(std::span(&request, 1));
         }
-        transaction_->write_end(script);
+        transaction_->write_end(script, locks);
         const auto written = connection_->run(script, bounded());
         if (auto fault = transaction_->fault_in(written, script, bounded()))
             return not_committed(std::move(report), *std::move(fault));

@@ -28,7 +28,7 @@ CommitLocks& CommitLocks::add(std::span<const FinishRequest> finishes) {
 }
 
 void CommitLocks::write_commit(Script& script) const {
-    write_taking(script);
+    script.open("DO 0").sql(taking_).close();
     script.statement("COMMIT");
     script.decided();
     script.statement("DO RELEASE_ALL_LOCKS()");

@@ -19,13 +19,13 @@ public:
     CommitLocks& add(std::span<const FinishRequest> finishes);
     /// The end of a script. All named locks of the session go with it.
     void write_commit(Script& script) const;
-    /// For whoever commits and lets them go by himself.
-    void write_taking(Script& script) const { script.statement(taking_); }
+    /// For whoever commits and lets them go by himself: values that take them, each behind a comma.
+    std::string_view taking() const noexcept { return taking_; }
 
 private:
     void add(RecordStatus status, const Owner& owner, std::string_view trace_id);
 
-    std::string taking_ = "DO 0";
+    std::string taking_;
 };
 
 /// `record_columns` for readers who act on what they see. A row whose commit isn't over within a second has the status

@@ -38,9 +38,7 @@ void write_statuses(Script& script, const FinishRequest& one) {
 
 void write_clock(Script& script) {
     // An assignment doesn't see the one before it in its statement, but both see the clock of the statement's start.
-    script.statement(
-        "SET @us=TIMESTAMPDIFF(MICROSECOND,'1970-01-01',UTC_TIMESTAMP(6)),@ms=TIMESTAMPDIFF(MICROSECOND,'1970-01-01',"
-        "UTC_TIMESTAMP(6)) DIV 1000");
+    script.open("SET @us=").sql(server_micros).sql(",@ms=").sql(server_micros).sql(" DIV 1000").close();
 }
 
 void write_key_lock(Script& script, const std::string& table, std::string_view trace_id, milliseconds wait) {
@@ -53,8 +51,8 @@ void write_key_lock(Script& script, const std::string& table, std::string_view t
     script.sql(")=1");
 }
 
-void write_new_version(Script& script, const std::string& table) {
-    script.sql("GREATEST(@us,COALESCE((SELECT value+1 FROM idempotent_meta WHERE name='").sql(table);
+void write_new_version(Script& script, const std::string& table, std::string_view micros) {
+    script.sql("GREATEST(").sql(micros).sql(",COALESCE((SELECT value+1 FROM idempotent_meta WHERE name='").sql(table);
     script.sql("/version_floor'),0))");
 }
 

@@ -12,6 +12,8 @@
 /// Requests as parts of statements, and what a begin answers: what a batch and an `atomic` transaction share.
 namespace nebis::mysql {
 
+/// The server's clock in microseconds, as a value: that of its statement's start, however often it stands there.
+inline constexpr std::string_view server_micros = "TIMESTAMPDIFF(MICROSECOND,'1970-01-01',UTC_TIMESTAMP(6))";
 /// @us and @ms become the server's clock.
 void write_clock(Script& script);
 
@@ -25,8 +27,8 @@ inline constexpr std::string_view new_columns =
 /// other for being inserted.
 void write_key_lock(Script& script, const std::string& table, std::string_view trace_id,
                     std::chrono::milliseconds wait = {});
-/// The version of a new row, as a value; @us is the server's clock.
-void write_new_version(Script& script, const std::string& table);
+/// The version of a new row, as a value.
+void write_new_version(Script& script, const std::string& table, std::string_view micros = "@us");
 /// The values of a new row; @ms is the server's clock, @v its version.
 void write_values(Script& script, const BeginRequest& request);
 /// `SELECT … FROM `, what records are judged by and what is told of them. Another request than the recorded one is told

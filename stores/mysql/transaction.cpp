@@ -4,6 +4,7 @@
 #include "driver/atomic.hpp"
 #include "errors.hpp"
 #include "identify/digest.hpp"
+#include "requests.hpp"
 
 #include <algorithm>
 #include <array>
@@ -52,7 +53,7 @@ void Transaction::write_ours(Script& script) const {
     script.open(
         "SET sql_mode='STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',innodb_lock_wait_timeout=1,lock_wait_timeout=1"
         "/*M!,max_statement_time=");
-    script.seconds(options_.statement_timeout).sql("*/").close();
+    script.seconds(options_.statement_timeout).sql("*/,@ms=").sql(server_micros).sql(" DIV 1000").close();
 }
 
 void Transaction::write_start(Script& script) const { write_named(script, "XA START "); }
@@ -83,9 +84,9 @@ bool Transaction::body_tried_to_end_it(const Answers& answers) const {
     return false;
 }
 
-void Transaction::write_end(Script& script) {
+void Transaction::write_end(Script& script, const CommitLocks& locks) {
     write_question(script);
-    script.open("SELECT '").sql(savepoint_).sql("'").close();
+    script.open("SELECT '").sql(savepoint_).sql("'").sql(locks.taking()).close();
     write_named(script, "XA END ");
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "commit_locks.hpp"
 #include "connection.hpp"
 
 /// The transaction around the body of an `atomic` attempt: XA with one phase. While it is active the server refuses
@@ -16,7 +17,7 @@ public:
     // ---- parts of a script, in this order
 
     /// The session's settings for our own statements, whatever a body has left. Whoever ends a transaction leaves
-    /// these: the next one begins with them.
+    /// these: the next one begins with them. @ms becomes the server's clock.
     void write_ours(Script& script) const;
     void write_start(Script& script) const;
     /// The settings for the body and its savepoint. `left`: until the attempt's deadline.
@@ -25,7 +26,7 @@ public:
     /// After the body: back to our own settings, the body's work kept or undone.
     void write_after_body(Script& script, bool undo) const;
     /// Last: nothing more is written, and `fault_in` can tell.
-    void write_end(Script& script);
+    void write_end(Script& script, const CommitLocks& locks = {});
 
     /// Why nothing of the body may count, from the answer to a script with `write_after_body` and `write_end`.
     std::optional<Error> fault_in(const Result<Answers>& answers, const Script& script, Deadline deadline);
