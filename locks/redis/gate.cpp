@@ -51,7 +51,10 @@ public:
     std::string_view name() const noexcept override { return "redis"; }
     GateTraits traits() const noexcept override {
         GateTraits traits;
-        traits.max_sessions = 2;  // batches need no more: while one is under way, the next one fills
+        // Redis reads 16 KiB at a time, and answers all who were read together. Two larger batches fall into step, and
+        // then it and this process wait for each other in turns.
+        traits.max_sessions = 3;
+        traits.batch_max = 48;
         traits.keeps_others_out = usage_.v1_compat;
         return traits;
     }
