@@ -41,7 +41,8 @@ TEST(PostgresStarved, fault_48_leases_are_renewed_in_time_or_their_owners_fenced
             while (!over.stop_requested() && Clock::now() < until) {}
         });
     // For the threads that this one makes from now on, renewers and workers too: the busy ones go before them.
-    ASSERT_EQ(::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 8), 0);
+    // Far before: newer schedulers favour whoever has slept.
+    ASSERT_EQ(::setpriority(PRIO_PROCESS, 0, ::getpriority(PRIO_PROCESS, 0) + 13), 0);
     Clock::duration latest{};
     crowd.run([&] {
         while (crowd.busy()) {
