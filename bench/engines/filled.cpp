@@ -45,13 +45,10 @@ std::unique_ptr<Filled> in_postgres(std::size_t rows, bool over) {
     };
     run("ALTER SYSTEM SET max_wal_size = '16GB'");
     flushes("off");
-    // Those that come later find room beside these, on pages of their own.
-    run("ALTER TABLE " + table + " SET (fillfactor = 100)");
     run("INSERT INTO " + table + columns + "SELECT convert_to('shop-7/createOrder/' || lpad(to_hex(i * " +
         std::to_string(distance(rows)) + "), 16, '0'), 'UTF8'), " +
         values("i", "'0123456789abcdef'::bytea", "'\\x01' || '0123456789abcdef0123456789abcdef'::bytea", over) +
         " FROM generate_series(0::bigint, " + std::to_string(rows - 1) + ") AS i");
-    run("ALTER TABLE " + table + " SET (fillfactor = 50)");
     // Now, so that no autovacuum comes between.
     run("VACUUM (FREEZE, ANALYZE) " + table);
     flushes("on");

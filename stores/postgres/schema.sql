@@ -19,7 +19,7 @@ CREATE TABLE IF NOT EXISTS "idempotent_record" (
     request_body      bytea,
     response_body     bytea,              -- status, headers and body, see snapshot format 1
     PRIMARY KEY (trace_id)
-) WITH (fillfactor = 50);  -- the finish finds room on the page of its begin
+);
 
 -- Recovery asks for leases that ran out, clean-up for retentions that ended, metrics for what is PROCESSING or UNKNOWN. Partial, so that
 -- a row pays for one of them at a time.
@@ -41,4 +41,4 @@ CREATE TABLE IF NOT EXISTS idempotent_meta (
     value bigint NOT NULL
 );
 INSERT INTO idempotent_meta (name, value) VALUES ('schema', 1), ('idempotent_record/schema', 1),
-    ('idempotent_record/schema/1', 4464257355224535417) ON CONFLICT (name) DO NOTHING;
+    ('idempotent_record/schema/1', 6112182486700846634) ON CONFLICT (name) DO NOTHING;

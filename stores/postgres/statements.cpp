@@ -42,8 +42,9 @@ constexpr std::array texts{
          "n.lease_end), n.millis, n.millis, n.instance, n.request_body "
          "FROM (SELECT t.*, CASE WHEN t.status = 5 THEN 0 ELSE t.millis + t.lease END AS lease_end "
          "FROM (SELECT c.*, c.micros / 1000 AS millis FROM (SELECT g.*, $micros AS micros "
-         "FROM (SELECT g.* FROM unnest($1::bytea[], $2::text[], $3::int8[], $4::bytea[], $5::bytea[], $6::int8[], "
-         "$7::int8[], $8::int8[], $9::text[], $10::bytea[]) AS g(trace_id, biz_type, status, owner, request_hash, "
+         "FROM (SELECT g.* FROM (SELECT unnest($1::bytea[]), unnest($2::text[]), unnest($3::int8[]), "
+         "unnest($4::bytea[]), unnest($5::bytea[]), unnest($6::int8[]), unnest($7::int8[]), unnest($8::int8[]), "
+         "unnest($9::text[]), unnest($10::bytea[])) AS g(trace_id, biz_type, status, owner, request_hash, "
          "lease, retention, not_after, instance, request_body) "
          "WHERE NOT EXISTS (SELECT FROM @ e WHERE e.trace_id = g.trace_id) OFFSET 0) g "
          "WHERE pg_try_advisory_xact_lock(hashtextextended('$table/' || encode(g.trace_id, 'hex'), 0)) OFFSET 0) c) t) "
@@ -71,18 +72,20 @@ constexpr std::array texts{
          "WITH ORDINALITY AS g(trace_id, version, owner, now, n) WHERE r.trace_id = g.trace_id AND r.version = "
          "g.version "
          "AND r.owner = g.owner AND r.status = 0 RETURNING g.n"},
-    Text{
-        "finish",
-        "WITH held AS MATERIALIZED (SELECT g.*, $millis AS now FROM unnest($1::bytea[], $2::int8[], $3::bytea[], "
-        "$4::int8[], $5::int8[], $6::bytea[], $7::int8[], $8::bytea[], $9::text[]) WITH ORDINALITY AS g(trace_id, "
-        "version, owner, froms, status, response, retention, new_owner, outcome_ref, n) JOIN @ r ON r.trace_id = "
-        "g.trace_id WHERE r.version = g.version AND r.owner = g.owner AND r.status BETWEEN 0 AND 5 AND (g.froms >> "
-        "r.status::int4) & 1 = 1 FOR UPDATE OF r SKIP LOCKED) "
-        "UPDATE @ r SET status = g.status, response_body = g.response, lease_expire_time = CASE WHEN g.status = 0 THEN "
-        "r.lease_expire_time ELSE g.now END, expire_time = CASE WHEN g.status = 0 THEN greatest(g.now + g.retention, "
-        "r.lease_expire_time) ELSE g.now + g.retention END, update_time = g.now, owner = g.new_owner, outcome_ref = "
-        "CASE WHEN g.outcome_ref = '' THEN r.outcome_ref ELSE g.outcome_ref END "
-        "FROM held g WHERE r.trace_id = g.trace_id RETURNING g.n, g.now"},
+    // The row is found once: the lock tells where it lies. One that changed since the statement's start is left out.
+    Text{"finish",
+         "UPDATE @ r SET status = g.status, response_body = g.response, lease_expire_time = CASE WHEN g.status = 0 "
+         "THEN r.lease_expire_time ELSE g.now END, expire_time = CASE WHEN g.status = 0 THEN greatest(g.now + "
+         "g.retention, r.lease_expire_time) ELSE g.now + g.retention END, update_time = g.now, owner = g.new_owner, "
+         "outcome_ref = CASE WHEN g.outcome_ref = '' THEN r.outcome_ref ELSE g.outcome_ref END "
+         "FROM (SELECT unnest($1::bytea[]), unnest($2::int8[]), unnest($3::bytea[]), unnest($4::int8[]), "
+         "unnest($5::int8[]), unnest($6::bytea[]), unnest($7::int8[]), unnest($8::bytea[]), unnest($9::text[]), "
+         "generate_series(1, cardinality($1::bytea[])::int8), $millis) "
+         "AS g(trace_id, version, owner, froms, status, response, retention, new_owner, outcome_ref, n, now) "
+         "WHERE r.ctid = (SELECT h.ctid FROM @ h WHERE h.trace_id = g.trace_id "
+         "AND h.version = g.version AND h.owner = g.owner "
+         "AND h.status BETWEEN 0 AND 5 AND (g.froms >> h.status::int4) & 1 = 1 FOR UPDATE SKIP LOCKED) "
+         "AND r.owner = g.owner RETURNING g.n, g.now"},
     // For the rows that somebody had locked: one at a time, waiting for at most the lock time-out.
     Text{
         "finish_waiting",

@@ -172,7 +172,6 @@ void Takeover::add_columns(std::vector<PlannedStep>& steps) const {
             list(changes, ",\n    ", "ADD COLUMN \"" + shadow(name) + "\" " + type);
     }
     if (changes.empty()) return;
-    if (any(Need::fill)) changes += ",\n    SET (fillfactor = 50)";
     steps.push_back({{"add columns", "ALTER TABLE " + quoted() + "\n    " + changes + ";"}, StepKind::quick});
 }
 

@@ -17,8 +17,7 @@ ALTER TABLE "idempotent_record"
     ADD COLUMN "instance" text NOT NULL DEFAULT '',
     ADD COLUMN "outcome_ref" text NOT NULL DEFAULT '',
     ADD COLUMN "nebis_request_body" bytea,
-    ADD COLUMN "nebis_response_body" bytea,
-    SET (fillfactor = 50);
+    ADD COLUMN "nebis_response_body" bytea;
 
 -- fill them for what others write meanwhile
 CREATE OR REPLACE FUNCTION "idempotent_record_fill"() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog AS $nebis$
@@ -106,6 +105,6 @@ ALTER TABLE "idempotent_record" RENAME COLUMN "response_body" TO "response_body_
 ALTER TABLE "idempotent_record" RENAME COLUMN "nebis_response_body" TO "response_body";
 
 -- record the version
-INSERT INTO idempotent_meta (name, value) VALUES ('schema', 1), ('idempotent_record/schema', 1), ('idempotent_record/schema/1', 4464257355224535417) ON CONFLICT (name) DO NOTHING;
+INSERT INTO idempotent_meta (name, value) VALUES ('schema', 1), ('idempotent_record/schema', 1), ('idempotent_record/schema/1', 6112182486700846634) ON CONFLICT (name) DO NOTHING;
 UPDATE idempotent_meta SET value = 1 WHERE name IN ('schema', 'idempotent_record/schema') AND value < 1;
 
