@@ -28,7 +28,7 @@ void redis_store_fresh(Context& context) {
     std::vector<std::string> batch(in_flight);
     Rival powertools = Rival::powertools(port), idemkit = Rival::idemkit(port);
     const auto figures = context.interleave({
-        {"floor: pipelines of 64 scripts", "req/s",
+        {"floor: the same scripts, 64 in lock-step", "req/s",
          [&] {
              const auto start = Clock::now();
              for (std::size_t n = 0; n < total; n += in_flight) {

@@ -40,15 +40,19 @@ RedisStoreFloor::Reply RedisStoreFloor::receive() {
     return Reply(static_cast<redisReply*>(raw));
 }
 
-long long RedisStoreFloor::number(const Reply& reply, std::size_t place) {
-    if (reply->type != REDIS_REPLY_ARRAY || reply->elements <= place ||
-        reply->element[place]->type != REDIS_REPLY_INTEGER)
+long long RedisStoreFloor::usual(const Reply& reply, std::size_t place) {
+    if (reply->type != REDIS_REPLY_ARRAY)
         give_up("floor: Redis answered something else" + (reply->str ? ": " + std::string(reply->str) : ""));
-    return reply->element[place]->integer;
+    const std::size_t rows = reply->elements - 1;
+    for (std::size_t row = 0; row < rows; ++row)
+        if (reply->element[row]->type != REDIS_REPLY_INTEGER) give_up("floor: a row wasn't written");
+    return reply->element[rows]->element[place]->integer;
 }
 
 void RedisStoreFloor::run(std::span<const std::string> keys) {
+    namespace records = redis::records;
     trace_ids_.clear();
+    redis::Call begins = records::begin_call(names_, 0), finishes = records::finish_call(names_, 0);
     for (const auto& key : keys) {
         BeginRequest request;
         request.trace_id = trace_ids_.emplace_back("shop-7|createOrder|" + key);
@@ -58,25 +62,21 @@ void RedisStoreFloor::run(std::span<const std::string> keys) {
         request.lease_millis = 10'000;
         request.retention_millis = 86'400'000;
         request.instance = "bench-host-1-4242";
-        send(redis::records::begin_call(names_, request));
+        records::add_row(begins, names_, request, records::member_of(request.trace_id));
     }
-    std::vector<std::uint64_t> versions;
-    for (std::size_t i = 0; i < keys.size(); ++i) {
-        const Reply reply = receive();
-        if (number(reply, 0) != 0) give_up("floor: a key was there already");
-        versions.push_back(static_cast<std::uint64_t>(number(reply, 2)));
-    }
+    send(begins);
+    const auto version = static_cast<std::uint64_t>(usual(receive(), 2));
     for (std::size_t i = 0; i < keys.size(); ++i) {
         FinishRequest request;
         request.trace_id = trace_ids_[i];
-        request.version = versions[i];
+        request.version = version;
         request.owner = owner;
         request.response = &order_answer();
         request.retention_millis = 86'400'000;
-        send(redis::records::finish_call(names_, request));
+        records::add_row(finishes, names_, request, records::member_of(request.trace_id));
     }
-    for (std::size_t i = 0; i < keys.size(); ++i)
-        if (number(receive(), 0) != 1) give_up("floor: a row to finish isn't there");
+    send(finishes);
+    usual(receive(), 0);
 }
 
 }  // namespace nebis::bench

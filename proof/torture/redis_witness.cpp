@@ -66,30 +66,35 @@ public:
     std::int64_t records(StoreMillis last_written_before) override {
         follow();
         return std::ranges::count_if(rows_, [&](const auto& row) {
-            return status(row.second) != 4 && number(row.second, "update_time") < last_written_before;
+            return status(row.second) != 4 && update_time(row.second) < last_written_before;
         });
     }
 
 private:
-    using Row = std::map<std::string, std::string, std::less<>>;
+    using Row = std::string;  ///< as stores/redis/row.hpp describes it; read here without the store's own code
 
-    static std::int64_t number(const Row& row, const char* column) {
-        const auto found = row.find(column);
-        return found == row.end() ? 0 : std::stoll(found->second);
+    static std::int64_t number(const Row& row, std::size_t at, std::size_t size = 8) {
+        std::int64_t value = 0;
+        for (std::size_t i = at; i < at + size && i < row.size(); ++i)
+            value = value << 8 | static_cast<unsigned char>(row[i]);
+        return value;
     }
-    static std::int64_t status(const Row& row) { return number(row, "status"); }
-    static std::string text(const Row& row, const char* column) {
-        const auto found = row.find(column);
-        return found == row.end() ? std::string() : found->second;
+    static std::size_t size_at(const Row& row, std::size_t at) { return static_cast<std::size_t>(number(row, at, 4)); }
+    static std::int64_t status(const Row& row) { return number(row, 1, 1); }
+    static std::int64_t update_time(const Row& row) { return number(row, 30); }
+    static std::string trace_id(const Row& row) {
+        std::size_t at = 171;
+        for (int before = 0; before < 2; ++before) at += 4 + size_at(row, at);  // operation and instance
+        return row.substr(at + 4, size_at(row, at));
     }
     static std::optional<proof::RowState> state(const Row& row) {
         if (row.empty()) return {};
         return proof::RowState{static_cast<RecordStatus>(status(row)),
-                               static_cast<std::uint64_t>(number(row, "version")),
-                               text(row, "owner"),
-                               number(row, "lease_expire_time"),
-                               number(row, "expire_time"),
-                               text(row, "response_body")};
+                               static_cast<std::uint64_t>(number(row, 2)),
+                               row.substr(46, 16),
+                               number(row, 14),
+                               number(row, 22),
+                               row.substr(row.size() - size_at(row, 167))};
     }
 
     std::filesystem::path part(int number) const {
@@ -146,13 +151,15 @@ private:
                 continue;
             }
             if (command.size() < 2 || !command[1].starts_with("idempotent:row:")) continue;
-            Row& row = rows_[command[1]];
-            before.emplace(command[1], row);
-            if (is(command, "HSET"))
-                for (std::size_t i = 2; i + 1 < command.size(); i += 2) row[command[i]] = command[i + 1];
-            if (is(command, "HDEL"))
-                for (std::size_t i = 2; i < command.size(); ++i) row.erase(command[i]);
-            if (is(command, "DEL") || is(command, "UNLINK")) row.clear();
+            const auto row = [&](std::size_t at) -> Row& {
+                before.emplace(command[at], rows_[command[at]]);
+                return rows_[command[at]];
+            };
+            if (is(command, "SET")) row(1) = command[2];
+            if (is(command, "MSET"))
+                for (std::size_t at = 1; at < command.size(); at += 2) row(at) = command[at + 1];
+            if (is(command, "SETRANGE")) row(1).replace(std::stoul(command[2]), command[3].size(), command[3]);
+            if (is(command, "DEL") || is(command, "UNLINK")) row(1).clear();
         }
         for (const auto& [name, was] : before) {
             const Row& now = rows_[name];
@@ -169,14 +176,14 @@ private:
 
     /// A deletion has no time of its own: it is at most that of the next write.
     void note(const Row& was, const Row& now, bool forgotten) {
-        proof::RowChange change{number(now, "update_time"), state(was), state(now), forgotten};
+        proof::RowChange change{update_time(now), state(was), state(now), forgotten};
         if (now.empty()) {
             change.since = last_write_ * 1'000;
             undated_.push_back(said_.trail.size());
         } else {
             date_deletions(last_write_ = change.at);
         }
-        said_.trail.push_back({text(now.empty() ? was : now, "trace_id"), std::move(change)});
+        said_.trail.push_back({trace_id(now.empty() ? was : now), std::move(change)});
     }
     void date_deletions(StoreMillis at) {
         for (const std::size_t which : undated_) said_.trail[which].change.at = at;
@@ -187,7 +194,7 @@ private:
     std::ifstream file_;
     int number_ = 0;
     std::size_t read_ = 0;
-    std::map<std::string, Row, std::less<>> rows_;  ///< by the name of their hash
+    std::map<std::string, Row, std::less<>> rows_;  ///< by name
     Testimony said_;
     std::vector<std::size_t> undated_;
     StoreMillis last_write_ = 0;  ///< that has a time of its own

@@ -5,5 +5,5 @@ endforeach()
 configure_file(scripts.cpp.in scripts.cpp @ONLY)
 
 nebis_driver(store_redis EXPORT redis_store
-    SOURCES answers.cpp asking.cpp calls.cpp census.cpp record.cpp session.cpp settings.cpp store.cpp upkeep.cpp "${CMAKE_CURRENT_BINARY_DIR}/scripts.cpp"
+    SOURCES answers.cpp asking.cpp batches.cpp calls.cpp census.cpp names.cpp row.cpp session.cpp settings.cpp store.cpp upkeep.cpp "${CMAKE_CURRENT_BINARY_DIR}/scripts.cpp"
     NEEDS redis_client)

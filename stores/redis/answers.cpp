@@ -2,8 +2,8 @@
 #include "answers.hpp"
 
 #include "driver/begin_outcomes.hpp"
-#include "record.hpp"
 #include "redis_client/errors.hpp"
+#include "row.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -55,7 +55,7 @@ Result<BeginOutcome> begun(const Reply& reply, const BeginRequest& request, std:
         default: return strange();
     }
     if (answer.size() != 3) return strange();
-    auto record = read_record(answer.at(2), member, answer.now());
+    auto record = read_record(answer.at(2).text, member, answer.now());
     if (!record) return std::move(record).error();
     out.version = record->version;
     out.attempts = record->attempts;
@@ -71,7 +71,7 @@ Result<FinishOutcome> finished(const Reply& reply, std::string_view member) {
     out.now = answer.now();
     out.applied = answer.code() == 1;
     if (out.applied || answer.size() == 2) return out;
-    auto record = read_record(answer.at(2), member, answer.now());
+    auto record = read_record(answer.at(2).text, member, answer.now());
     if (!record) return std::move(record).error();
     out.current = *std::move(record);
     return out;
@@ -95,7 +95,7 @@ Result<FindOutcome> found(const Reply& reply, std::string_view member) {
     out.now = answer.now();
     if (answer.code() == 0) return out;
     if (answer.size() != 3) return of_a_read(strange());
-    auto record = read_record(answer.at(2), member, answer.now());
+    auto record = read_record(answer.at(2).text, member, answer.now());
     if (!record) return std::move(record).error();
     out.record = *std::move(record);
     return out;

@@ -26,6 +26,8 @@ public:
     std::int64_t number(std::size_t i) const noexcept { return reply_.elements[i].integer; }
     const Reply& at(std::size_t i) const noexcept { return reply_.elements[i]; }
     bool is_damaged() const noexcept { return code() == 7 && size() == 3; }
+    /// The reply was long enough without this row.
+    bool is_put_off() const noexcept { return good() && code() == 8; }
     Error damage(std::string_view member) const { return driver::damaged_digest(member, at(2).text); }
 
 private:

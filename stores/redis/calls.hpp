@@ -1,20 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "names.hpp"
 #include "nebis/store.hpp"
-#include "record.hpp"
 #include "redis_client/script.hpp"
 
 #include <span>
 #include <string>
 #include <string_view>
 
-/// What the scripts are asked. The first argument of those for one row is its member, the key's SHA-256 in hex; `find`
-/// takes none.
+/// What the scripts are asked.
 namespace nebis::redis::records {
 
-Call begin_call(const Names& names, const BeginRequest& one);
-Call finish_call(const Names& names, const FinishRequest& one);
+/// For the rows of one bucket, each of which is then added with its member.
+Call begin_call(const Names& names, std::size_t bucket);
+Call finish_call(const Names& names, std::size_t bucket);
+void add_row(Call& call, const Names& names, const BeginRequest& one, std::string_view member);
+void add_row(Call& call, const Names& names, const FinishRequest& one, std::string_view member);
+
 Call renew_call(const Names& names, const RenewRequest& one);
 Call find_call(const Names& names, std::string_view member);
 Call purge_call(const Names& names, std::string_view trace_id, std::uint64_t version);
@@ -27,6 +30,8 @@ Call open_call(const Names& names, std::size_t bucket, std::size_t limit);
 /// `index`: `Names::leases` or `Names::unknowns` of the bucket that all members are of.
 Call count_call(const Names& names, std::string index, RecordStatus status, std::span<const std::string> members);
 Call rule_call(const Names& names, std::string_view operation, std::string_view digest, bool accept);
+/// Notes the number of buckets, unless one stands there; answers with that.
+Call layout_call(const Names& names);
 Call now_call(const Names& names);
 Call probe_call(const Names& names, std::size_t bucket);
 

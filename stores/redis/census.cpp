@@ -16,7 +16,11 @@ namespace nebis::redis::records {
 namespace {
 
 /// Two and a half times a bucket's share of `most_rows`: hashes spread keys more evenly than that.
-constexpr std::size_t most_of_a_bucket = 100;
+std::size_t most_of_a_bucket(const Names& names) {
+    return std::min(BacklogCensus::most_rows, BacklogCensus::most_rows * 5 / 2 / names.buckets());
+}
+/// Rows that one script counts: Redis does nothing else meanwhile.
+constexpr std::size_t page = 100;
 
 struct Status {
     RecordStatus status;
@@ -26,16 +30,16 @@ struct Status {
 constexpr std::array<Status, 2> counted{Status{RecordStatus::processing, 2, &Names::leases},
                                         Status{RecordStatus::unknown, 3, &Names::unknowns}};
 
-using Members = std::array<std::vector<std::string>, bucket_count>;
+using Members = std::vector<std::vector<std::string>>;
 
 /// The oldest of each bucket first, then the second of each, up to `most_rows`.
-Members choose(const std::vector<Result<Reply>>& open, std::size_t place) {
-    Members chosen;
+Members choose(const Names& names, const std::vector<Result<Reply>>& open, std::size_t place) {
+    Members chosen(names.buckets());
     std::size_t left = BacklogCensus::most_rows;
-    for (std::size_t rank = 0; rank < most_of_a_bucket; ++rank)
-        for (std::size_t bucket = 0; bucket < bucket_count && left > 0; ++bucket) {
+    for (std::size_t rank = 0; rank < most_of_a_bucket(names); ++rank)
+        for (std::size_t bucket = 0; bucket < names.buckets() && left > 0; ++bucket) {
             const auto& members = open[bucket]->elements[place].elements;
-            if (rank >= members.size() || !is_member_of(bucket, members[rank].text)) continue;
+            if (rank >= members.size() || !names.is_member_of(bucket, members[rank].text)) continue;
             chosen[bucket].push_back(members[rank].text);
             --left;
         }
@@ -74,8 +78,8 @@ std::optional<Error> fault_in(std::vector<Result<Reply>>& replies, Shape has_sha
 
 Result<Backlog> count_open(Asking& asking, const Names& names, Deadline deadline) {
     std::vector<Call> calls;
-    for (std::size_t bucket = 0; bucket < bucket_count; ++bucket)
-        calls.push_back(open_call(names, bucket, most_of_a_bucket));
+    for (std::size_t bucket = 0; bucket < names.buckets(); ++bucket)
+        calls.push_back(open_call(names, bucket, most_of_a_bucket(names)));
     auto open = asking.run(calls, deadline);
     if (auto fault = fault_in(open, [](const Answer& answer) { return answer.size() == 5 && answer.is_number(4); }))
         return *std::move(fault);
@@ -86,12 +90,14 @@ Result<Backlog> count_open(Asking& asking, const Names& names, Deadline deadline
     calls.clear();
     std::vector<RecordStatus> statuses;
     for (const auto& [status, place, index] : counted) {
-        const Members chosen = choose(open, place);
-        for (std::size_t bucket = 0; bucket < bucket_count; ++bucket) {
-            if (chosen[bucket].empty()) continue;
-            calls.push_back(count_call(names, (names.*index)(bucket), status, chosen[bucket]));
-            statuses.push_back(status);
-        }
+        const Members chosen = choose(names, open, place);
+        for (std::size_t bucket = 0; bucket < names.buckets(); ++bucket)
+            for (std::span<const std::string> rest = chosen[bucket]; !rest.empty();) {
+                const auto some = rest.first(std::min(page, rest.size()));
+                calls.push_back(count_call(names, (names.*index)(bucket), status, some));
+                statuses.push_back(status);
+                rest = rest.subspan(some.size());
+            }
     }
     if (calls.empty()) return backlog;
     auto counts = asking.run(calls, deadline);

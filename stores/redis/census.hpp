@@ -2,8 +2,8 @@
 #pragma once
 
 #include "asking.hpp"
+#include "names.hpp"
 #include "nebis/backlog.hpp"
-#include "record.hpp"
 
 namespace nebis::redis::records {
 

@@ -3,14 +3,15 @@
 
 #include "answers.hpp"
 #include "asking.hpp"
+#include "batches.hpp"
 #include "calls.hpp"
 #include "census.hpp"
 #include "driver/one_or_each.hpp"
 #include "driver/recovery.hpp"
 #include "redis_client/errors.hpp"
+#include "row.hpp"
 #include "upkeep.hpp"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -30,43 +31,11 @@ public:
         write(in, out, {}, {}, deadline);
     }
 
-    /// One pipeline: each script is atomic by itself, and rows know nothing of each other. A begin whose key is
-    /// finished here too goes in a second one: Redis may refuse (NOSCRIPT) or send elsewhere (MOVED) a script of a
-    /// pipeline and still run those behind it, and the finish counts as first.
     void write(std::span<const FinishRequest> finishes, std::span<Result<FinishOutcome>> finished_out,
                std::span<const BeginRequest> begins, std::span<Result<BeginOutcome>> begun_out,
                Deadline deadline) override {
-        if (finishes.empty() && begins.empty()) return;
-        const auto failed = guarded([&] {
-            std::vector<Call> calls;
-            std::vector<std::size_t> at_once;
-            std::vector<std::size_t> after;
-            calls.reserve(finishes.size() + begins.size());
-            for (const auto& one : finishes) calls.push_back(finish_call(names(), one));
-            for (std::size_t i = 0; i < begins.size(); ++i) {
-                if (std::ranges::binary_search(finishes, begins[i].trace_id, {}, &FinishRequest::trace_id)) {
-                    after.push_back(i);
-                    continue;
-                }
-                at_once.push_back(i);
-                calls.push_back(begin_call(names(), begins[i]));
-            }
-            auto replies = asking_.run(calls, deadline);
-            for (std::size_t i = 0; i < finishes.size(); ++i)
-                finished_out[i] = replies[i] ? finished(*replies[i], calls[i].arguments[0])
-                                             : Result<FinishOutcome>(std::move(replies[i]).error());
-            const auto take = [&](std::size_t i, const Call& call, Result<Reply>& reply) {
-                begun_out[i] = reply ? begun(*reply, begins[i], call.arguments[0])
-                                     : Result<BeginOutcome>(std::move(reply).error());
-            };
-            for (std::size_t i = 0; i < at_once.size(); ++i)
-                take(at_once[i], calls[finishes.size() + i], replies[finishes.size() + i]);
-            if (after.empty()) return;
-            calls.clear();
-            for (const std::size_t i : after) calls.push_back(begin_call(names(), begins[i]));
-            replies = asking_.run(calls, deadline);
-            for (std::size_t i = 0; i < after.size(); ++i) take(after[i], calls[i], replies[i]);
-        });
+        const auto failed =
+            guarded([&] { write_batch(asking_, names(), finishes, finished_out, begins, begun_out, deadline); });
         if (!failed) return;
         driver::fill(finished_out, *failed);
         driver::fill(begun_out, *failed);
@@ -79,7 +48,7 @@ public:
             for (const auto& one : in) calls.push_back(renew_call(names(), one));
             auto replies = asking_.run(calls, deadline);
             for (std::size_t i = 0; i < in.size(); ++i)
-                out[i] = replies[i] ? renewed(*replies[i], calls[i].arguments[0])
+                out[i] = replies[i] ? renewed(*replies[i], member_of(in[i].trace_id))
                                     : Result<RenewOutcome>(std::move(replies[i]).error());
         });
         if (failed) driver::fill(out, *failed);
@@ -111,10 +80,10 @@ public:
                           [&](const Answer& answer, std::string_view member) {
                               if (answer.code() != 1 || answer.size() != 3) return;
                               // A row that can't be read is moved like any other, but nobody may act on it.
-                              if (auto record = read_record(answer.at(2), member, answer.now()))
+                              if (auto record = read_record(answer.at(2).text, member, answer.now()))
                                   moved.push_back(*std::move(record));
                           }};
-        auto done = go_round(asking_, chore, shared_->rounds.recover, request.limit, deadline);
+        auto done = go_round(asking_, names(), chore, shared_->rounds.recover, request.limit, deadline);
         if (!done) return std::move(done).error();
         return moved;
     }
@@ -123,7 +92,7 @@ public:
         const Chore chore{[&](std::size_t bucket) { return names().expiries(bucket); },
                           [&](const std::string& member) { return clean_call(names(), member); },
                           [](const Answer&, std::string_view) {}};
-        return go_round(asking_, chore, shared_->rounds.clean, request.limit, deadline);
+        return go_round(asking_, names(), chore, shared_->rounds.clean, request.limit, deadline);
     }
 
     Result<Backlog> backlog(Deadline deadline) override {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "names.hpp"
 #include "nebis/store.hpp"
-#include "record.hpp"
 #include "redis_client/line.hpp"
 
 #include <atomic>

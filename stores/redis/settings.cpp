@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "redis_client/settings.hpp"
 
+#include "names.hpp"
 #include "nebis/redis_store.hpp"
 
 #include <utility>
@@ -23,6 +24,7 @@ void add_store_to(Drivers& drivers) {
         read.number("wait-replicas", replicas, 0, most_replicas);
         options.wait_replicas = static_cast<int>(replicas);
         read.millis("wait-timeout-millis", options.wait_timeout, longest_wait);
+        read.number("buckets", options.buckets, 0, records::most_buckets);
         if (read.fault()) return *read.fault();
         options.table = settings.table;
         return store(std::move(options));
@@ -40,6 +42,11 @@ void add_store_to(Drivers& drivers) {
         "wait-timeout-millis", "200", 1, longest_wait,
         "The longest wait for them. Too short: a busy replica fails requests. Too long: a replica "
         "that is gone costs each request this long."));
+    keys.push_back(driver::driver_number(
+        "buckets", "0", 0, records::most_buckets,
+        "Over how many slots of a Cluster the records are spread. 0: 256 in a Cluster, else 1. Too few: some nodes "
+        "stay "
+        "idle. Too many: a batch takes a script for each. A table keeps the number that it was begun with."));
     drivers.store_keys["redis"] = std::move(keys);
 }
 

@@ -46,10 +46,8 @@ public:
     StoreTraits traits() const noexcept override {
         StoreTraits traits;
         traits.one_commit_for_begin_and_finish = true;
-        // Redis reads 16 KB of a connection before it writes its file, which a durable one flushes each time: so a
-        // batch is what goes into that, and several connections share the flush.
-        traits.max_sessions = 4;
-        traits.batch_max = 16;
+        // Of 64 in flight one half is with Redis while this process sees to the other.
+        traits.batch_max = 32;
         return traits;
     }
 
@@ -73,7 +71,8 @@ public:
             for (const auto& connection : all)
                 if (auto kept = examine(*connection, deadline); !kept) return kept;
             // Each node of a Cluster has users of its own, and some of the buckets.
-            return try_rights(cluster ? records::bucket_count : 1, deadline);
+            if (auto tried = try_rights(cluster ? shared_->names.buckets() : 1, deadline); !tried) return tried;
+            return compare_buckets(deadline);
         } catch (const std::exception& thrown) {
             return no_resources(thrown);
         }
@@ -114,6 +113,21 @@ private:
         return {};
     }
 
+    /// With another number of buckets rows have other names: no record would be found, and each request run again.
+    Result<void> compare_buckets(Deadline deadline) {
+        auto kept =
+            records::Asking(make_line(shared_->servers)).run_one(records::layout_call(shared_->names), deadline);
+        // A full memory refuses it only where nothing stands yet.
+        if (!kept) return kept.error().code() == "redis-oom" ? Result<void>() : of_a_read(std::move(kept).error());
+        const std::string ours = std::to_string(shared_->names.buckets());
+        if (kept->text == ours) return {};
+        const std::string theirs = std::to_string(std::atoi(kept->text.substr(0, 3).c_str()));
+        return Error(ErrorKind::misconfigured, "the records of this table lie in another number of buckets",
+                     "it was begun with " + theirs + ", this instance has " + ours,
+                     "set `buckets: " + theirs + "`, or begin another `table`")
+            .with_code("redis-buckets");
+    }
+
     static Error lacks_right(std::string detail) {
         return Error(ErrorKind::misconfigured, "this user of Redis lacks a right", std::move(detail),
                      "see the README of this driver for the ACL it needs")
@@ -147,6 +161,10 @@ private:
             return Error(ErrorKind::misconfigured, "the clock of the Redis server stands before 2020",
                          connection.address().text(), "set it; let NTP keep it")
                 .with_code("redis-clock");
+        if (line_of(info->text, "arch_bits") == "32")
+            return Error(ErrorKind::misconfigured, "this Redis is a program of 32 bits", connection.address().text(),
+                         "its scripts can't count microseconds; use one of 64")
+                .with_code("redis-version");
         // An evicted row is a lost record: its request would run twice.
         const auto policy = line_of(info->text, "maxmemory_policy");
         if (line_of(info->text, "maxmemory") != "0" && policy != "noeviction")
@@ -201,9 +219,14 @@ Result<std::shared_ptr<Store>> store(StoreOptions options) {
         return Error(ErrorKind::misconfigured, "what to wait for can't be negative", {},
                      "set `wait-replicas` to 0 or more, `wait-timeout-millis` above 0")
             .with_code("redis-setting");
+    if (options.buckets > records::most_buckets)
+        return Error(ErrorKind::misconfigured, "too many buckets", {}, "`buckets` takes 1 to 256")
+            .with_code("redis-setting");
+    if (options.buckets == 0)
+        options.buckets = options.servers.topology == Topology::cluster ? records::most_buckets : 1;
     auto servers = Servers::make(options.servers);
     if (!servers) return std::move(servers).error();
-    records::Names names(std::move(options.servers.key_prefix), std::move(options.table));
+    records::Names names(options.servers.key_prefix, options.table, options.buckets);
     std::shared_ptr<Shared> shared(
         new Shared{*std::move(servers), std::move(names), {options.wait_replicas, options.wait_timeout}, {}});
     return std::shared_ptr<Store>(std::make_shared<RedisStore>(std::move(shared)));

@@ -19,8 +19,8 @@ constexpr std::size_t page = 64;
 /// Some neighbouring buckets, page by page.
 class Window {
 public:
-    Window(Asking& asking, const Chore& chore, std::size_t first, Deadline deadline)
-        : asking_(asking), chore_(chore), first_(first), deadline_(deadline) {}
+    Window(Asking& asking, const Names& names, const Chore& chore, std::size_t first, Deadline deadline)
+        : asking_(asking), names_(names), chore_(chore), first_(first), deadline_(deadline) {}
 
     /// Changes what is due in the next page of each, `limit` rows at most. Returns how many were changed.
     std::size_t turn_page(std::size_t limit) {
@@ -60,7 +60,7 @@ private:
     std::vector<Due> next_page(std::size_t limit) {
         const std::size_t per_bucket = std::min(page, limit);
         std::vector<Call> calls;
-        for (std::size_t i = 0; i < buckets_at_once; ++i)
+        for (std::size_t i = 0; i < std::min(buckets_at_once, names_.buckets()); ++i)
             calls.push_back(due_call(chore_.index(bucket(i)), passed_[i], per_bucket));
         std::vector<Due> due;
         auto pages = asking_.run(calls, deadline_);
@@ -75,7 +75,7 @@ private:
                     more_ = true;
                     break;
                 }
-                if (is_member_of(bucket(i), one.text))
+                if (names_.is_member_of(bucket(i), one.text))
                     due.push_back({i, std::move(one.text)});
                 else
                     ++passed_[i];  // somebody else's
@@ -83,9 +83,10 @@ private:
         }
         return due;
     }
-    std::size_t bucket(std::size_t place) const noexcept { return (first_ + place) % bucket_count; }
+    std::size_t bucket(std::size_t place) const noexcept { return (first_ + place) % names_.buckets(); }
 
     Asking& asking_;
+    const Names& names_;
     const Chore& chore_;
     const std::size_t first_;
     const Deadline deadline_;
@@ -96,20 +97,20 @@ private:
 
 }  // namespace
 
-Result<std::size_t> go_round(Asking& asking, const Chore& chore, std::atomic<std::size_t>& next, std::size_t limit,
-                             Deadline deadline) {
+Result<std::size_t> go_round(Asking& asking, const Names& names, const Chore& chore, std::atomic<std::size_t>& next,
+                             std::size_t limit, Deadline deadline) {
     std::size_t changed = 0;
     std::optional<Error> fault;
     const auto failed = guarded([&] {
         const std::size_t first = next.load();
-        for (std::size_t at = 0; at < bucket_count && changed < limit; at += buckets_at_once) {
-            Window window(asking, chore, first + at, deadline);
+        for (std::size_t at = 0; at < names.buckets() && changed < limit; at += buckets_at_once) {
+            Window window(asking, names, chore, first + at, deadline);
             do {
                 if (std::chrono::steady_clock::now() >= deadline) return;
                 changed += window.turn_page(limit - changed);
             } while (!window.fault() && window.more() && changed < limit);
             if (!window.fault() && window.more()) return;  // here the next call goes on
-            next = (first + at + buckets_at_once) % bucket_count;
+            next = (first + at + buckets_at_once) % names.buckets();
             if (!window.fault()) continue;
             fault = std::move(window.fault());
             // A spoilt index must not keep other buckets from their turn; a server that is gone is gone for all.

@@ -3,6 +3,7 @@
 
 #include "answers.hpp"
 #include "asking.hpp"
+#include "names.hpp"
 
 #include <atomic>
 #include <functional>
@@ -21,7 +22,7 @@ struct Chore {
 
 /// Each bucket once at most, from `next` on, until `limit` rows were changed or the deadline is near. Returns how many
 /// were; `next` is where the following call goes on, so that a bucket with much to do doesn't starve the others.
-Result<std::size_t> go_round(Asking& asking, const Chore& chore, std::atomic<std::size_t>& next, std::size_t limit,
-                             Deadline deadline);
+Result<std::size_t> go_round(Asking& asking, const Names& names, const Chore& chore, std::atomic<std::size_t>& next,
+                             std::size_t limit, Deadline deadline);
 
 }  // namespace nebis::redis::records

@@ -1,92 +1,105 @@
--- KEYS row, leases, expiries, floor, unknowns. ARGV member, trace id, operation, owner, request hash, status, lease,
--- retention, retention of UNKNOWN, flags (take over a lease, take over UNKNOWN, lapse), not after, instance,
--- snapshot, grace. Times in ms.
+-- KEYS leases, expiries, floor, unknowns, then rows. ARGV for each row: what is asked (times in ms), and the row behind
+-- its state. Returns an answer for each row, 0 for the usual one, and then that.
 -- 0 acquired: version, attempts, took over, counts as new. 1 in progress: version, attempts, owner, rest.
--- 2 mismatch: version, attempts. 3 finished, 4 unknown, 5 other scheme: the row. 6 late. 7 damaged: why. `now` is
--- always second.
+-- 2 mismatch: version, attempts. 3 finished, 4 unknown, 5 other scheme: the row. 6 late. 7 damaged: why. 8 ask again.
+-- `now` is always second.
+local leases, expiries, floor_key, unknowns = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local now, micros = clock()
-local not_after = tonumber(ARGV[11])
-if not_after ~= 0 and now > not_after then return { 6, now } end
-local row, why = read(KEYS[1], ARGV[2])
-if why then return damaged(now, why) end
-local new, took_over, lapses = not row, 0, false
-if row then
-    local refusal
-    if is_final(row.status) and row.expire <= now then
-        new = true
-    elseif string.byte(row.hash) ~= string.byte(ARGV[5]) then
-        refusal = 5
-    elseif row.hash ~= ARGV[5] then
-        refusal = 2
-    elseif row.status == 0 then
-        if lease_end(row) > now then
-            refusal = 1
-        elseif string.sub(ARGV[10], 1, 1) == '1' then
-            took_over = 1
-        elseif string.sub(ARGV[10], 3, 3) == '1' then
-            refusal, lapses = 4, true
-        else
-            refusal = 1
-        end
-    elseif row.status == 4 then
-        local kept = tonumber(ARGV[9])
-        if string.sub(ARGV[10], 2, 2) == '1' or (kept > 0 and row.expire + kept <= now) then
-            took_over = 1
-        else
-            refusal = 4
-        end
-    elseif row.status ~= 2 then
-        refusal = 3
-    end
-    if lapses then
-        local fault = index(KEYS[2], nil, ARGV[1])
-        if fault then return damaged(now, fault) end
-        redis.call('HSET', KEYS[1], 'status', '4', 'update_time', written(now))
-    end
-    -- One that lapses here, and one that was UNKNOWN before this index was kept.
-    if refusal == 4 then note_unknown(KEYS[5], ARGV[1], row) end
-    if refusal == 1 then
-        return { 1, now, row.version, row.attempts, row.owner, math.max(row.lease - now, 0) }
-    elseif refusal == 2 then
-        return { 2, now, row.version, row.attempts }
-    elseif refusal then
-        return { refusal, now, redis.call('HGETALL', KEYS[1]) }
-    end
-end
+
 -- The floor is the greatest version that was ever given out in this bucket: tokens grow over whatever takes rows
 -- away, and over a clock that steps back.
-local floor, unreadable = redis.pcall('GET', KEYS[4]), 'the version floor of its bucket can\'t be read'
-local spoilt = fault_of(floor, unreadable) or (floor and not whole(floor, 1, greatest) and unreadable)
-if spoilt then return damaged(now, spoilt) end
-local version = math.max(micros, (row and row.version or 0) + 1, (floor and tonumber(floor) or 0) + 1)
-local attempts = new and 1 or row.attempts + 1
-if version > greatest or attempts > most_attempts then return damaged(now, 'its version or attempts can\'t grow') end
-local marked = ARGV[6] == '5'
-local lease = marked and 0 or now + tonumber(ARGV[7])
-local expire = math.max(now + tonumber(ARGV[8]), lease)
+local floor, no_floor = try('GET', floor_key) or '0', nil
+if type(floor) ~= 'string' or not string.find(floor, '^%d+$') then
+    local unreadable = 'the version floor of its bucket can\'t be read'
+    floor, no_floor = 0, fault_of(floor, unreadable) or unreadable
+end
+local least = max(micros, floor + 1)
+
+-- The answer if the key can't be had; else nothing, and whether it is taken from somebody who hadn't finished.
+local lapsing = {}
+local function refusal(i, row, hash, unknown_retention, take_over_lease, take_over_unknown, may_lapse)
+    local key = KEYS[4 + i]
+    if string.byte(row.hash) ~= string.byte(hash) then return with_row(5, now, key) end
+    if row.hash ~= hash then return { 2, now, row.version, row.attempts } end
+    if row.status == 2 then return nil, 0 end
+    if row.status == 0 then
+        local over = lease_end(row) <= now
+        if over and take_over_lease == 1 then return nil, 1 end
+        if over and may_lapse == 1 then add(lapsing, i) end
+        return { 1, now, row.version, row.attempts, row.owner, max(row.lease - now, 0) }
+    end
+    if row.status ~= 4 then return with_row(3, now, key) end
+    if take_over_unknown == 1 or (unknown_retention > 0 and row.expire + unknown_retention <= now) then return nil, 1 end
+    note_unknown(unknowns, row) -- that index may have been lost
+    return with_row(4, now, key)
+end
+
+local answers, taken, rows, highest = {}, {}, {}, least
+local leased, marked, unleased, unmarked, settled, ends = {}, {}, {}, {}, {}, {}
+local all_new = call('EXISTS', unpack(KEYS, 5)) == 0
+
+local function decide(i)
+    local key, asker = KEYS[4 + i], ARGV[2 * i]
+    local status, lease, retention, unknown_retention, not_after, take_over_lease, take_over_unknown, may_lapse =
+        unpack_from('>BI8I8I8i8BBB', ARGV[2 * i - 1])
+    if not_after ~= 0 and now > not_after then return { 6, now } end
+    local row, why
+    if not all_new then row, why = read(key) end
+    if why then return damaged(now, why) end
+    local answer, version, attempts, create = 0, least, 1, now
+    if row then
+        local took_over, new = 0, is_final(row.status) and row.expire <= now
+        if not new then
+            local _, hash = unpack_from(asker_layout, asker)
+            answer, took_over = refusal(i, row, hash, unknown_retention, take_over_lease, take_over_unknown, may_lapse)
+            if answer then return answer end
+            attempts, create = row.attempts + 1, row.create
+        end
+        version = max(least, row.version + 1)
+        answer = { 0, now, version, attempts, took_over, new and 1 or 0 }
+    end
+    if no_floor then return damaged(now, no_floor) end
+    if version > greatest or attempts > most_attempts then return damaged(now, 'its version or attempts can\'t grow') end
+    lease = status == 5 and 0 or now + lease
+    local member, expire = member_of(key), max(now + retention, lease)
+    if status == 5 then
+        add(marked, written(expire), member)
+        add(ends, key, written(expire + grace))
+    else
+        add(leased, written(lease), member)
+    end
+    if row then
+        add(status == 5 and unleased or unmarked, member)
+        if row.status == 4 then add(settled, member) end
+        highest = max(highest, version)
+    end
+    add(rows, key, pack(state_layout, format, status, version, attempts, lease, expire, now, create) .. asker)
+    add(taken, i)
+    return answer
+end
+
 -- Only here memory may refuse: so the first write is one that can be refused.
-local fault
-if marked then
-    fault = index(nil, KEYS[3], ARGV[1], expire) or (row and index(KEYS[2], nil, ARGV[1]))
-else
-    fault = index(nil, KEYS[2], ARGV[1], lease) or (row and index(KEYS[3], nil, ARGV[1]))
+local function write()
+    local fault = index('ZCARD', leases) or index('ZCARD', expiries) or index_all('ZADD', leases, leased)
+        or index_all('ZADD', expiries, marked) or index_all('ZREM', leases, unleased) or index_all('ZREM', expiries, unmarked)
+    if fault then return fault end
+    call('SET', floor_key, written(highest))
+    call('MSET', unpack(rows))
+    for at = 1, #ends, 2 do call('PEXPIREAT', ends[at], ends[at + 1]) end
+    index_all('ZREM', unknowns, settled)
 end
-if fault then return damaged(now, fault) end
-local token, time = written(version), written(now)
-redis.call('SET', KEYS[4], token)
--- Redis keeps a hash of short values as a list, which takes longer to read: the time of a refusal would tell whether
--- the first answer was short. One value beyond hash-max-listpack-value, written over at once, makes each row a table.
-local wide = marked and ARGV[13] == '' and '' or ARGV[1] .. '.'
-redis.call('HSET', KEYS[1], 'instance', wide, 'instance', ARGV[12], 'trace_id', ARGV[2], 'biz_type', ARGV[3],
-    'status', ARGV[6], 'version', token, 'owner', ARGV[4], 'attempts', written(attempts), 'request_hash', ARGV[5],
-    'lease_expire_time', written(lease), 'expire_time', written(expire), 'update_time', time)
-if new then redis.call('HSET', KEYS[1], 'create_time', time) end
-if row and row.status == 4 then forget_unknown(KEYS[5], ARGV[1]) end
-if row then redis.call('HDEL', KEYS[1], 'outcome_ref', 'request_body', 'response_body') end
-if ARGV[13] ~= '' then redis.call('HSET', KEYS[1], 'request_body', ARGV[13]) end
-if marked then
-    redis.call('PEXPIREAT', KEYS[1], written(expire + tonumber(ARGV[14])))
-elseif row then
-    redis.call('PERSIST', KEYS[1])
+
+for i = 1, #KEYS - 4 do answers[i] = decide(i) end
+local fault = taken[1] and write()
+-- A full memory still replays; any other refusal is for all.
+if type(fault) == 'table' and not string.find(fault.err, '^OOM') then return fault end
+if fault then
+    for _, i in ipairs(taken) do answers[i] = damaged(now, fault) end
 end
-return { 0, now, version, attempts, took_over, row and new and 1 or 0 }
+for _, i in ipairs(lapsing) do
+    local key = KEYS[4 + i]
+    fault = lapse(key, leases, unknowns, (read(key)), now)
+    answers[i] = fault and damaged(now, fault) or with_row(4, now, key)
+end
+add(answers, { 0, now, least, 1, 0, 0 })
+return answers

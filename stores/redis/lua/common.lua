@@ -1,24 +1,29 @@
 -- SPDX-License-Identifier: Apache-2.0
--- What the scripts share; stands before each of them. One script decides one row, by the rules of
+-- What the scripts share; stands before each of them. A script decides rows by the rules of
 -- src/runtime/row_rules.hpp, and touches nothing but its KEYS, which all lie in one bucket.
 -- Status: 0 PROCESSING, 1 SUCCESS, 2 FAIL, 3 REJECTED, 4 UNKNOWN, 5 MARKED.
+local call, try, pack, unpack_from, sub, max = redis.call, redis.pcall, struct.pack, struct.unpack, string.sub, math.max
 local greatest = 9007199253740991 -- Lua's numbers are exact below 2^53; what lies near it isn't a clock of ours
 local most_attempts = 4294967294
+local grace = 86400000 -- a final row that clean-up didn't fetch goes by itself, so long after its retention
+
+-- The head of a row, as row.hpp describes it: its state, and who asked for what.
+local format, state_layout, asker_layout = 1, '>BBI8I4I8I8I8I8', '>c16c33c64I4I4I4'
+local head_layout, head_bytes = state_layout .. asker_layout, 171
 
 local function clock()
-    local time = redis.call('TIME')
-    local seconds, micros = tonumber(time[1]), tonumber(time[2])
-    return seconds * 1000 + math.floor(micros / 1000), seconds * 1000000 + micros
+    local time = call('TIME')
+    local micros = time[1] * 1000000 + time[2]
+    return math.floor(micros / 1000), micros
 end
 
-local function written(number) return string.format('%.0f', number) end
-
-local function whole(text, least, most)
-    if type(text) ~= 'string' or #text > 16 or not string.find(text, '^%d+$') then return nil end
-    local number = tonumber(text)
-    if number < least or number > most then return nil end
-    return number
+local last_number, last_digits -- the rows of a batch have the same times
+local function written(number)
+    if number ~= last_number then last_number, last_digits = number, string.format('%d', number) end
+    return last_digits
 end
+
+local function member_of(key) return sub(key, -64) end
 
 local function damaged(now, why)
     if type(why) == 'table' then return why end -- the server's own error
@@ -32,35 +37,50 @@ local function fault_of(reply, wrong)
     return string.find(reply.err, '^WRONGTYPE') and wrong or reply
 end
 
--- The columns that decide; nothing when there is no row; nil and why when it can't be trusted.
-local function read(key, trace_id)
-    local got = redis.pcall('HMGET', key, 'trace_id', 'status', 'version', 'owner', 'attempts', 'request_hash',
-        'lease_expire_time', 'expire_time', 'update_time', 'create_time', 'instance')
-    local fault = fault_of(got, 'it is no hash')
-    if fault then return nil, fault end
-    if not got[1] and not got[2] and redis.call('EXISTS', key) == 0 then return nil end
-    local row = {
-        status = whole(got[2], 0, 5),
-        version = whole(got[3], 1, greatest),
-        owner = got[4],
-        attempts = whole(got[5], 1, most_attempts),
-        hash = got[6],
-        lease = whole(got[7], 0, greatest),
-        expire = whole(got[8], 0, greatest),
-        update = whole(got[9], 0, greatest),
-        instance = got[11],
-    }
-    if not got[1] or (trace_id and got[1] ~= trace_id) then return nil, 'it is of another key' end
-    if not row.status then return nil, 'unknown status' end
-    if not row.version then return nil, 'impossible version' end
-    if not row.owner or #row.owner ~= 16 then return nil, 'no owner' end
-    if not row.attempts then return nil, 'impossible number of attempts' end
-    if not row.hash or #row.hash ~= 33 then return nil, 'no request hash' end
-    if not row.lease or not row.expire or not row.update or not whole(got[10], 0, greatest) then
-        return nil, 'impossible time'
-    end
-    if not row.instance then return nil, 'no instance' end
+-- The columns that decide; nil and why when they can't be trusted. They last until the next row is read: a table for
+-- each would cost more than its commands.
+local head = {}
+local function head_of(text, key)
+    if #text < head_bytes then return nil, 'it is cut short' end
+    local row, found = head, nil
+    found, row.status, row.version, row.attempts, row.lease, row.expire, row.update, row.create, row.owner, row.hash,
+        row.member, row.request, row.outcome_ref, row.response = unpack_from(head_layout, text)
+    if found ~= format then return nil, 'unknown format' end
+    if row.member ~= member_of(key) then return nil, 'it is of another key' end
+    if row.status > 5 then return nil, 'unknown status' end
+    if row.version < 1 or row.version > greatest then return nil, 'impossible version' end
+    if row.attempts < 1 or row.attempts > most_attempts then return nil, 'impossible number of attempts' end
+    if max(row.lease, row.expire, row.update, row.create) > greatest then return nil, 'impossible time' end
     return row
+end
+
+local function packed(row)
+    return pack(head_layout, format, row.status, row.version, row.attempts, row.lease, row.expire, row.update,
+        row.create, row.owner, row.hash, row.member, row.request, row.outcome_ref, row.response)
+end
+
+-- The head alone: who asks with another request must not wait longer for a longer answer. Nothing when there is no row.
+local function read(key)
+    local text = try('GETRANGE', key, '0', written(head_bytes - 1))
+    if type(text) ~= 'string' then return nil, fault_of(text, 'it is no string') end
+    if text == '' and call('EXISTS', key) == 0 then return nil end
+    return head_of(text, key)
+end
+
+-- Operation and instance, which stand behind the head; nothing when they can't be read.
+local function names_in(key)
+    local text = call('GETRANGE', key, written(head_bytes), written(head_bytes + 2047))
+    local whole, operation, instance = pcall(unpack_from, '>I4c0I4c0', text)
+    if whole then return operation, instance end
+end
+
+-- An answer with a whole row in it; or 8, ask again, once the reply is long enough.
+local room = 1048576
+local function with_row(code, now, key)
+    if room <= 0 then return { 8, now } end
+    local text = call('GET', key)
+    room = room - #text
+    return { code, now, text }
 end
 
 local function is_final(status) return status ~= 0 and status ~= 4 end
@@ -72,18 +92,24 @@ local function lease_end(row)
     return greatest
 end
 
--- `unknowns` says who waits for a word, by when his attempt began. It is there to be counted alone: no fault of it stops
--- a script. Behind the first write, for a full memory refuses that.
-local function note_unknown(unknowns, member, row) redis.pcall('ZADD', unknowns, written(row.version), member) end
-local function forget_unknown(unknowns, member) redis.pcall('ZREM', unknowns, member) end
+local function add(list, first, second)
+    local size = #list
+    list[size + 1], list[size + 2] = first, second
+end
 
--- The index first, the row last: a row that is in no index would never be recovered. What is taken out goes
--- before what is put in, for a full memory refuses a script only until its first write. Returns an error, and has
--- changed nothing then.
-local function index(remove, add, member, score)
-    local wrong, fault = 'an index of its bucket is no sorted set', nil
-    if remove and add and remove ~= add then fault = fault_of(redis.pcall('ZCARD', add), wrong) end
-    if not fault and remove then fault = fault_of(redis.pcall('ZREM', remove, member), wrong) end
-    if not fault and add then fault = fault_of(redis.pcall('ZADD', add, written(score), member), wrong) end
-    return fault
+-- The index first, the row last: a row that is in no index would never be recovered. A full memory refuses a script
+-- only until its first write, and never a ZREM. Returns an error, and has changed nothing then.
+local function index(command, key, ...) return fault_of(try(command, key, ...), 'an index of its bucket is no sorted set') end
+local function index_all(command, key, list) return list[1] and index(command, key, unpack(list)) end
+
+-- `unknowns` says who waits for a word, by when his attempt began. It is there to be counted alone: no fault of it stops
+-- a script.
+local function note_unknown(unknowns, row) index('ZADD', unknowns, written(row.version), row.member) end
+
+local function lapse(key, leases, unknowns, row, now)
+    local fault = index('ZREM', leases, row.member)
+    if fault then return fault end
+    row.status, row.update = 4, now
+    call('SETRANGE', key, '0', packed(row))
+    note_unknown(unknowns, row)
 end

@@ -1,44 +1,58 @@
--- KEYS row, leases, expiries, unknowns. ARGV member, trace id, version, owner, status, from (PROCESSING, UNKNOWN, MARKED),
--- retention, outcome_ref, new owner, grace, response.
--- 1 applied. 0 not: the row, if there is one. 7 damaged: why.
+-- KEYS leases, expiries, unknowns, then rows. ARGV for each row: what is asked (times in ms), and how the row ends: an
+-- outcome_ref, if there is a new one, and the response. Returns an answer for each row, 0 for the usual one, and then that.
+-- 1 applied. 0 not: the row, if there is one. 7 damaged: why. 8 ask again.
+local leases, expiries, unknowns = KEYS[1], KEYS[2], KEYS[3]
 local now = clock()
-local row, why = read(KEYS[1], ARGV[2])
-if why then return damaged(now, why) end
-if not row then return { 0, now } end
-local from = row.status == 0 and 1 or row.status == 4 and 2 or row.status == 5 and 3 or 4
-if written(row.version) ~= ARGV[3] or row.owner ~= ARGV[4] or string.sub(ARGV[6], from, from) ~= '1' then
-    return { 0, now, redis.call('HGETALL', KEYS[1]) }
+local texts = call('MGET', unpack(KEYS, 4))
+local spoilt = index('ZCARD', leases) or index('ZCARD', expiries)
+local answers, rows, ends = {}, {}, {}
+local unleased, unexpired, leased, expiring, unknown, settled = {}, {}, {}, {}, {}, {}
+
+local function decide(i)
+    local key, text = KEYS[3 + i], texts[i]
+    if not text then return call('EXISTS', key) == 0 and { 0, now } or damaged(now, 'it is no string') end
+    local row, why = head_of(text, key)
+    if why then return damaged(now, why) end
+    local kept = head_bytes + row.request
+    if #text ~= kept + row.outcome_ref + row.response then return damaged(now, 'it is of another length than it says') end
+    local version, owner, new_owner, status, retention, outcome_ref, from_processing, from_unknown, from_marked =
+        unpack_from('>I8c16c16BI8I4BBB', ARGV[2 * i - 1])
+    local was = row.status
+    local from = was == 0 and from_processing or was == 4 and from_unknown or was == 5 and from_marked
+    if row.version ~= version or row.owner ~= owner or from ~= 1 then return with_row(0, now, key) end
+    if spoilt then return damaged(now, spoilt) end
+    row.status, row.owner, row.update = status, new_owner, now
+    if status ~= 0 then row.lease = now end
+    row.expire = max(now + retention, row.lease)
+    if outcome_ref > 0 then row.outcome_ref = outcome_ref else kept = kept + row.outcome_ref end
+    row.response = #ARGV[2 * i] - outcome_ref
+    add(unleased, row.member)
+    if is_final(status) then
+        add(expiring, written(row.expire), row.member)
+        ends[i] = row.expire + grace
+    else
+        add(unexpired, row.member)
+        if status == 0 then add(leased, written(lease_end(row)), row.member) end
+        if status == 4 then add(unknown, written(row.version), row.member) end
+    end
+    if was == 4 then add(settled, row.member) end
+    rows[i] = packed(row) .. sub(text, head_bytes + 1, kept) .. ARGV[2 * i]
+    return 0
 end
-local status = tonumber(ARGV[5])
-local lease = status == 0 and row.lease or now
-local expire = math.max(now + tonumber(ARGV[7]), lease)
--- Each begins with taking out, so that a result is kept also when memory is full.
-local fault
-if status == 0 then
-    fault = index(KEYS[3], KEYS[2], ARGV[1], lease_end({ lease = lease, expire = expire }))
-elseif status == 4 then
-    fault = index(KEYS[2], nil, ARGV[1]) or index(KEYS[3], nil, ARGV[1])
-else
-    fault = index(KEYS[2], KEYS[3], ARGV[1], expire)
+
+for i = 1, #texts do answers[i] = decide(i) end
+-- It begins with taking out, so that a result is kept also when memory is full.
+local fault = index_all('ZREM', leases, unleased) or index_all('ZREM', expiries, unexpired)
+    or index_all('ZADD', leases, leased) or index_all('ZADD', expiries, expiring)
+if fault then return fault end
+for i = 1, #texts do
+    if ends[i] then
+        call('SET', KEYS[3 + i], rows[i], 'PXAT', written(ends[i]))
+    elseif rows[i] then
+        call('SET', KEYS[3 + i], rows[i])
+    end
 end
-if fault then return damaged(now, fault) end
-redis.call('HSET', KEYS[1], 'status', ARGV[5], 'lease_expire_time', written(lease), 'expire_time', written(expire),
-    'update_time', written(now))
-if status == 4 then
-    note_unknown(KEYS[4], ARGV[1], row)
-elseif row.status == 4 then
-    forget_unknown(KEYS[4], ARGV[1])
-end
-if ARGV[9] ~= '' then redis.call('HSET', KEYS[1], 'owner', ARGV[9]) end
-if ARGV[8] ~= '' then redis.call('HSET', KEYS[1], 'outcome_ref', ARGV[8]) end
-if ARGV[11] ~= '' then
-    redis.call('HSET', KEYS[1], 'response_body', ARGV[11])
-else
-    redis.call('HDEL', KEYS[1], 'response_body')
-end
-if is_final(status) then
-    redis.call('PEXPIREAT', KEYS[1], written(expire + tonumber(ARGV[10])))
-else
-    redis.call('PERSIST', KEYS[1])
-end
-return { 1, now }
+index_all('ZREM', unknowns, settled)
+index_all('ZADD', unknowns, unknown)
+add(answers, { 1, now })
+return answers

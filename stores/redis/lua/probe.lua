@@ -4,10 +4,9 @@ local time = redis.pcall('TIME')
 if time.err then return { 'TIME', time.err } end
 local now = written(clock())
 for _, command in ipairs({
-    { 'GET', KEYS[1] }, { 'EXISTS', KEYS[1] }, { 'SET', KEYS[1], now }, { 'DEL', KEYS[1] },
-    { 'HSET', KEYS[1], 'field', now }, { 'HGET', KEYS[1], 'field' }, { 'HMGET', KEYS[1], 'field' },
-    { 'HGETALL', KEYS[1] }, { 'HDEL', KEYS[1], 'nothing' }, { 'PEXPIREAT', KEYS[1], written(clock() + 60000) },
-    { 'PERSIST', KEYS[1] }, { 'DEL', KEYS[1] }, { 'ZADD', KEYS[1], now, 'member' }, { 'ZCARD', KEYS[1] },
+    { 'GET', KEYS[1] }, { 'EXISTS', KEYS[1] }, { 'SET', KEYS[1], now }, { 'MSET', KEYS[1], now }, { 'MGET', KEYS[1] },
+    { 'GETRANGE', KEYS[1], '0', '1' }, { 'SETRANGE', KEYS[1], '0', now }, { 'PEXPIREAT', KEYS[1], written(clock() + 60000) },
+    { 'DEL', KEYS[1] }, { 'ZADD', KEYS[1], now, 'member' }, { 'ZCARD', KEYS[1] },
     { 'ZRANGEBYSCORE', KEYS[1], '-inf', now, 'LIMIT', '0', '1' }, { 'ZREM', KEYS[1], 'member' },
 }) do
     local reply = redis.pcall(unpack(command))

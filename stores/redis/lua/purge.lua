@@ -1,9 +1,8 @@
--- KEYS row, leases, expiries, unknowns. ARGV member, version. 1: it was there, and is gone.
+-- KEYS row, leases, expiries, unknowns. ARGV version. 1: it was there, and is gone. 7 damaged: why.
 local now = clock()
-local version = redis.pcall('HGET', KEYS[1], 'version')
-local fault = fault_of(version, 'it is no hash')
-if fault then return damaged(now, fault) end
-if version ~= ARGV[2] then return { 0, now } end
-for i = 2, 4 do redis.pcall('ZREM', KEYS[i], ARGV[1]) end
-redis.call('DEL', KEYS[1])
+local row, why = read(KEYS[1])
+if why then return damaged(now, why) end
+if not row or written(row.version) ~= ARGV[1] then return { 0, now } end
+for i = 2, 4 do index('ZREM', KEYS[i], row.member) end
+call('DEL', KEYS[1])
 return { 1, now }

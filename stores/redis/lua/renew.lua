@@ -1,14 +1,14 @@
--- KEYS row, leases. ARGV member, trace id, version, owner, lease, ask.
+-- KEYS row, leases. ARGV version, owner, lease, ask.
 -- 1 renewed, 0 lost, 7 damaged: why.
 local now = clock()
-local row, why = read(KEYS[1], ARGV[2])
+local row, why = read(KEYS[1])
 if why then return damaged(now, why) end
-if not row or written(row.version) ~= ARGV[3] or row.owner ~= ARGV[4] then return { 0, now } end
-local ask = ARGV[6] == '1'
+if not row or written(row.version) ~= ARGV[1] or row.owner ~= ARGV[2] then return { 0, now } end
+local ask = ARGV[4] == '1'
 if ask and (row.status ~= 4 or row.lease > now) or not ask and row.status ~= 0 then return { 0, now } end
-local lease = now + tonumber(ARGV[5])
-local fault = index(KEYS[2], not ask and KEYS[2] or nil, ARGV[1], lease)
+row.lease, row.update = now + ARGV[3], now
+row.expire = max(row.expire, row.lease)
+local fault = index('ZREM', KEYS[2], row.member) or (not ask and index('ZADD', KEYS[2], written(row.lease), row.member))
 if fault then return damaged(now, fault) end
-redis.call('HSET', KEYS[1], 'lease_expire_time', written(lease), 'expire_time',
-    written(math.max(row.expire, lease)), 'update_time', written(now))
+call('SETRANGE', KEYS[1], '0', packed(row))
 return { 1, now }

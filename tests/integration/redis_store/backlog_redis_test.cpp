@@ -16,18 +16,25 @@ using nebis::test::acquired;
 using nebis::test::begin_of;
 using nebis::test::finish_of;
 using nebis::test::is;
+using nebis::test::overwrite;
 using nebis::test::RedisServer;
 using nebis::test::soon;
 using nebis::test::Table;
 using std::chrono::milliseconds;
+namespace column = nebis::test::column;
 using Kind = BeginOutcome::Kind;
 
 constexpr const char* key = "k";
 
-class RedisStoreBacklog : public testing::Test {
+/// By the number of buckets.
+class RedisStoreBacklog : public testing::TestWithParam<std::size_t> {
 protected:
     RedisServer server;
-    Table table{server};
+    Table table{[this] {
+        auto options = nebis::test::store_at(server.address());
+        options.buckets = GetParam();
+        return options;
+    }()};
 
     Result<Backlog> backlog() const { return dynamic_cast<BacklogCensus&>(table.session()).backlog(soon()); }
     std::size_t open(RecordStatus status) const {
@@ -65,7 +72,7 @@ protected:
     void gone(std::uint64_t version) const { EXPECT_TRUE(table.session().purge(key, version, soon()).value()); }
 };
 
-TEST_F(RedisStoreBacklog, each_way_into_UNKNOWN_and_out_of_it_is_counted) {
+TEST_P(RedisStoreBacklog, each_way_into_UNKNOWN_and_out_of_it_is_counted) {
     std::uint64_t version = recovered();
     EXPECT_EQ(unknown(), 1U) << "recovery";
     EXPECT_EQ(open(RecordStatus::processing), 0U);
@@ -96,26 +103,26 @@ TEST_F(RedisStoreBacklog, each_way_into_UNKNOWN_and_out_of_it_is_counted) {
     std::this_thread::sleep_for(milliseconds(3));
     const auto forgotten = begin(3, [](BeginRequest& one) { one.unknown_retention_millis = 1; });
     EXPECT_TRUE(is(forgotten, Kind::unknown)) << "its own retention lasts still";
-    server.ask({"HSET", table.row(key), "expire_time", "1"});
+    overwrite(server, table.row(key), column::expire, 1);
     ASSERT_TRUE(acquired(begin(3, [](BeginRequest& one) { one.unknown_retention_millis = 1; })));
     EXPECT_EQ(unknown(), 0U) << "one that was forgotten after `unknown-retention`";
     EXPECT_EQ(indexed(), 0);
 }
 
-TEST_F(RedisStoreBacklog, an_index_that_is_wrong_stops_nobody_and_mends_itself) {
+TEST_P(RedisStoreBacklog, an_index_that_is_wrong_stops_nobody_and_mends_itself) {
     const std::string index = table.unknowns(key);
     std::uint64_t version = recovered();
     server.ask({"DEL", index});
-    EXPECT_EQ(unknown(), 0U) << "as for a row that was UNKNOWN before the index was kept";
+    EXPECT_EQ(unknown(), 0U) << "as for a row whose index was lost";
     EXPECT_TRUE(is(table.begin(key, 2), Kind::unknown));
     EXPECT_EQ(unknown(), 1U) << "until its key is asked for";
 
-    server.ask({"HSET", table.row(key), "status", "0"});
+    overwrite(server, table.row(key), column::status, 0);
     EXPECT_EQ(unknown(), 0U) << "taken further by somebody who doesn't know the index";
     EXPECT_EQ(indexed(), 0);
-    server.ask({"HSET", table.row(key), "status", "4"});
+    overwrite(server, table.row(key), column::status, 4);
     EXPECT_TRUE(is(table.begin(key, 2), Kind::unknown));
-    server.ask({"HSET", table.row(key), "version", "rubbish"});
+    overwrite(server, table.row(key), column::version, 0);
     EXPECT_EQ(unknown(), 0U) << "a row that can't be trusted";
     EXPECT_EQ(indexed(), 1) << "may be mended";
     server.ask({"DEL", table.row(key)});
@@ -134,22 +141,23 @@ TEST_F(RedisStoreBacklog, an_index_that_is_wrong_stops_nobody_and_mends_itself) 
     EXPECT_TRUE(finish(version, RecordStatus::success));
 }
 
-TEST_F(RedisStoreBacklog, an_incident_is_counted_up_to_the_bound_and_its_oldest_is_among_them) {
+TEST_P(RedisStoreBacklog, an_incident_is_counted_up_to_the_bound_and_its_oldest_is_among_them) {
     const std::uint64_t version = recovered();
     // Younger copies of that row, in all buckets.
     const std::string later = std::to_string(version + 1'000'000);
     const auto copy = [&](const std::string& first, const std::string& last) {
         server.ask({"EVAL", R"lua(
-            local row = redis.call('HGETALL', KEYS[1])
+            local row = redis.call('GET', KEYS[1])
             for i = ARGV[3], ARGV[4] do
                 local member = redis.sha1hex(i) .. string.rep('0', 24)
-                local bucket = ':{' .. ARGV[1] .. ':' .. string.sub(member, 1, 2) .. '}'
+                local bucket = ':{' .. ARGV[1] .. ':' .. string.format('%02x}', tonumber(member:sub(1, 2), 16) % ARGV[5])
                 local name = 'idempotent:row' .. bucket .. ':' .. member
-                redis.call('HSET', name, unpack(row))
-                redis.call('HSET', name, 'version', ARGV[2])
+                redis.call('SET', name, row)
+                redis.call('SETRANGE', name, 2, struct.pack('>I8', ARGV[2]))
+                redis.call('SETRANGE', name, 95, member)
                 redis.call('ZADD', 'idempotent:unknowns' .. bucket, ARGV[2], member)
             end)lua",
-                    "1", table.row(key), table.name(), later, first, last});
+                    "1", table.row(key), table.name(), later, first, last, std::to_string(GetParam())});
     };
     const auto expect = [&](std::size_t records) {
         const auto before = std::chrono::system_clock::now().time_since_epoch();
@@ -165,5 +173,7 @@ TEST_F(RedisStoreBacklog, an_incident_is_counted_up_to_the_bound_and_its_oldest_
     copy("10000", "10999");
     expect(BacklogCensus::most_rows);
 }
+
+INSTANTIATE_TEST_SUITE_P(Buckets, RedisStoreBacklog, testing::Values(1, 7, 256), testing::PrintToStringParamName());
 
 }  // namespace

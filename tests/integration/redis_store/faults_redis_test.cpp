@@ -120,6 +120,8 @@ TEST(RedisStoreFaults, a_full_memory_refuses_what_is_new_and_keeps_every_result)
         EXPECT_EQ(one.error().kind(), ErrorKind::overloaded) << one.error().text();
         EXPECT_EQ(one.error().code(), "redis-oom");
     }
+    const auto mixed = table.begin({begin_of("later", 2), begin_of("new", 2)});
+    EXPECT_TRUE(is(mixed[0], Kind::in_progress) && !mixed[1]) << "who needs no memory is answered in the same batch";
     EXPECT_FALSE(table.find("new").value().record) << "nothing of it was written";
     EXPECT_EQ(table.find("failed").value().record->status, RecordStatus::fail);
     EXPECT_EQ(table.find("failed").value().record->version, running[1]->version);
@@ -265,9 +267,9 @@ TEST(RedisStoreFaults, fault_20_a_begin_that_it_reads_when_it_wakes_changes_noth
 TEST(RedisStoreFaults, the_rights_that_the_README_names_are_enough_and_each_other_is_missed_by_name) {
     RedisServer server;
     const std::vector<std::string> rights{
-        "+@connection",   "+eval",      "+evalsha", "+time", "+exists",     "+get",  "+set",   "+del",
-        "+hget",          "+hmget",     "+hset",    "+hdel", "+hgetall",    "+zadd", "+zcard", "+zrem",
-        "+zrangebyscore", "+pexpireat", "+persist", "+info", "+config|get", "+role", "+wait"};
+        "+@connection", "+eval",          "+evalsha",   "+time",     "+exists",     "+get",  "+set",
+        "+del",         "+mget",          "+mset",      "+getrange", "+setrange",   "+zadd", "+zcard",
+        "+zrem",        "+zrangebyscore", "+pexpireat", "+info",     "+config|get", "+role", "+wait"};
     const auto options_with = [&](const std::string& without) {
         static int number = 0;
         const std::string user = "u" + std::to_string(++number);

@@ -193,9 +193,10 @@ TEST_F(RedisStoreLostReplies, faults_13_15_under_64_clients_the_checker_finds_no
     for (const auto& row : server.ask({"KEYS", "idempotent:row:*"}).elements) {
         const std::string member = row.text.substr(row.text.size() - 64);
         if (member[63] % 2 != 0) continue;
-        const redis::records::Names names("", options.table);
-        server.ask({"HSET", row.text, "status", "0", "lease_expire_time", "1"});
-        server.ask({"ZADD", names.leases(redis::records::bucket_of(member)), "1", member});
+        const redis::records::Names names("", options.table, 1);
+        nebis::test::overwrite(server, row.text, nebis::test::column::status, 0);
+        nebis::test::overwrite(server, row.text, nebis::test::column::lease, 1);
+        server.ask({"ZADD", names.leases(0), "1", member});
     }
     std::atomic<std::size_t> next{0}, took_over{0};
     {
@@ -220,7 +221,7 @@ TEST_F(RedisStoreLostReplies, faults_13_15_under_64_clients_the_checker_finds_no
                     }
                 }
             });
-        const std::array<std::string, 3> markers{begin_script(), finish_script(), "\r\nresume\r\n"};
+        const std::array<std::string, 3> markers{begin_script(), finish_script(), "\6resume"};
         for (std::size_t lost = 1; lost <= losses && next < 4 * keys; ++lost) {
             proxy.lose_reply_to(markers[lost % 3], lost % 4 < 2 ? After::cut : After::reset);
             proxy.wait_until([&](const Counts& counts) { return counts.lost_replies >= lost || next >= 4 * keys; });

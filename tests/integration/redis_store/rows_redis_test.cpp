@@ -3,9 +3,10 @@
 
 #include <gtest/gtest.h>
 
-#include <optional>
 #include <string>
 #include <thread>
+#include <utility>
+#include <vector>
 
 // What somebody else wrote where our rows lie, and versions that must grow whatever the clock does.
 namespace {
@@ -15,11 +16,13 @@ using nebis::test::acquired;
 using nebis::test::begin_of;
 using nebis::test::finish_of;
 using nebis::test::is;
+using nebis::test::overwrite;
 using nebis::test::owner_of;
 using nebis::test::RedisServer;
 using nebis::test::soon;
 using nebis::test::Table;
 using std::chrono::milliseconds;
+namespace column = nebis::test::column;
 using Kind = BeginOutcome::Kind;
 
 const Response made{201, {}, "made", false};
@@ -60,89 +63,119 @@ void expect_harmless(const Table& table, std::uint64_t version, const std::strin
     EXPECT_TRUE(recovered && recovered->empty()) << how;
 }
 
+/// `damage` gets the name of a row that is being worked on.
+template <class Damage>
+void expect_harmless(const std::string& how, Damage damage) {
+    const Table table(server());
+    table.begin("a").value();
+    const auto z = table.begin("z");
+    ASSERT_TRUE(table.finish(finish_of("z", z->version, made)).value().applied);
+    const auto version = table.begin(key).value().version;
+    damage(table.row(key));
+    expect_harmless(table, version, how);
+}
+
 TEST(RedisStoreRows, damaged_ones_are_named_by_hash_never_run_and_harm_no_other) {
-    const std::string rubbish("\x00\xff\r\n$-1\r\n*3\r\n\x01\x80", 16), long_number(40, '9');
-    const std::vector<std::string> no_number{rubbish, "",    " 1",  "1 ",  "+1",       "-1",
-                                             "0x1",   "1e3", "1.5", "nan", long_number};
-    struct Damage {
-        const char* field;
-        std::vector<std::string> values;
+    constexpr std::uint64_t all_bits = ~std::uint64_t{0};
+    const std::vector<std::pair<nebis::test::Column, std::vector<std::uint64_t>>> damages{
+        {column::format, {0, 2, 255}},
+        {column::status, {6, 255}},
+        {column::version, {0, greatest + 1, all_bits}},
+        {column::attempts, {0, all_bits}},
+        {column::lease, {greatest + 1, all_bits}},
+        {column::expire, {greatest + 1, all_bits}},
+        {column::update, {greatest + 1, all_bits}},
+        {column::create, {greatest + 1, all_bits}},
+        {column::member, {0, 0x3030303030303030}},
     };
-    const auto and_also = [&](std::vector<std::string> more) {
-        more.insert(more.end(), no_number.begin(), no_number.end());
-        return more;
-    };
-    const std::vector<Damage> damages{
-        {"trace_id", {rubbish, "", "another key"}},
-        {"status", and_also({"6", "255"})},
-        {"version", and_also({"0", std::to_string(greatest + 1)})},
-        {"owner", {rubbish.substr(0, 15), "", std::string(17, 'x')}},
-        {"attempts", and_also({"0", "4294967295"})},
-        {"request_hash", {rubbish, "", std::string(34, 'x')}},
-        {"lease_expire_time", and_also({std::to_string(greatest + 1)})},
-        {"expire_time", and_also({std::to_string(greatest + 1)})},
-        {"create_time", no_number},
-        {"update_time", no_number},
-    };
-    for (const auto& [field, values] : damages) {
-        std::vector<std::optional<std::string>> all{std::nullopt};  // gone
-        all.insert(all.end(), values.begin(), values.end());
-        for (const auto& value : all) {
-            const Table table(server());
-            table.begin("a").value();
-            const auto z = table.begin("z");
-            ASSERT_TRUE(table.finish(finish_of("z", z->version, made)).value().applied);
-            const auto version = table.begin(key).value().version;
-            if (value)
-                server().ask({"HSET", table.row(key), field, *value});
-            else
-                server().ask({"HDEL", table.row(key), field});
-            expect_harmless(table, version, std::string(field) + "=" + value.value_or("(gone)"));
-        }
-    }
-    for (const std::vector<std::string>& what :
-         {std::vector<std::string>{"SET", "x"}, {"LPUSH", "x"}, {"SADD", "x"}, {"SET", rubbish}}) {
-        const Table table(server());
-        table.begin("a").value();
-        const auto z = table.begin("z");
-        ASSERT_TRUE(table.finish(finish_of("z", z->version, made)).value().applied);
-        const auto version = table.begin(key).value().version;
-        server().ask({"DEL", table.row(key)});
-        server().ask({what[0], table.row(key), what[1]});
-        expect_harmless(table, version, what[0]);
-    }
+    for (const auto& damage : damages)
+        for (const std::uint64_t value : damage.second)
+            expect_harmless(std::to_string(value) + " at " + std::to_string(damage.first.at),
+                            [&](const std::string& row) { overwrite(server(), row, damage.first, value); });
+    for (std::size_t cut = 0; cut < column::operation_size.at; ++cut)
+        expect_harmless("cut after " + std::to_string(cut), [&](const std::string& row) {
+            server().ask({"SET", row, server().ask({"GET", row}).text.substr(0, cut)});
+        });
+    const std::string rubbish("\x00\xff\r\n$-1\r\n*3\r\n\x01\x80", 15);
+    const std::vector<std::vector<std::string>> strangers{
+        {"SET", rubbish}, {"SET", std::string(400, '\x01')}, {"LPUSH", "x"}, {"SADD", "x"}, {"HSET", "status", "1"}};
+    for (const auto& stranger : strangers)
+        expect_harmless(stranger[0], [&](const std::string& row) {
+            auto command = stranger;
+            command.insert(command.begin() + 1, row);
+            server().ask({"DEL", row});
+            server().ask(command);
+        });
 }
 
 TEST(RedisStoreRows, a_damaged_answer_is_never_replayed) {
-    const std::string rubbish("\x00\xff\x80{\"status\":", 12);
     const Table table(server());
     const auto begun = table.begin(key);
     ASSERT_TRUE(table.finish(finish_of(key, begun->version, made)).value().applied);
-    const std::string whole = server().ask({"HGET", table.row(key), "response_body"}).text;
-    ASSERT_GT(whole.size(), 4U);
-    std::vector<std::string> bodies{"", rubbish, std::string(1, '\0'), whole.substr(1), std::string(300, '\xff')};
-    for (std::size_t cut = 0; cut < whole.size(); ++cut) bodies.push_back(whole.substr(0, cut));
-    int refused = 0;
-    for (const auto& body : bodies) {
-        server().ask({"HSET", table.row(key), "response_body", body});
-        const auto again = table.begin(key, 2);
-        if (again) {
-            // The last bytes are the body, which has no mark of its end.
-            ASSERT_TRUE(is(again, Kind::finished));
-            EXPECT_TRUE(std::string_view("made").starts_with(again->record->response->body));
-            continue;
-        }
-        ++refused;
-        expect_damaged(again, "a response of " + std::to_string(body.size()) + " bytes");
+    const std::string row = table.row(key), whole = server().ask({"GET", row}).text;
+    const auto expect_refused = [&](const std::string& how) {
+        expect_damaged(table.begin(key, 2), how);
+        expect_damaged(table.find(key), how);
+        expect_damaged(table.finish(finish_of(key, begun->version, made)), how);
+        server().ask({"SET", row, whole});
+    };
+    for (std::size_t cut = column::operation_size.at; cut < whole.size(); ++cut) {
+        server().ask({"SET", row, whole.substr(0, cut)});
+        expect_refused("cut after " + std::to_string(cut));
     }
-    EXPECT_GT(refused, 5);
-    server().ask({"HSET", table.row(key), "response_body", whole});
+    server().ask({"APPEND", row, "x"});
+    expect_refused("longer");
+    for (const auto size : {column::request_size, column::response_size, column::operation_size})
+        for (const std::uint64_t value : {0U, 1U, ~0U}) {
+            overwrite(server(), row, size, value);
+            expect_refused("a size at " + std::to_string(size.at));
+        }
+    for (std::size_t at = whole.find(key); at < whole.size(); ++at) {
+        server().ask({"SETRANGE", row, std::to_string(at), std::string(1, static_cast<char>(whole[at] ^ 0x40))});
+        expect_refused("another byte at " + std::to_string(at));
+    }
     EXPECT_EQ(table.begin(key, 2)->record->response->body, "made");
+}
+
+TEST(RedisStoreRows, answers_that_are_too_long_for_one_reply_come_in_several) {
+    const Table table(server());
+    const Response large{200, {}, std::string(3 << 20, 'x'), false};
+    std::vector<std::string> keys;
+    for (char name = 'a'; name < 'm'; ++name) keys.emplace_back(1, name);
+    std::vector<BeginRequest> begins;
+    std::vector<FinishRequest> finishes;
+    for (const auto& one : keys) {
+        begins.push_back(begin_of(one, 2));
+        finishes.push_back(finish_of(one, table.begin(one).value().version, large));
+        ASSERT_TRUE(table.finish(finishes.back()).value().applied);
+    }
+    begins.push_back(begin_of("new"));
+    std::vector<Result<FinishOutcome>> finished(finishes.size(), FinishOutcome{});
+    std::vector<Result<BeginOutcome>> begun(begins.size(), BeginOutcome{});
+    table.session().write(finishes, finished, begins, begun, soon());
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+        EXPECT_TRUE(finished[i].value().current.value().response->body == large.body) << i;
+        EXPECT_TRUE(begun[i].value().record.value().response->body == large.body) << i;
+    }
+    EXPECT_TRUE(acquired(begun.back())) << "and it wasn't begun twice";
+}
+
+TEST(RedisStoreRows, a_table_keeps_the_number_of_buckets_that_it_was_begun_with) {
+    auto options = nebis::test::spread_at(server().address());
+    ASSERT_TRUE(redis::store(options).value()->verify(soon()));
+    ASSERT_TRUE(redis::store(options).value()->verify(soon()));
+    options.buckets = 0;
+    const auto refused = redis::store(options).value()->verify(soon());
+    ASSERT_FALSE(refused) << "it would find no record";
+    EXPECT_EQ(refused.error().kind(), ErrorKind::misconfigured);
+    EXPECT_NE(refused.error().hint().find("`buckets: 256`"), std::string::npos) << refused.error().text();
+    options.buckets = 257;
+    EXPECT_FALSE(redis::store(options));
 }
 
 TEST(RedisStoreRows, a_spoilt_index_or_floor_costs_its_bucket_alone_and_no_row_its_recovery) {
     for (const auto which : {&Table::leases, &Table::expiries}) {
-        const Table table(server());
+        const Table table(nebis::test::spread_at(server().address()));
         auto brief = begin_of(key);
         brief.lease_millis = 1;
         const auto begun = table.begin(std::vector{brief})[0];
@@ -192,12 +225,12 @@ TEST(RedisStoreRows, a_spoilt_index_or_floor_costs_its_bucket_alone_and_no_row_i
 
 TEST(RedisStoreRows, versions_grow_over_purges_and_over_a_clock_that_steps_back) {
     constexpr std::uint64_t hour = 3'600'000'000;
-    const Table table(server());
+    const Table table(nebis::test::spread_at(server().address()));
     const auto begun = table.begin(key);
     ASSERT_TRUE(acquired(begun));
     // As if the clock had stood an hour later when that was given out.
     const std::string later = std::to_string(begun->version + hour);
-    server().ask({"HSET", table.row(key), "version", later});
+    overwrite(server(), table.row(key), column::version, begun->version + hour);
     server().ask({"SET", table.floor(key), later});
     auto back = finish_of(key, begun->version + hour, made);
     back.status = RecordStatus::fail;
@@ -223,15 +256,16 @@ TEST(RedisStoreRows, a_version_or_count_that_cannot_grow_is_refused_and_stays_re
     auto back = finish_of(key, begun->version, made);
     back.status = RecordStatus::fail;
     ASSERT_TRUE(table.finish(back).value().applied);
-    const std::string was = server().ask({"HGET", table.row(key), "version"}).text;
+    const std::string was = std::to_string(begun->version);
 
-    server().ask({"HSET", table.row(key), "version", std::to_string(greatest)});
+    overwrite(server(), table.row(key), column::version, greatest);
     expect_damaged(table.begin(key, 2), "version");
     EXPECT_EQ(table.find(key).value().record->version, greatest) << "as it was";
     EXPECT_EQ(table.find(key).value().record->status, RecordStatus::fail);
-    server().ask({"HSET", table.row(key), "version", was, "attempts", "4294967294"});
+    overwrite(server(), table.row(key), column::version, begun->version);
+    overwrite(server(), table.row(key), column::attempts, 4294967294);
     expect_damaged(table.begin(key, 2), "attempts");
-    server().ask({"HSET", table.row(key), "attempts", "1"});
+    overwrite(server(), table.row(key), column::attempts, 1);
 
     server().ask({"SET", table.floor(key), std::to_string(greatest)});
     expect_damaged(table.begin(key, 2), "floor");

@@ -2,10 +2,12 @@
 #pragma once
 
 #include "nebis/redis_store.hpp"
-#include "stores/redis/record.hpp"
+#include "stores/redis/names.hpp"
 #include "support/record_table.hpp"
 #include "support/redis_server.hpp"
 
+#include <algorithm>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -19,12 +21,34 @@ inline redis::StoreOptions store_at(const std::string& address, const std::strin
     return options;
 }
 
+/// As in a Cluster.
+inline redis::StoreOptions spread_at(const std::string& address) {
+    redis::StoreOptions options = store_at(address);
+    options.buckets = redis::records::most_buckets;
+    return options;
+}
+
+/// Where a number stands in a row; see stores/redis/row.hpp.
+struct Column {
+    std::size_t at, size;
+};
+namespace column {
+constexpr Column format{0, 1}, status{1, 1}, version{2, 8}, attempts{10, 4}, lease{14, 8}, expire{22, 8}, update{30, 8},
+    create{38, 8}, member{95, 8}, request_size{159, 4}, response_size{167, 4}, operation_size{171, 4};
+}
+
+inline void overwrite(const RedisServer& server, const std::string& row, Column column, std::uint64_t value) {
+    std::string bytes;
+    for (std::size_t left = column.size; left-- > 0;) bytes += static_cast<char>(value >> (8 * left));
+    server.ask({"SETRANGE", row, std::to_string(column.at), bytes});
+}
+
 /// One session of a table, and where its rows lie.
 class Table : public RecordTable {
 public:
     explicit Table(const redis::StoreOptions& options)
         : RecordTable(redis::store(options).value(), options.table),
-          names_(options.servers.key_prefix, options.table) {}
+          names_(options.servers.key_prefix, options.table, std::max<std::size_t>(options.buckets, 1)) {}
     explicit Table(const RedisServer& server) : Table(store_at(server.address())) {}
 
     const redis::records::Names& names() const noexcept { return names_; }
@@ -35,9 +59,7 @@ public:
     std::string floor(std::string_view key) const { return names_.floor(bucket(key)); }
 
 private:
-    static std::size_t bucket(std::string_view key) {
-        return redis::records::bucket_of(redis::records::member_of(key));
-    }
+    std::size_t bucket(std::string_view key) const { return names_.bucket_of(redis::records::member_of(key)); }
 
     redis::records::Names names_;
 };

@@ -6,6 +6,7 @@
 #include "nebis/store.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <memory>
 #include <string>
 
@@ -22,6 +23,10 @@ struct StoreOptions {
     /// `unavailable` for what only reads.
     int wait_replicas = 0;
     std::chrono::milliseconds wait_timeout{200};
+    /// Over how many slots of a Cluster the records are spread, up to 256. A batch takes a script for each that it
+    /// meets, so one is fastest. 0: 256 in a Cluster, else 1. A table keeps the number that it was begun with: `verify`
+    /// refuses another.
+    std::size_t buckets = 0;
 };
 
 /// A record table in Redis. Opens no connection until it is used.

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "asking.hpp"
+#include "names.hpp"
+#include "nebis/store.hpp"
+
+#include <span>
+
+namespace nebis::redis::records {
+
+/// Finishes and begins in one pipeline, with one script for each kind and bucket. May throw; see `guarded`.
+void write_batch(Asking& asking, const Names& names, std::span<const FinishRequest> finishes,
+                 std::span<Result<FinishOutcome>> finished, std::span<const BeginRequest> begins,
+                 std::span<Result<BeginOutcome>> begun, Deadline deadline);
+
+}  // namespace nebis::redis::records

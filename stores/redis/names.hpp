@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// What lies in Redis under which name.
+namespace nebis::redis::records {
+
+constexpr std::size_t most_buckets = 256;
+
+/// The SHA-256 of a key in hex, as it stands in the indexes and at the end of its row's name.
+std::string member_of(std::string_view trace_id);
+
+/// `<prefix>idempotent:<kind>:{<table>:<bucket>}`: all names of a bucket lie in one slot of a Cluster. A row's bucket
+/// goes by the first byte of its member; no byte of a caller is ever in a name.
+class Names {
+public:
+    /// `buckets`: 1 to `most_buckets`.
+    Names(const std::string& prefix, const std::string& table, std::size_t buckets);
+
+    std::size_t buckets() const noexcept { return tags_.size(); }
+    std::size_t bucket_of(std::string_view member) const noexcept;
+    /// Whether what an index of that bucket holds is a member at all.
+    bool is_member_of(std::size_t bucket, std::string_view text) const noexcept;
+
+    std::string row(std::string_view member) const { return name("row", bucket_of(member), member); }
+    std::string leases(std::size_t bucket) const { return name("leases", bucket); }
+    std::string expiries(std::size_t bucket) const { return name("expiries", bucket); }
+    std::string unknowns(std::size_t bucket) const { return name("unknowns", bucket); }
+    std::string floor(std::size_t bucket) const { return name("floor", bucket); }
+    std::string rule(std::string_view operation) const;
+    std::string layout() const { return name("buckets", 0); }  ///< how many the table was begun with
+    std::string probe(std::size_t bucket) const { return name("probe", bucket); }  ///< for a start to try rights on
+
+private:
+    std::string name(std::string_view kind, std::size_t bucket, std::string_view member = {}) const;
+
+    std::string prefix_;
+    std::vector<std::string> tags_;
+};
+
+}  // namespace nebis::redis::records
