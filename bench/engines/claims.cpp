@@ -26,6 +26,9 @@ struct Database {
     std::string name;
     const char* table;
     const char* bytes;  ///< what stands before hexadecimal digits
+    /// Of a statement whose one parameter, `?`, is a key.
+    std::string (*prepare)(const std::string& name, std::string sql);
+    std::string (*execute)(const std::string& name, const std::string& key);
     std::function<std::unique_ptr<Link>()> link;
     void (*run)(void* transaction, const char* sql);
     std::function<std::shared_ptr<Store>(const std::string& table)> store;
@@ -55,45 +58,60 @@ double rate_of(std::size_t total, const std::function<void(std::size_t thread, s
     return static_cast<double>(share * connections) / seconds_since(start);
 }
 
+/// What the client library alone writes beside the business' insert, in the round trips of BEGIN and COMMIT and by
+/// prepared statements. No key is looked for or locked, no request read or hashed, no clock asked, no body guarded.
+enum class Beside {
+    nothing,
+    row,       ///< the finished record, as if the answer were known before the insert
+    protocol,  ///< the least that `claim: inside` is: the claim, a savepoint, its release, the finish
+};
+
 class Business {
 public:
-    /// `record`: the table into which the row that the record is goes, too, by the client library alone and in the
-    /// round trip of BEGIN. No key is looked for, no request read or hashed, and the answer is known before the insert.
-    Business(const Database& database, std::string record) : record_(std::move(record)) {
-        for (std::size_t i = 0; i < connections; ++i) {
-            links_.push_back(database.link());
-            keys_.emplace_back(700 + i);
-        }
-        if (record_.empty()) return;
-        database.store(record_)->create_schema(Clock::now() + std::chrono::seconds(30)).value();
-        response_ = database.bytes + hex(runtime::encode_response(order_answer())) + "'";
-    }
-    double rate(std::size_t total) {
-        return rate_of(total, [this](std::size_t thread, std::size_t count) {
-            for (std::size_t n = 0; n < count; ++n) {
-                links_[thread]->run(record_.empty() ? "BEGIN" : ("BEGIN;" + insert_record(keys_[thread])).c_str());
-                links_[thread]->run(insert_order().c_str());
-                links_[thread]->run("COMMIT");
-            }
-        });
-    }
-
-private:
-    std::string insert_record(Keys& keys) const {
+    Business(const Database& database, Beside beside) : database_(database), beside_(beside) {
+        const std::string table = beside == Beside::row ? "bare_record" : "least_record";
         const auto now =
             std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
                 .count();
         const std::string ms = std::to_string(now), later = std::to_string(now + 86'400'000);
-        return "INSERT INTO " + record_ +
-               " (trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, expire_time, "
-               "create_time, update_time, instance, response_body) VALUES ('shop-7|createOrder|" +
-               keys.next() + "', 'createOrder', 1, " + ms + "000, '" + std::string(16, 'o') + "', 1, '" +
-               std::string(33, 'h') + "', " + ms + ", " + later + ", " + ms + ", " + ms + ", 'bench-host-1-4242', " +
-               response_ + ")";
+        const std::string response = database.bytes + hex(runtime::encode_response(order_answer())) + "'";
+        const std::string claim = "INSERT INTO " + table +
+                                  " (trace_id, biz_type, version, owner, attempts, request_hash, lease_expire_time, "
+                                  "expire_time, create_time, "
+                                  "update_time, instance, status, response_body) VALUES (?, 'createOrder', " +
+                                  ms + "000, '" + std::string(16, 'o') + "', 1, '" + std::string(33, 'h') + "', " + ms +
+                                  ", " + later + ", " + ms + ", " + ms + ", 'bench-host-1-4242', " +
+                                  (beside == Beside::row ? "1, " + response : "0, NULL") + ")";
+        const std::string finish =
+            "UPDATE " + table + " SET status = 1, response_body = " + response + " WHERE trace_id = ?";
+        database.store(table)->create_schema(Clock::now() + std::chrono::seconds(30)).value();
+        for (std::size_t i = 0; i < connections; ++i) {
+            links_.push_back(database.link());
+            links_.back()->run((database.prepare("claim", claim) + ";" + database.prepare("finish", finish)).c_str());
+            keys_.emplace_back(700 + i);
+        }
+    }
+    double rate(std::size_t total) {
+        return rate_of(total, [this](std::size_t thread, std::size_t count) {
+            for (std::size_t n = 0; n < count; ++n) run(*links_[thread], "shop-7|createOrder|" + keys_[thread].next());
+        });
     }
 
-    const std::string record_;
-    std::string response_;
+private:
+    void run(Link& link, const std::string& key) const {
+        std::string before = "BEGIN", after = "COMMIT";
+        if (beside_ != Beside::nothing) before += ";" + database_.execute("claim", key);
+        if (beside_ == Beside::protocol) {
+            before += ";SAVEPOINT body";
+            after = "RELEASE SAVEPOINT body;" + database_.execute("finish", key) + ";COMMIT";
+        }
+        link.run(before.c_str());
+        link.run(insert_order().c_str());
+        link.run(after.c_str());
+    }
+
+    const Database& database_;
+    const Beside beside_;
     std::vector<std::unique_ptr<Link>> links_;
     std::vector<Keys> keys_;
 };
@@ -139,19 +157,22 @@ private:
 void claims_on(Context& context, const Database& database) {
     const std::size_t total = context.count(6'400);
     database.link()->run(database.table);
-    Business business(database, {}), recorded(database, "bare_record");
+    Business business(database, Beside::nothing), recorded(database, Beside::row), least(database, Beside::protocol);
     Claimed inside(database, "inside_record", Claim::inside), before(database, "before_record", Claim::before);
     const auto figures = context.interleave({
         {database.name + ": the business transaction alone", "tx/s", [&] { return business.rate(total); }},
         {database.name + ": the same and the bare record row", "tx/s", [&] { return recorded.rate(total); }},
         {database.name + ": claim: inside", "req/s", [&] { return inside.rate(total); }},
         {database.name + ": claim: before", "req/s", [&] { return before.rate(total); }},
+        {database.name + ": the protocol's bare statements", "tx/s", [&] { return least.rate(total); }},
     });
     context.at_least(database.name + "-claim-inside-to-before", ratio(figures[2], figures[3]), 1.25);
     context.at_least(database.name + "-claim-inside-to-business", ratio(figures[2], figures[0]), 0.60);
     context.figure(
         {database.name + ": the bare record row, to the business alone", "x", ratios(figures[1], figures[0])});
-    context.figure({database.name + ": claim: inside, to the bare record row", "x", ratios(figures[2], figures[1])});
+    context.figure(
+        {database.name + ": the bare statements, to the business alone", "x", ratios(figures[4], figures[0])});
+    context.figure({database.name + ": claim: inside, to the bare statements", "x", ratios(figures[2], figures[4])});
 }
 
 }  // namespace
@@ -159,22 +180,30 @@ void claims_on(Context& context, const Database& database) {
 void postgres_claims(Context& context) {
     auto options = postgres_options();
     options.create_schema = true;
-    claims_on(context,
-              {"postgres", "CREATE TABLE orders (id bigserial PRIMARY KEY, customer bigint, amount text, note text)",
-               "'\\x", postgres_link, run_on_postgres,
-               [options](const std::string& table) { return postgres::store(options, table); },
-               postgres::runner(postgres::Database(options))});
+    claims_on(
+        context,
+        {"postgres", "CREATE TABLE orders (id bigserial PRIMARY KEY, customer bigint, amount text, note text)", "'\\x",
+         [](const std::string& name, std::string sql) {
+             return "PREPARE " + name + " AS " + sql.replace(sql.find('?'), 1, "$1");
+         },
+         [](const std::string& name, const std::string& key) { return "EXECUTE " + name + "('" + key + "')"; },
+         postgres_link, run_on_postgres,
+         [options](const std::string& table) { return postgres::store(options, table); },
+         postgres::runner(postgres::Database(options))});
 }
 
 void mariadb_claims(Context& context) {
     auto options = mariadb_options();
     options.create_schema = true;
-    claims_on(context, {"mariadb",
-                        "CREATE TABLE orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, customer BIGINT, amount TEXT, note "
-                        "TEXT)",
-                        "x'", mariadb_link, run_on_mariadb,
-                        [options](const std::string& table) { return mysql::store(options, table); },
-                        mysql::runner(mysql::Database(options))});
+    claims_on(
+        context,
+        {"mariadb",
+         "CREATE TABLE orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, customer BIGINT, amount TEXT, note "
+         "TEXT)",
+         "x'", [](const std::string& name, std::string sql) { return "PREPARE " + name + " FROM \"" + sql + '"'; },
+         [](const std::string& name, const std::string& key) { return "EXECUTE " + name + " USING '" + key + "'"; },
+         mariadb_link, run_on_mariadb, [options](const std::string& table) { return mysql::store(options, table); },
+         mysql::runner(mysql::Database(options))});
 }
 
 }  // namespace nebis::bench

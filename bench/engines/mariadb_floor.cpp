@@ -48,7 +48,7 @@ public:
              "name='floor_record/version_floor'),0)),NULL) INTO @v;INSERT INTO floor_record (trace_id,biz_type,status,"
              "version,owner,attempts,request_hash,lease_expire_time,expire_time,create_time,update_time,instance,"
              "request_body) VALUES " +
-             values + ";SELECT @v;COMMIT;DO RELEASE_ALL_LOCKS()");
+             values + ";SELECT @v;" + commit(keys));
     }
 
     void update(std::span<const std::string> keys) override {
@@ -64,13 +64,20 @@ public:
             " END) INTO @held FROM floor_record WHERE trace_id IN (" + listed() + ") FOR UPDATE SKIP LOCKED;" + clock +
             "UPDATE floor_record SET expire_time=@ms+86400000,lease_expire_time=@ms,status=1,response_body=CASE "
             "trace_id" +
-            responses + " END,update_time=@ms WHERE trace_id IN (" + held + ");COMMIT");
+            responses + " END,update_time=@ms WHERE trace_id IN (" + held + ");" + commit(keys));
         if (updated != keys.size() + 1)
             give_up("floor: a row to finish isn't there");  // GROUP_CONCAT's row counts, too
     }
 
 private:
     [[noreturn]] void fail() const { give_up("floor: " + std::string(mysql_error(connection_.get()))); }
+
+    /// Under the locks that keep readers from what isn't on the disk yet.
+    static std::string commit(std::span<const std::string> keys) {
+        std::string sql = "DO 0";
+        for (const auto& key : keys) sql += ",GET_LOCK('floor!" + key + "',1)";
+        return sql + ";COMMIT;DO RELEASE_ALL_LOCKS()";
+    }
 
     std::string listed() const {
         std::string all;

@@ -57,6 +57,9 @@ public:
         for (const auto& [call, rows] : asked_)
             for (std::size_t at = 0; at < rows; ++at, ++row)
                 if (!settle(*row, replies[call], at, rows)) again.push_back(std::move(*row));
+        // A reply has room for one row at least: else this would go on for ever.
+        if (again.size() == open_.size())
+            for (const Row& one : std::exchange(again, {})) out_[one.place] = strange();
         open_ = std::move(again);
     }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 /// A row is one string, so that one command reads or writes those of a whole batch. Format 1, numbers big endian:
 ///

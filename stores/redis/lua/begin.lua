@@ -80,8 +80,9 @@ end
 
 -- Only here memory may refuse: so the first write is one that can be refused.
 local function write()
-    local fault = index('ZCARD', leases) or index('ZCARD', expiries) or index_all('ZADD', leases, leased)
-        or index_all('ZADD', expiries, marked) or index_all('ZREM', leases, unleased) or index_all('ZREM', expiries, unmarked)
+    local fault = index('ZCARD', leases) or index('ZCARD', expiries)
+        or index_all('ZADD', leases, leased) or index_all('ZADD', expiries, marked)
+        or index_all('ZREM', leases, unleased) or index_all('ZREM', expiries, unmarked)
     if fault then return fault end
     call('SET', floor_key, written(highest))
     call('MSET', unpack(rows))

@@ -99,7 +99,9 @@ end
 
 -- The index first, the row last: a row that is in no index would never be recovered. A full memory refuses a script
 -- only until its first write, and never a ZREM. Returns an error, and has changed nothing then.
-local function index(command, key, ...) return fault_of(try(command, key, ...), 'an index of its bucket is no sorted set') end
+local function index(command, key, ...)
+    return fault_of(try(command, key, ...), 'an index of its bucket is no sorted set')
+end
 local function index_all(command, key, list) return list[1] and index(command, key, unpack(list)) end
 
 -- `unknowns` says who waits for a word, by when his attempt began. It is there to be counted alone: no fault of it stops
