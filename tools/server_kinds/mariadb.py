@@ -1,0 +1,145 @@
+# SPDX-License-Identifier: Apache-2.0
+"""MariaDB and MySQL: alone, with TLS and with a semi-synchronous replica."""
+import os
+import pwd
+import socket
+import subprocess
+
+from .base import Failure, HOST, Server, need, wait_until
+
+
+class Mariadb(Server):
+    account = "mysql"                    # as root it warns, and its files would be root's
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.data, self.socket = os.path.join(self.dir, "data"), os.path.join(self.dir, "mysqld.sock")
+        self.make_data()
+        self.first = os.path.join(self.dir, "first.sql")
+        with open(self.first, "w") as file:
+            file.write(self.FIRST)
+
+    def make_data(self):
+        self.program = need("mariadbd", "mariadb-server")
+        account = pwd.getpwuid(os.geteuid()).pw_name if os.geteuid() != 0 else self.account
+        # In a folder of its own for temporary tables: a starting mariadbd removes everybody's from a shared one.
+        self.make_once("mariadb", self.data, [
+            "env", f"TMPDIR={self.dir}", need("mariadb-install-db", "mariadb-server"), "--no-defaults",
+            f"--user={account}", f"--datadir={self.data}", "--auth-root-authentication-method=normal", "--skip-test-db",
+            "--skip-name-resolve", "--innodb-log-file-size=4M"])
+
+    def sizes(self):
+        return ["--innodb-buffer-pool-size=256M", "--innodb-log-file-size=256M"]
+
+    # Run at every start, so it says what is wanted, not what is to be made.
+    FIRST = ("CREATE DATABASE IF NOT EXISTS app CHARACTER SET utf8mb4;\n"
+             "CREATE USER IF NOT EXISTS 'app'@'%' IDENTIFIED BY 'app-secret';\n"
+             "GRANT ALL ON *.* TO 'app'@'%' WITH GRANT OPTION;\n")
+
+    def command(self):
+        words = [self.program, "--no-defaults", f"--datadir={self.data}", f"--port={self.port}",
+                 f"--bind-address={HOST}", f"--socket={self.socket}", f"--pid-file={self.data}/pid",
+                 f"--init-file={self.first}", "--skip-name-resolve", "--max-connections=200",
+                 "--tmpdir=" + self.dir, *self.sizes()]
+        if self.quick:
+            words += ["--innodb-flush-log-at-trx-commit=0", "--innodb-flush-method=nosync"]
+        if self.tls:
+            words += [f"--ssl-cert={self.ca}", f"--ssl-key={self.key}", "--require-secure-transport=ON"]
+        return words
+
+    def ready(self):
+        """It greets, as this very process: the file is written after the port is open and before the greeting."""
+        with socket.create_connection((HOST, self.port), timeout=2) as link:
+            if not link.recv(16):
+                return False
+        with open(os.path.join(self.data, "pid")) as file:
+            return file.read().strip() == str(self.process.pid)
+
+
+class Mysql(Mariadb):
+    """Oracle's server, which Debian doesn't have: NEBIS_MYSQLD names the program."""
+
+    def make_data(self):
+        self.program = os.environ["NEBIS_MYSQLD"]
+        if not os.access(self.program, os.X_OK):
+            raise Failure(f"NEBIS_MYSQLD is no program: {self.program}", 3)
+        self.make_once("mysql", self.data, [self.program, "--no-defaults", "--initialize-insecure", f"--datadir={self.data}",
+                                            "--innodb-redo-log-capacity=8M", "--innodb-flush-method=nosync"])
+
+    def sizes(self):
+        return ["--innodb-buffer-pool-size=256M", "--innodb-redo-log-capacity=32M"]
+
+    def command(self):
+        # A binary log is its default, and is flushed like InnoDB's.
+        return super().command() + ["--mysqlx=OFF", "--performance-schema=OFF", f"--sync-binlog={int(not self.quick)}",
+                                    "--cte-max-recursion-depth=1000000"]
+
+
+class MariadbTls(Mariadb):
+    tls = True
+
+
+class MysqlTls(Mysql):
+    tls = True
+
+
+class MariadbPrimary(Mariadb):
+    """Nothing is committed, nor seen by others, before a replica has it. Its start waits for none."""
+
+    FIRST = Mariadb.FIRST + "SET GLOBAL rpl_semi_sync_master_enabled=ON;\n"
+
+    def command(self):
+        return super().command() + ["--server-id=1", "--log-bin=binlog", "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
+                                    "--rpl-semi-sync-master-timeout=4294967295", f"--sync-binlog={int(not self.quick)}"]
+
+
+class MariadbReplica(Mariadb):
+    def command(self):
+        return super().command() + ["--server-id=2", "--read-only=ON", "--rpl-semi-sync-slave-enabled=ON"]
+
+
+class MysqlPrimary(Mysql):
+    """As MariadbPrimary."""
+
+    FIRST = Mysql.FIRST + "SET GLOBAL rpl_semi_sync_source_enabled=ON;\n"
+
+    def command(self):
+        return super().command() + ["--server-id=1", "--gtid-mode=ON", "--enforce-gtid-consistency=ON",
+                                    "--plugin-load-add=semisync_source.so", "--rpl-semi-sync-source-timeout=4294967295"]
+
+
+class MysqlReplica(Mysql):
+    def make_data(self):
+        super().make_data()
+        os.remove(os.path.join(self.data, "auto.cnf"))  # a copy of the empty data has the primary's UUID
+
+    def command(self):
+        return super().command() + ["--server-id=2", "--gtid-mode=ON", "--enforce-gtid-consistency=ON", "--read-only=ON",
+                                    "--plugin-load-add=semisync_replica.so", "--rpl-semi-sync-replica-enabled=ON"]
+
+
+def mariadb_replicated(name, base, quick, keep):
+    client = need("mariadb", "mariadb-client")
+
+    def ask(server, sql):
+        return subprocess.run([client, "--no-defaults", f"-h{HOST}", f"-P{server.port}", "-uapp", "-papp-secret", "-Ne", sql],
+                              stdin=subprocess.DEVNULL, capture_output=True, check=True, timeout=30).stdout
+
+    if KINDS["mariadb"] is Mysql:
+        primary = keep(MysqlPrimary(f"{name}-primary", base, quick))
+        ask(keep(MysqlReplica(f"{name}-replica", base, quick)),
+            f"CHANGE REPLICATION SOURCE TO SOURCE_HOST='{HOST}', SOURCE_PORT={primary.port}, SOURCE_USER='app', "
+            "SOURCE_PASSWORD='app-secret', SOURCE_CONNECT_RETRY=1, SOURCE_AUTO_POSITION=1, SOURCE_SSL=1; START REPLICA")
+    else:
+        primary = keep(MariadbPrimary(f"{name}-primary", base, quick))
+        ask(keep(MariadbReplica(f"{name}-replica", base, quick)),
+            f"CHANGE MASTER TO MASTER_HOST='{HOST}', MASTER_PORT={primary.port}, MASTER_USER='app', "
+            "MASTER_PASSWORD='app-secret', MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos; START SLAVE")
+    wait_until(lambda: ask(primary, "SHOW STATUS LIKE 'Rpl_semi_sync_%_clients'").split()[-1] == b"1",
+               f"{name}: a replica that is waited for")
+
+
+KINDS = {"mariadb": Mariadb, "mariadb-tls": MariadbTls}
+if os.environ.get("NEBIS_MYSQLD"):
+    KINDS.update({"mariadb": Mysql, "mariadb-tls": MysqlTls})
+GROUPS = {"mariadb-replicated": mariadb_replicated}

@@ -1,0 +1,105 @@
+# SPDX-License-Identifier: Apache-2.0
+"""PostgreSQL: alone, with TLS and with a synchronous standby."""
+import os
+import signal
+import subprocess
+
+from .base import Failure, HOST, IPC_RMID, STOP_SECONDS, Server, libc, need, wait_until
+
+
+class Postgres(Server):
+    account = "postgres"                 # it refuses root
+    death_signal = signal.SIGQUIT        # SIGKILL would leave its shared memory behind
+    stop_signal = signal.SIGINT          # "fast": doesn't wait for clients
+
+    def __init__(self, *arguments):
+        self.bin = "/usr/lib/postgresql/15/bin"
+        if not os.path.exists(f"{self.bin}/postgres"):
+            raise Failure("PostgreSQL 15 is missing: package postgresql-15; `make deps` installs it", 3)
+        super().__init__(*arguments)
+        self.data = os.path.join(self.dir, "data")
+        self.fill()
+
+    def fill(self):
+        self.make_once("postgres", self.data, [
+            f"{self.bin}/initdb", "-D", self.data, "-A", "trust", "-U", "app", "--no-sync", "-E", "UTF8",
+            "--locale=C.UTF-8"])
+        with open(os.path.join(self.data, "pg_hba.conf"), "a") as file:
+            file.write("host all all 127.0.0.0/8 trust\n")  # networks of their own have other loopback addresses
+
+    def command(self):
+        settings = [f"unix_socket_directories={self.dir}", "max_connections=200", "dynamic_shared_memory_type=mmap",
+                    f"listen_addresses={HOST}"]
+        if self.quick:
+            settings += ["fsync=off", "synchronous_commit=off", "full_page_writes=off"]
+        if self.tls:
+            settings += ["ssl=on", f"ssl_cert_file={self.ca}", f"ssl_key_file={self.key}"]
+        return [f"{self.bin}/postgres", "-D", self.data, "-p", str(self.port)] + \
+            [word for setting in settings for word in ("-c", setting)]
+
+    def pid_file(self):
+        try:
+            with open(os.path.join(self.data, "postmaster.pid")) as file:
+                return file.read().splitlines()
+        except OSError:
+            return []
+
+    def ready(self):
+        lines = self.pid_file()
+        return len(lines) >= 8 and lines[0] == str(self.process.pid) and lines[7].strip() in ("ready", "standby")
+
+    def end(self):
+        if self.process and self.process.poll() is None:
+            self.resume()
+            self.process.send_signal(signal.SIGQUIT)
+            try:
+                self.process.wait(STOP_SECONDS)
+            except subprocess.TimeoutExpired:
+                self.kill()
+        lines = self.pid_file()  # there only after a kill: then its System V segment is still there, too
+        if len(lines) >= 7 and len(lines[6].split()) == 2:
+            libc.shmctl(int(lines[6].split()[1]), IPC_RMID, None)
+
+
+class PostgresTls(Postgres):
+    tls = True
+
+
+class PostgresPrimary(Postgres):
+    """Nothing is committed before a replica has it, whenever there is one to wait for."""
+
+    def fill(self):
+        super().fill()
+        with open(os.path.join(self.data, "postgresql.conf"), "a") as file:
+            file.write("synchronous_standby_names = '*'\n")
+
+    def streams(self):
+        psql = need("psql", "postgresql-client-15")
+        asked = subprocess.run([psql, "-X", "-h", HOST, "-p", str(self.port), "-U", "app", "-d", "postgres", "-Atc",
+                                "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'"],
+                               stdin=subprocess.DEVNULL, capture_output=True, timeout=10)
+        return asked.stdout.strip() == b"1"
+
+
+class PostgresReplica(Postgres):
+    def __init__(self, name, base, quick, primary):
+        self.primary = primary
+        super().__init__(name, base, quick)
+
+    def fill(self):
+        self.tool([f"{self.bin}/pg_basebackup", "-h", HOST, "-p", str(self.primary.port), "-U", "app", "-D", self.data,
+                   "-R", "-X", "stream", "-c", "fast", "--no-sync"])
+
+    def command(self):
+        # Its primary's setting came with the copy; when it is promoted there is nobody to wait for.
+        return super().command() + ["-c", "synchronous_standby_names="]
+
+
+def replicated(name, base, quick, keep):
+    primary = keep(PostgresPrimary(f"{name}-primary", base, quick))
+    keep(PostgresReplica(f"{name}-replica", base, quick, primary))
+    wait_until(primary.streams, f"{name}: a replica that is waited for")
+
+
+KINDS = {"postgres": Postgres, "postgres-tls": PostgresTls}
+GROUPS = {"postgres-replicated": replicated}
