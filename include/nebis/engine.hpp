@@ -234,6 +234,11 @@ public:
     /// Text of a setting that transports need ("http.documentation-url"), empty when unset.
     std::string setting(std::string_view path) const;
 
+    /// The settings of a configured data source, from which a store's `Database` can be opened for `atomic` handlers.
+    /// An empty name means the default data source. The values include the password.
+    /// **Errors**: `misconfigured` if there is no such data source or it uses another driver.
+    Result<DriverSettings> data_source(std::string_view driver, std::string_view name = {}) const;
+
     /// Wrap a callable: same arguments, same result, idempotent. See idempotent.hpp.
     template <class Names, class Fn>
     auto idempotent(Policy policy, Names names, Fn fn) const;

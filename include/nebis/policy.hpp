@@ -67,6 +67,18 @@ enum class Enforcement : std::uint8_t {
     off
 };  ///< S50: observe counts what would have happened and touches nothing
 
+/// What decides whether a request with a known key is a retry or a mismatch.
+enum class Compare : std::uint8_t {
+    request,  ///< the request hash: method, path, query and body, without noise
+    key,      ///< the key alone: every request with this key is a retry
+};
+/// Whether a different request may use a key whose last attempt failed without any effect.
+enum class CorrectedRequests : std::uint8_t {
+    automatic,  ///< `allow` if the key comes from the request's own fields, otherwise `refuse`
+    allow,      ///< the corrected request runs
+    refuse,     ///< the corrected request is a mismatch
+};
+
 /// Where the idempotency key comes from. Converts from text: a key expression in the article's spelling.
 class KeyRule {
 public:
@@ -187,6 +199,14 @@ struct Policy {
     std::shared_ptr<OutcomeResolver> outcome_resolver = {};
     std::shared_ptr<TransactionHooks> transaction_hooks = {};
     std::shared_ptr<const Redactor> redactor = {};
+
+    /// True also leaves `requestId`, `timestamp`, `nonce`, `traceId` and `requestTime` out of the request hash.
+    Choice<bool> default_noise = {};
+    Choice<Compare> compare = {};
+    Choice<std::vector<std::string>> hash_headers = {};  ///< headers whose values are part of the request hash
+    /// The header that identifies the caller when the request has no principal, such as "Authorization".
+    Choice<std::string> scope_header = {};
+    Choice<CorrectedRequests> corrected_requests = {};
 };
 
 }  // namespace nebis

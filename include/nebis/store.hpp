@@ -199,6 +199,12 @@ struct StoreTraits {
     bool in_process = false;                       ///< answers at once from memory: called directly, without a queue
 };
 
+/// A server's limit on the size of a stored response. Larger responses leave a tombstone.
+struct ResponseLimit {
+    std::size_t bytes = 0;
+    std::string server_setting;  ///< the setting that raises the limit, such as "max_allowed_packet"
+};
+
 /// One connection. **Threads**: one thread at a time, not always the same.
 ///
 /// Core promises: keys unique and sorted by bytes in each span, `out.size() == in.size()`, batches ≤ batch_max.
@@ -258,6 +264,8 @@ public:
     /// has one writer): a protected call made there is refused at once instead of waiting for itself. Asked on the
     /// calling thread before it queues.
     virtual bool waits_for_this_thread() const noexcept { return false; }
+    /// The largest response that the server accepts, if it has such a limit. Called after `verify`; never waits.
+    virtual std::optional<ResponseLimit> response_limit() const { return std::nullopt; }
 };
 
 }  // namespace nebis

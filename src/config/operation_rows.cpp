@@ -174,6 +174,31 @@ std::vector<Row> operation_rows() {
          .fleet = true,
          .about =
              "`false` keeps the built-in noise fields (client timestamps, nonces, trace headers) in the request hash."},
+        {.path = "compare",
+         .field = [](T& t) -> Field { return choice(t.operation.compare); },
+         .kind = Kind::choice,
+         .operation = true,
+         .choices = {"request", "key"},
+         .fleet = true,
+         .about = "`request` refuses a known key that comes with a different request. `key` treats every request with "
+                  "a known key as a retry; use it for callbacks whose body is encrypted or signed anew on each try."},
+        {.path = "hash-headers",
+         .field = [](T& t) -> Field { return &t.operation.hash_headers; },
+         .kind = Kind::list,
+         .operation = true,
+         .max = 32,
+         .check = check_header_name,
+         .fleet = true,
+         .about = "Headers whose values are part of the request hash, such as `[X-Account, Api-Version]`."},
+        {.path = "corrected-requests",
+         .field = [](T& t) -> Field { return choice(t.operation.corrected_requests); },
+         .kind = Kind::choice,
+         .operation = true,
+         .choices = {"automatic", "allow", "refuse"},
+         .reload = true,
+         .about = "Whether a different request may use a key whose last attempt failed without any effect (FAIL). "
+                  "`automatic` allows it if the key comes from a key expression or from key fields, because the client "
+                  "has no other key to use. `refuse` answers with a mismatch."},
         {.path = "raw-bodies",
          .field = [](T& t) -> Field { return &t.operation.raw_bodies; },
          .kind = Kind::flag,
@@ -191,6 +216,17 @@ std::vector<Row> operation_rows() {
          .about = "Who shares a key. `caller`: tenant and principal, so that one caller never meets another's record; "
                   "`tenant`: all callers of a "
                   "tenant; `public`: everybody."},
+        {.path = "scope-header",
+         .field = [](T& t) -> Field { return &t.operation.scope_header; },
+         .kind = Kind::text,
+         .operation = true,
+         .max = 128,
+         .check = check_header_name,
+         .fleet = true,
+         .unset = "only the principal identifies the caller",
+         .about = "The header that identifies the caller of a request without a principal, such as `Authorization`. "
+                  "Only its hash is stored. A retry with another value, such as a refreshed token, counts as another "
+                  "caller and runs again, so choose a header that is stable across retries."},
         {.path = "caller-required",
          .field = [](T& t) -> Field { return &t.operation.caller_required; },
          .kind = Kind::flag,

@@ -70,6 +70,11 @@ struct OperationSettings {
     bool strict_key_header = false;
     std::vector<std::string> noise;  ///< beyond the built-in ones
     bool default_noise = true;
+    bool default_noise_chosen = false;  ///< the configuration or the policy sets `default-noise`
+    Compare compare = Compare::request;
+    std::vector<std::string> hash_headers;
+    std::string scope_header;  ///< identifies the caller of a request without a principal; empty: none
+    CorrectedRequests corrected_requests = CorrectedRequests::automatic;
     bool raw_bodies = false;  ///< bodies are hashed byte for byte
     Scope scope = Scope::caller;
     bool caller_required = false;
@@ -203,6 +208,15 @@ struct SpillSettings {
 enum class InProgressStatus : std::uint8_t { conflict, too_early, accepted };       ///< 409, 425, 202
 enum class MismatchStatus : std::uint8_t { unprocessable, conflict, bad_request };  ///< 422, 409, 400
 
+/// Cross-origin requests from browsers; off while `allowed_origins` is empty.
+struct CorsSettings {
+    std::vector<std::string> allowed_origins;
+    std::vector<std::string> allowed_headers;
+    std::vector<std::string> exposed_headers;
+    bool allow_credentials = false;
+    std::chrono::milliseconds max_age{600'000};
+};
+
 struct HttpSettings {
     std::string listen = "127.0.0.1:8080";
     std::string documentation_url;
@@ -215,6 +229,11 @@ struct HttpSettings {
     std::size_t max_header_bytes = 16 * 1024;
     std::chrono::milliseconds read_timeout{30'000};
     std::chrono::milliseconds idle_timeout{60'000};
+    CorsSettings cors;
+};
+
+struct LogSettings {
+    bool exception_text = true;  ///< log what() of a handler's exception beside its type
 };
 
 struct MessageSettings {
@@ -237,6 +256,7 @@ struct Settings {
     SealSettings seal;
     SpillSettings spill;
     HttpSettings http;
+    LogSettings log;
     MessageSettings messages;
 
     OperationSettings defaults;  ///< built-in < profile < what the configuration says for all operations

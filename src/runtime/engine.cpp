@@ -118,4 +118,19 @@ std::string Engine::setting(std::string_view path) const {
     return config::setting_text(core_->services()->settings, path);
 }
 
+Result<DriverSettings> Engine::data_source(std::string_view driver, std::string_view name) const {
+    const config::Settings& settings = core_->services()->settings;
+    const std::string wanted = name.empty() ? settings.defaults.data_source : std::string(name);
+    const auto found = settings.data_sources.find(wanted);
+    if (found == settings.data_sources.end())
+        return Error(ErrorKind::misconfigured, "there is no data source '" + wanted + "'", {},
+                     "add datasources." + wanted + " to the configuration");
+    if (found->second.driver != driver)
+        return Error(ErrorKind::misconfigured,
+                     "data source '" + wanted + "' uses the driver '" + found->second.driver + "', not '" +
+                         std::string(driver) + "'",
+                     {}, "open the Database of that driver, or name another data source");
+    return DriverSettings{wanted, settings.defaults.table, found->second.values};
+}
+
 }  // namespace nebis
