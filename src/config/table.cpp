@@ -9,12 +9,12 @@ namespace nebis::config {
 
 std::vector<Row> operation_rows();
 std::vector<Row> instance_rows();
+std::vector<Row> cors_and_log_rows();
 
 std::span<const Row> table() {
     static const std::vector<Row> rows = [] {
         auto all = operation_rows();
-        auto instance = instance_rows();
-        all.insert(all.end(), instance.begin(), instance.end());
+        for (const auto& more : {instance_rows(), cors_and_log_rows()}) all.insert(all.end(), more.begin(), more.end());
         return all;
     }();
     return rows;
