@@ -38,7 +38,7 @@ std::unique_ptr<Filled> filled(const Context& context, const Fill& fill, std::si
 }  // namespace
 
 void begins_that_grow(Context& context, const std::string& bound, const std::vector<std::size_t>& sizes,
-                      const Fill& fill) {
+                      const Fill& fill, GrowthBounds bounds) {
     std::vector<std::unique_ptr<Filled>> tables;
     for (const std::size_t rows : sizes) tables.push_back(filled(context, fill, rows, false));
     std::vector<Contestant> contestants;
@@ -50,11 +50,12 @@ void begins_that_grow(Context& context, const std::string& bound, const std::vec
     }
     const auto figures = context.interleave(contestants);
     const std::size_t last = 2 * (sizes.size() - 1);
-    context.at_most(bound, ratio(figures[last], figures[0]), 1.5);
-    context.at_most(bound + "-batches", ratio(figures[last + 1], figures[1]), 1.5);
+    context.at_most(bound, ratio(figures[last], figures[0]), {.bound = bounds.one, .aim = 1.5});
+    context.at_most(bound + "-batches", ratio(figures[last + 1], figures[1]), {.bound = bounds.batch, .aim = 1.5});
 }
 
-void begins_beside_clean_up(Context& context, const std::string& bound, std::size_t rows, const Fill& fill) {
+void begins_beside_clean_up(Context& context, const std::string& bound, std::size_t rows, const Fill& fill,
+                            double limit) {
     const auto table = filled(context, fill, rows, true);
     const std::size_t times = context.count(5'000);
     const auto p99 = [&] { return quantile_of(*table, 0.99, 1, times); };
@@ -91,8 +92,10 @@ void begins_beside_clean_up(Context& context, const std::string& bound, std::siz
         {"begin p99", "us", p99},
         {"begin p99 during clean-up", "us", during_clean_up},
     });
-    context.figure({"cleaned meanwhile", "rows/s", cleaned});
-    context.at_most(bound, ratio(figures[1], figures[0]), 2);
+    const Figure deleted{"cleaned meanwhile", "rows/s", cleaned};
+    context.figure(deleted);
+    context.report_median(bound + "-deleted", deleted);
+    context.at_most(bound, ratio(figures[1], figures[0]), {.bound = limit, .aim = 2});
 }
 
 }  // namespace nebis::bench

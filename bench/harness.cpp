@@ -18,11 +18,6 @@ double median(std::vector<double> values) {
 
 double Figure::median() const { return bench::median(rounds); }
 
-double Figure::least() const {
-    if (rounds.empty()) give_up("the least of nothing");
-    return *std::min_element(rounds.begin(), rounds.end());
-}
-
 std::vector<double> ratios(const Figure& ours, const Figure& floor) {
     std::vector<double> ratios;
     for (std::size_t i = 0; i < ours.rounds.size(); ++i) ratios.push_back(ours.rounds[i] / floor.rounds.at(i));

@@ -41,16 +41,28 @@ struct Figure {
     std::string unit;
     std::vector<double> rounds;
     double median() const;
-    double least() const;
+};
+
+struct Limits {
+    double bound = 0;  ///< guards against regressions: missing it fails the run
+    double aim = 0;    ///< the target: it is printed and never fails the run
 };
 
 struct Bound {
     enum class Sense { at_least, at_most };
     std::string name;
     double value = 0;
-    double limit = 0;
+    Limits limits;
     Sense sense = Sense::at_least;
-    bool ok() const { return sense == Sense::at_least ? value >= limit : value <= limit; }
+    bool reaches(double limit) const { return sense == Sense::at_least ? value >= limit : value <= limit; }
+    bool ok() const { return reaches(limits.bound); }
+};
+
+/// An absolute rate or time. It depends on the machine, so it has no bound.
+struct Median {
+    std::string name;
+    double value = 0;
+    std::string unit;
 };
 
 double median(std::vector<double> values);
@@ -94,11 +106,14 @@ public:
     /// A figure measured outside of `interleave`.
     void figure(Figure figure);
 
-    void at_least(std::string name, double value, double limit) {
-        judge({std::move(name), value, limit, Bound::Sense::at_least});
+    void at_least(std::string name, double value, Limits limits) {
+        judge({std::move(name), value, limits, Bound::Sense::at_least});
     }
-    void at_most(std::string name, double value, double limit) {
-        judge({std::move(name), value, limit, Bound::Sense::at_most});
+    void at_most(std::string name, double value, Limits limits) {
+        judge({std::move(name), value, limits, Bound::Sense::at_most});
+    }
+    void report_median(std::string name, const Figure& figure) {
+        medians_.push_back({std::move(name), figure.median(), figure.unit});
     }
 
     /// A line of progress.
@@ -106,6 +121,7 @@ public:
 
     const std::vector<Figure>& figures() const noexcept { return figures_; }
     const std::vector<Bound>& bounds() const noexcept { return bounds_; }
+    const std::vector<Median>& medians() const noexcept { return medians_; }
 
 private:
     void judge(Bound bound);
@@ -113,6 +129,7 @@ private:
     Settings settings_;
     std::vector<Figure> figures_;
     std::vector<Bound> bounds_;
+    std::vector<Median> medians_;
 };
 
 struct Case {

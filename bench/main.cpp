@@ -36,7 +36,14 @@ void print(const Case& what, const Context& found) {
 }
 
 void print(const Bound& bound) {
-    std::printf("bound %s %.4g %.4g %s\n", bound.name.c_str(), bound.value, bound.limit, bound.ok() ? "ok" : "miss");
+    const char* name = bound.name.c_str();
+    std::printf("bound %s %.4g %.4g %s\n", name, bound.value, bound.limits.bound, bound.ok() ? "ok" : "miss");
+    std::printf("aim %s %.4g %.4g %s\n", name, bound.value, bound.limits.aim,
+                bound.reaches(bound.limits.aim) ? "met" : "open");
+}
+
+void print(const Median& median) {
+    std::printf("median %s %.7g %s\n", median.name.c_str(), median.value, median.unit.c_str());
 }
 
 json::object as_json(const Machine& m) {
@@ -44,7 +51,7 @@ json::object as_json(const Machine& m) {
             {"compiler", m.compiler}, {"build", m.build}, {"sqlite", m.sqlite},         {"load", m.load}};
 }
 
-json::object as_json(const Case& what, const Context& found) {
+json::object as_json(const Case& what, const Context& found, double seconds) {
     json::array figures;
     for (const auto& figure : found.figures())
         figures.push_back(json::object{{"name", figure.name},
@@ -55,10 +62,16 @@ json::object as_json(const Case& what, const Context& found) {
     for (const auto& bound : found.bounds())
         bounds.push_back(json::object{{"name", bound.name},
                                       {"value", bound.value},
-                                      {"limit", bound.limit},
+                                      {"limit", bound.limits.bound},
+                                      {"aim", bound.limits.aim},
                                       {"sense", bound.sense == Bound::Sense::at_least ? "at least" : "at most"},
                                       {"ok", bound.ok()}});
-    return {{"name", what.name}, {"about", what.about}, {"figures", std::move(figures)}, {"bounds", std::move(bounds)}};
+    json::array medians;
+    for (const auto& median : found.medians())
+        medians.push_back(json::object{{"name", median.name}, {"value", median.value}, {"unit", median.unit}});
+    return {{"name", what.name},           {"about", what.about},
+            {"seconds", seconds},          {"figures", std::move(figures)},
+            {"bounds", std::move(bounds)}, {"medians", std::move(medians)}};
 }
 
 }  // namespace
@@ -71,7 +84,7 @@ int main(int argc, char** argv) {
     bool list = false;
 
     CLI::App app(
-        "Measures Nebis against its floors; one `bound` line each. Exit: 0 all bounds hold, 1 a bound is missed, "
+        "Measures Nebis against its floors; an `aim` line never fails. Exit: 0 all bounds hold, 1 a bound is missed, "
         "2 a measurement failed");
     app.add_option("--json", json_file, "write all figures to this file")->take_last();
     app.add_option("--only", only, "these cases alone")->delimiter(',');
@@ -98,11 +111,13 @@ int main(int argc, char** argv) {
     print(where);
     json::array measured;
     std::vector<Bound> bounds;
+    std::vector<Median> medians;
     bool failed = false;
     for (const auto& one : cases()) {
         if (!only.empty() && std::find(only.begin(), only.end(), one.name) == only.end()) continue;
         std::fprintf(stderr, "%s ...\n", std::string(one.name).c_str());
         Context context(settings);
+        const auto start = Clock::now();
         try {
             one.run(context);
         } catch (const std::exception& problem) {
@@ -111,10 +126,12 @@ int main(int argc, char** argv) {
         }
         print(one, context);
         bounds.insert(bounds.end(), context.bounds().begin(), context.bounds().end());
-        measured.push_back(as_json(one, context));
+        medians.insert(medians.end(), context.medians().begin(), context.medians().end());
+        measured.push_back(as_json(one, context, seconds_since(start)));
     }
 
     std::printf("\n");
+    for (const auto& median : medians) print(median);
     for (const auto& bound : bounds) print(bound);
     if (!json_file.empty()) {
         std::ofstream out(json_file);

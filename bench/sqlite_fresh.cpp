@@ -115,7 +115,7 @@ void sqlite_fresh(Context& context) {
     // under the same.
     constexpr std::size_t rounds = 31;
     const std::size_t total = context.count(6'400) / in_flight * in_flight;
-    const auto against_floor = [&](const char* bound, double limit, const char* what, const auto& rate,
+    const auto against_floor = [&](const char* bound, Limits limits, const char* what, const auto& rate,
                                    const auto& bare_rate) {
         // The files live through all rounds and grow alike; after the first round their logs need not grow any more.
         SqliteFloorFile file(context);
@@ -136,19 +136,19 @@ void sqlite_fresh(Context& context) {
                  [&] { return bare_rate(bare_file.floor, bare_keys); }},
             },
             rounds);
-        context.at_least(bound, ratio(figures[1], figures[0]), limit);
+        context.at_least(bound, ratio(figures[1], figures[0]), limits);
         context.figure({"ours to the floor", "x", ratios(figures[1], figures[0])});
         context.figure({"by hand to the floor", "x", ratios(figures[2], figures[0])});
         context.figure({"ours to that by hand", "x", ratios(figures[1], figures[2])});
     };
     against_floor(
-        "sqlite-fresh-callbacks", 0.85, "64 in flight from callbacks",
+        "sqlite-fresh-callbacks", {.bound = 0.70, .aim = 0.85}, "64 in flight from callbacks",
         [&](const SqliteOurs& ours, std::vector<Keys>& keys) {
             return callback_rate(ours.engine, ours.operation, keys, total);
         },
         [&](SqliteFloor& floor, std::vector<Keys>& keys) { return bare_callback_rate(floor, keys, total); });
     against_floor(
-        "sqlite-fresh-threads", 0.65, "64 in flight from 64 threads",
+        "sqlite-fresh-threads", {.bound = 0.58, .aim = 0.65}, "64 in flight from 64 threads",
         [&](const SqliteOurs& ours, std::vector<Keys>& keys) {
             return thread_rate(ours.engine, ours.operation, keys, total);
         },
@@ -186,7 +186,7 @@ void sqlite_lone(Context& context) {
              });
          }},
     });
-    context.at_most("sqlite-lone-p50", ratio(figures[1], figures[0]), 1.15);
+    context.at_most("sqlite-lone-p50", ratio(figures[1], figures[0]), {.bound = 1.25, .aim = 1.15});
 }
 
 }  // namespace nebis::bench

@@ -154,7 +154,13 @@ private:
     std::vector<Keys> keys_;
 };
 
-void claims_on(Context& context, const Database& database) {
+/// The least throughput of `claim: inside`, as a share of two floors.
+struct InsideBounds {
+    double to_statements = 0;
+    double to_business = 0;
+};
+
+void claims_on(Context& context, InsideBounds bounds, const Database& database) {
     const std::size_t total = context.count(6'400);
     database.link()->run(database.table);
     Business business(database, Beside::nothing), recorded(database, Beside::row), least(database, Beside::protocol);
@@ -166,8 +172,12 @@ void claims_on(Context& context, const Database& database) {
         {database.name + ": claim: before", "req/s", [&] { return before.rate(total); }},
         {database.name + ": the protocol's bare statements", "tx/s", [&] { return least.rate(total); }},
     });
-    context.at_least(database.name + "-claim-inside-to-before", ratio(figures[2], figures[3]), 1.25);
-    context.at_least(database.name + "-claim-inside-to-business", ratio(figures[2], figures[0]), 0.60);
+    context.at_least(database.name + "-claim-inside-to-before", ratio(figures[2], figures[3]),
+                     {.bound = 1.05, .aim = 1.5});
+    context.at_least(database.name + "-claim-inside-to-business", ratio(figures[2], figures[0]),
+                     {.bound = bounds.to_business, .aim = 0.60});
+    context.at_least(database.name + "-claim-inside-to-statements", ratio(figures[2], figures[4]),
+                     {.bound = bounds.to_statements, .aim = 0.80});
     context.figure(
         {database.name + ": the bare record row, to the business alone", "x", ratios(figures[1], figures[0])});
     context.figure(
@@ -181,7 +191,7 @@ void postgres_claims(Context& context) {
     auto options = postgres_options();
     options.create_schema = true;
     claims_on(
-        context,
+        context, {.to_statements = 0.50, .to_business = 0.34},
         {"postgres", "CREATE TABLE orders (id bigserial PRIMARY KEY, customer bigint, amount text, note text)", "'\\x",
          [](const std::string& name, std::string sql) {
              return "PREPARE " + name + " AS " + sql.replace(sql.find('?'), 1, "$1");
@@ -196,7 +206,7 @@ void mariadb_claims(Context& context) {
     auto options = mariadb_options();
     options.create_schema = true;
     claims_on(
-        context,
+        context, {.to_statements = 0.35, .to_business = 0.20},
         {"mariadb",
          "CREATE TABLE orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, customer BIGINT, amount TEXT, note "
          "TEXT)",

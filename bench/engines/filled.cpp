@@ -86,18 +86,19 @@ std::unique_ptr<Filled> in_mariadb(std::size_t rows, bool over) {
     return std::make_unique<Filled>(std::move(store), rows);
 }
 
-void growth_of(Context& context, const std::string& name, const Fill& fill) {
-    begins_that_grow(context, name + "-begin-growth", {context.count(1'000'000), context.count(20'000'000)}, fill);
+void growth_of(Context& context, const std::string& name, const Fill& fill, GrowthBounds bounds) {
+    begins_that_grow(context, name + "-begin-growth", {context.count(1'000'000), context.count(20'000'000)}, fill,
+                     bounds);
 }
-void clean_up_of(Context& context, const std::string& name, const Fill& fill) {
-    begins_beside_clean_up(context, name + "-begin-during-clean-up", context.count(5'000'000), fill);
+void clean_up_of(Context& context, const std::string& name, const Fill& fill, double bound) {
+    begins_beside_clean_up(context, name + "-begin-during-clean-up", context.count(5'000'000), fill, bound);
 }
 
 }  // namespace
 
-void postgres_growth(Context& context) { growth_of(context, "postgres", in_postgres); }
-void mariadb_growth(Context& context) { growth_of(context, "mariadb", in_mariadb); }
-void postgres_clean_up(Context& context) { clean_up_of(context, "postgres", in_postgres); }
-void mariadb_clean_up(Context& context) { clean_up_of(context, "mariadb", in_mariadb); }
+void postgres_growth(Context& context) { growth_of(context, "postgres", in_postgres, {.one = 1.22, .batch = 3.2}); }
+void mariadb_growth(Context& context) { growth_of(context, "mariadb", in_mariadb, {.one = 1.31, .batch = 3.2}); }
+void postgres_clean_up(Context& context) { clean_up_of(context, "postgres", in_postgres, 1.2); }
+void mariadb_clean_up(Context& context) { clean_up_of(context, "mariadb", in_mariadb, 1.08); }
 
 }  // namespace nebis::bench

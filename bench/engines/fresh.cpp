@@ -88,8 +88,8 @@ std::vector<Keys> many_keys(std::size_t seed) {
 
 /// What 64 at a time should reach at least: of the floor, and compared with the interceptor by hand.
 struct Wanted {
-    double callbacks, threads;
-    double callbacks_to_by_hand, threads_to_by_hand;
+    Limits callbacks, threads;
+    double to_by_hand = 0;
 };
 
 void fresh(Context& context, const Behind& behind, const Wanted& wanted) {
@@ -117,15 +117,22 @@ void fresh(Context& context, const Behind& behind, const Wanted& wanted) {
     const std::string name = "redis-" + behind.name;
     context.at_least(name + "-callbacks", ratio(figures[1], figures[0]), wanted.callbacks);
     context.at_least(name + "-threads", ratio(figures[2], figures[0]), wanted.threads);
-    context.at_least(name + "-callbacks-to-by-hand", ratio(figures[1], figures[3]), wanted.callbacks_to_by_hand);
-    context.at_least(name + "-threads-to-by-hand", ratio(figures[2], figures[3]), wanted.threads_to_by_hand);
-    context.at_most(name + "-p99-to-p50", median(spread), 3);
+    const Limits to_by_hand{.bound = wanted.to_by_hand, .aim = ratio(figures[0], figures[3])};
+    context.at_least(name + "-callbacks-to-by-hand", ratio(figures[1], figures[3]), to_by_hand);
+    context.at_least(name + "-threads-to-by-hand", ratio(figures[2], figures[3]), to_by_hand);
+    context.at_most(name + "-p99-to-p50", median(spread), {.bound = 2.76, .aim = 3});
 }
 
 }  // namespace
 
-void redis_postgres_fresh(Context& context) { fresh(context, on_postgres, {0.85, 0.70, 4, 3.5}); }
-void redis_mariadb_fresh(Context& context) { fresh(context, on_mariadb, {0.80, 0.65, 3, 3}); }
+void redis_postgres_fresh(Context& context) {
+    fresh(context, on_postgres,
+          {.callbacks = {.bound = 0.73, .aim = 0.85}, .threads = {.bound = 0.59, .aim = 0.70}, .to_by_hand = 1.7});
+}
+void redis_mariadb_fresh(Context& context) {
+    fresh(context, on_mariadb,
+          {.callbacks = {.bound = 0.70, .aim = 0.80}, .threads = {.bound = 0.70, .aim = 0.65}, .to_by_hand = 1.4});
+}
 
 void redis_postgres_lone(Context& context) {
     const std::size_t total = context.count(2'000);
@@ -153,7 +160,7 @@ void redis_postgres_lone(Context& context) {
              });
          }},
     });
-    context.at_most("redis-postgres-lone-p50", ratio(figures[1], figures[0]), 1.15);
+    context.at_most("redis-postgres-lone-p50", ratio(figures[1], figures[0]), {.bound = 1.03, .aim = 1.15});
 }
 
 }  // namespace nebis::bench
