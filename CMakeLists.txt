@@ -5,7 +5,7 @@ project(Nebis VERSION 0.1.0 LANGUAGES CXX
 include(GNUInstallDirs)
 
 option(NEBIS_INSTALL "Generate the install rules" ${PROJECT_IS_TOP_LEVEL})
-option(NEBIS_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
+option(NEBIS_WERROR "Warnings are errors; the presets for development set it" OFF)
 option(NEBIS_COVERAGE "Instrument for gcov" OFF)
 set(NEBIS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 

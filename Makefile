@@ -4,7 +4,7 @@ PRESET ?= dev
 JOBS   ?= $(shell nproc)
 # Tests wait for servers, leases and disks more than they compute.
 TESTS  ?= $(shell expr 2 '*' $$(nproc))
-SHOW   ?= build/$(PRESET)/bin/nebis-order-show $(if $(ONCE),--once)
+SHOW   ?= build/$(PRESET)-run/bin/nebis-order-show $(if $(ONCE),--once)
 ARGS   ?=
 T      ?= 60
 STORE  ?=
@@ -24,14 +24,17 @@ help:      ## this text
 	@sed -n 's/^\([a-z-]*\): *[^#]*## /  make \1|/p' $(MAKEFILE_LIST) | column -t -s'|'
 	@echo "Variables: PRESET=$(PRESET) JOBS=$(JOBS) ONCE=1 (run: end after the show) ARGS=… (for the program behind a target)"
 
-deps:      ## install what is missing (Debian 12); does nothing when all is there
-	@tools/deps
+deps:      ## install the Debian 12 packages that the tests need; asks first on a terminal
+	@tools/deps test
 
 build: deps  ## build everything into build/dev/ (PRESET=release, asan, …: into build/PRESET/)
 	$(call BUILD,$(PRESET))
 
-run: deps  ## the order service, shown on real HTTP; ONCE=1 ends after the show
-	$(call BUILD,$(PRESET)) --target nebis-order-show
+# It has a build folder of its own, because it is configured without the parts that need more packages.
+run:       ## the order service, shown on real HTTP; ONCE=1 ends after the show
+	@tools/deps run
+	cmake --preset $(PRESET) -B build/$(PRESET)-run $(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null
+	cmake --build build/$(PRESET)-run -j$(JOBS) --target nebis-order-show
 	$(SHOW)
 
 run-cluster: deps  ## three of them, Redis with Sentinels and a database, killed again and again (STORE=postgres, mysql)
@@ -48,6 +51,13 @@ test: build  ## all tests but the long ones; then a search for planted secrets i
 test-mysql: build  ## MariaDB's tests on a real MySQL (MYSQLD=/path/to/mysqld, 8.0.30 or newer)
 	tools/test-mysql '$(MYSQLD)' --preset $(PRESET) -j$(TESTS) $(ARGS)
 
+test-servers: build  ## conformance and set-up tests on current server versions, which it installs (ARGS=postgres: one family)
+	TESTS=$(TESTS) tools/test-servers build/$(PRESET) $(ARGS)
+
+test-newest:  ## build the library with the newest g++ and Boost of conda-forge
+	@tools/deps install
+	JOBS=$(JOBS) tools/test-newest $(ARGS)
+
 crowded: build  ## each test as several copies at once, to find those that pass by luck (ARGS='-L race --rounds 10')
 	tools/crowded build/$(PRESET) $(ARGS)
 
@@ -56,6 +66,12 @@ sanitize: deps  ## unit, race and kill tests under ThreadSanitizer, then Address
 	$(FIXED) ctest --preset tsan -j$(TESTS)
 	$(call BUILD,asan)
 	$(FIXED) ctest --preset asan -j$(TESTS)
+
+sanitize-quick: deps  ## what CI runs of that: race tests under ThreadSanitizer, parsers and codecs under the other two
+	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
+	$(FIXED) ctest --preset tsan-race -j$(TESTS)
+	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)
+	$(FIXED) ctest --preset asan-parser -j$(TESTS)
 
 explore: deps  ## every interleaving of the protocol's machines; a violation prints its shortest trace
 	$(call BUILD,release) --target nebis-explore
@@ -93,7 +109,7 @@ fuzz: deps  ## look for inputs that break the parsers, T seconds for each (T=60)
 	$(call BUILD,fuzz)
 	tools/fuzz --seconds $(T) $(ARGS)
 
-bench: deps  ## measure against the floor; one `bound` line each
+bench: deps  ## measure against the floor; a missed `bound` fails the run, an `aim` never does
 	$(call BUILD,release) --target nebis-bench
 	build/release/bin/nebis-bench --json build/bench.json $(ARGS)
 
@@ -104,15 +120,16 @@ bench-engines: deps  ## the same with Redis and PostgreSQL, on servers of its ow
 coverage: deps  ## lines and branches of src/protocol and src/identify
 	@tools/coverage $(JOBS)
 
-lint: deps  ## formatting, clang-tidy, dependency arrows, headers alone, tables that name tests, hygiene
+lint: deps  ## formatting, clang-tidy, ruff, mypy, shellcheck, dependency arrows, headers alone, tables that name tests, hygiene
 	@tools/lint/all
 
 fmt:       ## format the sources in place, and link the tests that documents name
 	@tools/lint/format --fix
 	@tools/lint/links --fix
 
-# Who says what to build brings the libraries for it, and nothing of that stays for the next time.
-install: $(if $(ARGS),,deps)  ## the library and `nebis` into PREFIX (default build/prefix); ARGS=-DNEBIS_WITH_MYSQL=OFF leaves a driver out
+# With ARGS no package is installed: the caller chooses the drivers and provides their libraries.
+install:   ## the library and `nebis` into PREFIX (default build/prefix); ARGS=-DNEBIS_WITH_MYSQL=OFF leaves a driver out
+	$(if $(ARGS),,@tools/deps install)
 	cmake --fresh --preset install $(ARGS)
 	cmake --build build/install -j$(JOBS)
 	cmake --install build/install --prefix $(or $(PREFIX),build/prefix)

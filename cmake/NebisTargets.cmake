@@ -78,7 +78,7 @@ function(nebis_program name)
     target_link_libraries(${name} PRIVATE nebis_flags ${libraries})
 endfunction()
 
-# nebis_test(<name> SOURCES <cpp>... [LINK <library>...] LABELS <unit|race|kill|integration|regress|golden|long>...
+# nebis_test(<name> SOURCES <cpp>... [LINK <library>...] LABELS <unit|parser|race|kill|integration|regress|golden|long>...
 #            [TIMEOUT <seconds of one case>] [SERIAL] [PROCESSORS <places of ctest's -j>] [TOGETHER]
 #            [ENVIRONMENT <NAME=value>...])
 # A GoogleTest program (its main comes from gmock_main) whose cases become tests named Suite.Case. TOGETHER: one test
@@ -138,7 +138,7 @@ function(nebis_script_test name)
 endfunction()
 
 # nebis_fuzz(<name> SOURCES <cpp with LLVMFuzzerTestOneInput>... [LINK <library>...] [CORPUS <folder>])
-# With the preset fuzz: a libFuzzer program. With every other preset: a test (label unit) that feeds it the files of
+# With the preset fuzz: a libFuzzer program. With every other preset: a test (labels unit, parser) that feeds it the files of
 # its corpus once, so that a crash file found by the fuzzer is a regression test as soon as it is committed; and for a
 # second new inputs made of them.
 function(nebis_fuzz name)
@@ -153,14 +153,15 @@ function(nebis_fuzz name)
         target_compile_options(${name} PRIVATE $<$<CONFIG:Debug>:-O0>)
         if(NEBIS_BUILD_TESTS AND arg_CORPUS)
             cmake_path(ABSOLUTE_PATH arg_CORPUS)
-            nebis_script_test(${name}.corpus COMMAND ${name} --seconds 1 "${arg_CORPUS}" LABELS unit TIMEOUT 120)
+            nebis_script_test(${name}.corpus COMMAND ${name} --seconds 1 "${arg_CORPUS}" LABELS unit parser
+                              TIMEOUT 120)
         endif()
     endif()
 endfunction()
 
 # nebis_finish(): what needs to know all rooms; the last line of the root.
 function(nebis_finish)
-    foreach(kind IN ITEMS sanitize coverage fuzz)  # what the presets asan, tsan, coverage and fuzz build
+    foreach(kind IN ITEMS sanitize race parser coverage fuzz)  # the targets of the build presets
         string(TOUPPER ${kind} upper)
         get_property(tests GLOBAL PROPERTY NEBIS_${upper}_TESTS)
         list(REMOVE_DUPLICATES tests)
@@ -217,6 +218,11 @@ macro(nebis_test_defaults_)
     if(NOT arg_LABELS)
         message(FATAL_ERROR "${name}: a test needs LABELS")
     endif()
+    file(RELATIVE_PATH folder_ "${Nebis_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}")
+    if(folder_ IN_LIST NEBIS_LABELLED_PARSER OR name IN_LIST NEBIS_LABELLED_PARSER)
+        list(APPEND arg_LABELS parser)
+        list(REMOVE_DUPLICATES arg_LABELS)
+    endif()
     if(NOT arg_TIMEOUT)
         set(arg_TIMEOUT 60)
     endif()
@@ -227,8 +233,14 @@ endmacro()
 
 # The presets that run a test by one of its labels build what it runs.
 macro(nebis_built_by_presets_ program)
-    if(arg_LABELS MATCHES "(^|;)(unit|race|kill)(;|$)")
+    if(arg_LABELS MATCHES "(^|;)(unit|parser|race|kill)(;|$)")
         set_property(GLOBAL APPEND PROPERTY NEBIS_SANITIZE_TESTS ${program})
+    endif()
+    if("race" IN_LIST arg_LABELS AND NOT "long" IN_LIST arg_LABELS)
+        set_property(GLOBAL APPEND PROPERTY NEBIS_RACE_TESTS ${program})
+    endif()
+    if("parser" IN_LIST arg_LABELS AND NOT "long" IN_LIST arg_LABELS)
+        set_property(GLOBAL APPEND PROPERTY NEBIS_PARSER_TESTS ${program})
     endif()
     if(arg_LABELS MATCHES "(^|;)(unit|regress)(;|$)")
         set_property(GLOBAL APPEND PROPERTY NEBIS_COVERAGE_TESTS ${program})

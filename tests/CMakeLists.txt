@@ -1,3 +1,7 @@
+# The tests of these folders and programs get the label `parser`, by which CI runs them under AddressSanitizer.
+set(NEBIS_LABELLED_PARSER tests/unit/identify tests/unit/codec tests/unit/config
+    http_test http_wire_test redis_unit_test etcd_unit_test)
+
 add_subdirectory(support)
 add_subdirectory(servers)
 add_subdirectory(unit)
@@ -7,3 +11,13 @@ add_subdirectory(regress)
 add_subdirectory(golden)
 add_subdirectory(compile)
 add_subdirectory(consume)
+add_subdirectory(compat)
+add_subdirectory(tooling)
+
+# These two files also belong to large programs, which CI does not build under AddressSanitizer.
+if(NEBIS_SANITIZE MATCHES "address")
+    nebis_test(stored_results_test SOURCES unit/runtime/codec_test.cpp unit/stores/snapshot_test.cpp
+               LINK Nebis::core Nebis::memory Nebis::local LABELS parser TOGETHER)
+    target_include_directories(stored_results_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
+    nebis_compile_alone(unit/stores/snapshot_test.cpp)
+endif()

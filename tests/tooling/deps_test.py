@@ -1,0 +1,144 @@
+#!/usr/bin/env python3
+"""tools/deps on a mock Debian machine."""
+import json
+import os
+import pty
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+SOURCE = HERE.parents[1]
+MOCKED = ("apt-get", "dpkg-query", "dpkg-deb", "sudo", "update-rc.d", "invoke-rc.d", "systemctl", "pg_ctlcluster")
+
+
+class Deps(unittest.TestCase):
+    def machine(self, *installed, upgraded=(), install_fails=False):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for folder in ("bin", "usr/sbin", "running", "clone/tools"):
+            (self.root / folder).mkdir(parents=True)
+        shutil.copy(SOURCE / "tools/deps", self.root / "clone/tools")
+        mock = self.root / "bin/mock"
+        mock.write_text(f"#!{sys.executable} -IS\n" + (HERE / "mock_debian.py").read_text())
+        mock.chmod(0o755)
+        for name in MOCKED:
+            (self.root / "bin" / name).symlink_to(mock)
+        state = {"installed": installed, "upgraded": upgraded, "install_fails": install_fails}
+        (self.root / "state.json").write_text(json.dumps(state))
+
+    def deps(self, *arguments, exits=0, typed=None):
+        stdin = subprocess.DEVNULL
+        if typed is not None:
+            keyboard, stdin = pty.openpty()
+            self.addCleanup(os.close, keyboard)
+            self.addCleanup(os.close, stdin)
+            os.write(keyboard, typed.encode())
+        (self.root / "calls.log").write_text("")
+        run = subprocess.run([self.root / "clone/tools/deps", *arguments], stdin=stdin, stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT, text=True, check=False,
+                             env={"PATH": f"{self.root}/bin:/usr/bin:/bin", "NEBIS_DEPS_ROOT": str(self.root)})
+        self.assertEqual(run.returncode, exits, run.stdout)
+        return run.stdout
+
+    def installed(self):
+        return set(json.loads((self.root / "state.json").read_text())["installed"])
+
+    def calls(self):
+        return (self.root / "calls.log").read_text()
+
+    def active_services(self):
+        patterns = ("running/*", "etc/rc2.d/S*", "etc/systemd/system/*.wants/*")
+        return sorted(path.name for pattern in patterns for path in self.root.glob(pattern))
+
+    def test_run_and_install_get_only_libraries_and_a_compiler(self):
+        for group in ("run", "install"):
+            self.machine()
+            self.deps(group)
+            self.assertLessEqual({"zlib1g-dev", "libboost-json1.81-dev", "libhiredis-dev"}, self.installed())
+            self.assertEqual({name for name in self.installed() if not name.endswith("-dev")},
+                             {"g++", "cmake", "ninja-build", "make"})
+            self.assertEqual("libgtest-dev" in self.installed(), group == "install")
+
+    def test_make_targets_ask_for_their_own_group(self):
+        environment = {"PATH": os.environ["PATH"]}
+        for target in ("run", "install", "test"):
+            commands = subprocess.check_output(["make", "-n", target], cwd=SOURCE, text=True, env=environment)
+            self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M), [f"tools/deps {target}"])
+
+    def test_the_test_group_installs_servers_and_leaves_none_enabled_or_running(self):
+        self.machine()
+        self.deps("test")
+        self.assertLessEqual({"mariadb-server", "pgbouncer", "clang-14", "shellcheck"}, self.installed())
+        self.assertEqual(self.active_services(), [])
+        self.assertEqual((self.root / "etc/postgresql/15/main/start.conf").read_text(), "# a comment\nmanual\n")
+        self.assertFalse((self.root / "usr/sbin/policy-rc.d").exists())
+        self.assertRegex(self.calls(), "apt-get .* install -y --no-remove ")
+
+    def test_a_second_run_does_nothing(self):
+        self.machine()
+        self.deps("run")
+        self.assertEqual(self.deps("run"), "")
+        self.assertNotIn("apt-get", self.calls())
+
+    def test_services_that_the_machines_own_policy_started_are_stopped(self):
+        for systemd in (False, True):
+            self.machine()
+            if systemd:
+                (self.root / "run/systemd/system").mkdir(parents=True)
+            policy = self.root / "usr/sbin/policy-rc.d"
+            policy.write_text("#!/bin/sh\nexit 0\n")
+            policy.chmod(0o755)
+            self.deps("test")
+            self.assertEqual(self.active_services(), [])
+            self.assertEqual(policy.read_text(), "#!/bin/sh\nexit 0\n")
+
+    def test_a_service_of_the_user_stays_enabled_even_if_its_package_is_upgraded(self):
+        self.machine("redis-server", upgraded=["redis-server"])
+        (self.root / "running/redis-server").touch()
+        wants = self.root / "etc/systemd/system/multi-user.target.wants"
+        wants.mkdir(parents=True)
+        (wants / "redis-server.service").symlink_to("/lib/systemd/system/redis-server.service")
+        self.deps("test")
+        self.assertEqual(self.active_services(), ["redis-server", "redis-server.service"])
+
+    def test_a_failed_installation_leaves_no_service_and_no_policy(self):
+        self.machine(install_fails=True)
+        self.assertIn("could not install", self.deps("test", exits=1))
+        self.assertEqual(self.active_services(), [])
+        self.assertFalse((self.root / "usr/sbin/policy-rc.d").exists())
+
+    def test_another_boost_and_another_curl_stay_installed(self):
+        own = {"libboost-all-dev", "libboost1.74-dev", "libcurl4-gnutls-dev"}
+        self.machine(*own)
+        output = self.deps("run")
+        self.assertIn("conflicts with your libboost1.74-dev", output)
+        self.assertIn("conflicts with your libcurl4-gnutls-dev", output)
+        self.assertLessEqual(own | {"libboost-json1.81.0", "libprometheus-cpp-core1.0"}, self.installed())
+        for package in ("libboost1.81-dev", "libboost-json1.81-dev", "prometheus-cpp-dev"):
+            self.assertTrue((self.root / "clone/build/deps" / package).exists(), package)
+        self.assertEqual(self.deps("run"), "")
+
+    def test_any_other_conflict_is_explained_and_changes_nothing(self):
+        self.machine("libmysqlclient-dev")
+        self.assertRegex(self.deps("run", exits=1), r"would remove these packages of yours:\s+libmysqlclient-dev")
+        self.assertEqual(self.installed(), {"libmysqlclient-dev"})
+
+    def test_on_a_terminal_it_shows_the_list_and_asks(self):
+        self.machine()
+        for refusal in ("n\n", "\n"):
+            self.assertRegex(self.deps("run", typed=refusal, exits=1), r"(?s)libsqlite3-dev.*Continue\?")
+            self.assertNotIn("apt-get", self.calls())
+        self.deps("run", typed="y\n")
+        self.assertIn("libsqlite3-dev", self.installed())
+
+    def test_an_unknown_group_is_refused(self):
+        self.machine()
+        self.assertIn("usage", self.deps("everything", exits=2))
+
+
+if __name__ == "__main__":
+    unittest.main()

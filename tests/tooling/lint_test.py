@@ -1,0 +1,67 @@
+#!/usr/bin/env python3
+"""The linters report a fault in a new file and skip an exempt one. They run on a small repository made here."""
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+SOURCE = Path(__file__).resolve().parents[2]
+PRESETS = """{"version": 6, "configurePresets": [{"name": "dev", "generator": "Ninja", "binaryDir": "build/dev",
+    "cacheVariables": {"CMAKE_UNITY_BUILD": "ON", "CMAKE_EXPORT_COMPILE_COMMANDS": "ON"}}]}"""
+
+
+def faulty_cpp(name):
+    return f"inline void {name}(int* pointer) {{ if (pointer) delete pointer; }}\n"
+
+
+class Lint(unittest.TestCase):
+    def repository(self, files):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        shutil.copytree(SOURCE / "tools/lint", self.root / "tools/lint")
+        for name in (".clang-tidy", "ruff.toml"):
+            shutil.copy(SOURCE / name, self.root)
+        exempt = "".join(f"{name}\n" for name in files if "old" in name)
+        for name, text in (files | {"tools/lint/exempt.txt": exempt, ".gitignore": "/build\n/tools\n"}).items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+        subprocess.run(["git", "init", "--quiet"], cwd=self.root, check=True)
+
+    def lint(self, check, *names, exits):
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
+        run = subprocess.run([self.root / "tools/lint" / check, *names], cwd=self.root, env=environment, text=True,
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        self.assertEqual(run.returncode, exits, run.stdout)
+        self.assertNotRegex(run.stdout, r"old(_test)?\.")
+        return run.stdout
+
+    def test_clang_tidy_checks_new_files_even_in_a_batch_with_exempt_ones(self):
+        self.repository({
+            "CMakePresets.json": PRESETS,
+            "CMakeLists.txt": "cmake_minimum_required(VERSION 3.25)\nproject(Small CXX)\n"
+                              "add_library(small tests/old_test.cpp tests/new_test.cpp tests/good_test.cpp)\n",
+            "tests/old.hpp": "#pragma once\n" + faulty_cpp("a"),
+            "tests/old_test.cpp": '#include "new.hpp"\n' + faulty_cpp("b"),
+            "tests/new.hpp": faulty_cpp("c"),
+            "tests/new_test.cpp": faulty_cpp("d"),
+            "tests/good_test.cpp": '#include "old.hpp"\n',
+            "tests/not_built.cpp": faulty_cpp("e"),
+        })
+        output = self.lint("tidy", exits=1)
+        for name in ("new.hpp", "new_test.cpp", "not_built.cpp"):
+            self.assertRegex(output, rf"{name}:1:.*readability-delete-null-pointer")
+        self.lint("tidy", "tests/good_test.cpp", exits=0)
+        (self.root / "tests/good_test.cpp").write_text(faulty_cpp("f"))
+        self.lint("tidy", "tests/good_test.cpp", exits=1)
+
+    def test_shellcheck_finds_scripts_by_suffix_and_by_first_line(self):
+        self.repository({"old.sh": "rm $1\n", "sourced.sh": "rm $1\n", "program": "#!/usr/bin/env bash\nrm $1\n"})
+        output = self.lint("shell", exits=1)
+        self.assertIn("In sourced.sh line 1", output)
+        self.assertIn("In program line 2", output)
+        self.assertIn("not a file of this repository", self.lint("shell", "missing.sh", exits=1))
+
+
+if __name__ == "__main__":
+    unittest.main()
