@@ -45,7 +45,7 @@ std::vector<Row> cors_and_log_rows() {
          .reload = true,
          .about =
              "Further request headers that those pages may send, or `\"*\"` for all. `Content-Type`, "
-             "`Authorization`, `Idempotency-Key` and the headers that the route's key rule reads are always allowed."},
+             "`Authorization`, `Idempotency-Key` and the header that the route's key comes from are always allowed."},
         {.path = "http.cors.exposed-headers",
          .field = [](T& t) -> Field { return &t.settings.http.cors.exposed_headers; },
          .kind = Kind::list,

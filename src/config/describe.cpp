@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/load.hpp"
 #include "config/names.hpp"
+#include "config/placeholders.hpp"
 #include "config/table.hpp"
 #include "config/writer.hpp"
 
@@ -154,7 +155,7 @@ std::string describe(const Settings& settings, bool origins) {
         open.assign(line.path.begin(), line.path.end() - 1);
         for (std::size_t i = common; i < open.size(); ++i)
             out += std::string(4 + 2 * i, ' ') + yaml_scalar(open[i]) + ":\n";
-        out += std::string(4 + 2 * open.size(), ' ') + line.path.back() + ": " + line.text;
+        out += std::string(4 + 2 * open.size(), ' ') + line.path.back() + ": " + escape_placeholders(line.text);
         if (origins) out += "  # " + line.origin;
         out += '\n';
     }

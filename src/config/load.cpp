@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/load.hpp"
 
+#include "config/connections.hpp"
 #include "config/contradictions.hpp"
 #include "config/names.hpp"
+#include "config/spellings.hpp"
 #include "config/writer.hpp"
 
 #include <fcntl.h>
@@ -69,24 +71,51 @@ Result<File> read_file(const std::string& path, std::size_t largest) {
     }
 }
 
+// A variable may hold a secret even where the key is not meant for one, so the complaint must not quote its value.
+Complaint without_value(Complaint complaint, const Value& value) {
+    constexpr std::size_t quoted_bytes = 80;
+    for (const auto& item : value.items) {
+        const auto start = item.substr(0, quoted_bytes);
+        for (const auto& quoted : {"'" + start + "'", "'" + start + "…'"})
+            if (complaint.what.starts_with(quoted)) complaint.what.replace(0, quoted.size(), "the expanded value");
+        if (start.size() > 5 && complaint.hint.find(start.substr(1)) != std::string::npos)
+            complaint.hint = "check the environment variable";
+    }
+    complaint.offset = 0;
+    return complaint;
+}
+
 class Loader {
 public:
-    Loader(const LoadOptions& options, std::string name, std::filesystem::path folder)
-        : options_(options), name_(std::move(name)), folder_(std::move(folder)) {}
+    Loader(const LoadOptions& options, std::string name, bool is_file)
+        : options_(options),
+          name_(std::move(name)),
+          is_file_(is_file),
+          folder_(is_file ? std::filesystem::path(name_).parent_path() : std::filesystem::path()) {}
 
     Result<Settings> run(std::string_view text, bool others_can_read) {
-        Writer writer(faults_);
+        std::vector<Fault> warnings;
+        Writer writer(faults_, warnings, options_.environment);
         const auto root = read_yaml(text, name_, faults_);
         // A file that is no YAML says nothing about which keys are missing or wrong.
         if (!faults_.empty() && root.kind == Node::Kind::nothing) return to_error(faults_);
         writer.read_file(root);
         writer.read_environment(options_.environment);
         writer.read_sets(options_.sets);
+        const auto faults_before = faults_.size();
+        translate_connections(writer.all(), options_.drivers, faults_, warnings);
+        for (const auto& warning : warnings) settings_.warnings.push_back(warning.text());
+        // A connection that could not be read would also be reported for every key that it did not give.
+        const bool connections_read = faults_.size() == faults_before;
         apply(writer.all());
-        finish_data_sources();
-        finish_locks();
-        check_drivers(writer.all());
+        if (connections_read) {
+            finish_data_sources();
+            finish_locks();
+            check_drivers(writer.all());
+        }
         read_secrets(others_can_read);
+        check_cors();
+        warn_about_sqlite_paths();
         caution_about_own_rows();
         if (faults_.empty()) faults_ = contradictions_written(settings_);
         if (!faults_.empty()) {
@@ -112,6 +141,7 @@ private:
 
     void put(const std::string& path, const Written& written) {
         settings_.where.insert_or_assign(path, written.at);
+        if (written.expanded) expanded_.insert(path);
         if (!written.row) return put_driver_key(path, written);
         std::optional<Complaint> complaint;
         if (written.path[0] == "operations") {
@@ -122,10 +152,46 @@ private:
         } else {
             complaint = assign(*written.row, {settings_, settings_.defaults, name_in(written)}, written.value);
         }
-        if (!complaint) return;
+        if (!complaint) return warn_about_exception_names(path, written);
+        if (written.expanded) complaint = without_value(*complaint, written.value);
         auto at = written.at;
         if (at.line > 0 && complaint->offset > 0) at.column += complaint->offset + (written.quoted ? 1 : 0);
         blame(std::move(at), path, *complaint);
+    }
+
+    void warn_about_exception_names(const std::string& path, const Written& written) {
+        if (!written.row->path.ends_with("-exceptions")) return;
+        for (const auto& name : written.value.items)
+            if (auto doubt = check_exception_spelling(name)) warn(written.at, path + ": " + doubt->what, doubt->hint);
+    }
+
+    void check_cors() {
+        const CorsSettings& cors = settings_.http.cors;
+        if (cors.allow_credentials && std::ranges::count(cors.allowed_origins, "*") > 0)
+            blame(place("http.cors.allow-credentials"), "http.cors.allow-credentials",
+                  {"cannot be combined with the origin \"*\"", "list the origins in http.cors.allowed-origins"});
+    }
+
+    // A relative path counts from the working directory, so a start from another folder makes a second record file.
+    void warn_about_sqlite_paths() {
+        namespace fs = std::filesystem;
+        if (!is_file_) return;
+        for (const auto& [name, source] : settings_.data_sources) {
+            const auto key = "datasources." + name + ".path";
+            const auto written = source.values.find("path");
+            if (source.driver != "sqlite" || written == source.values.end() || !settings_.where.contains(key)) continue;
+            const fs::path path = written->second;
+            std::error_code failed;
+            if (path.empty() || path.is_absolute() || path == ":memory:" || fs::exists(path, failed)) continue;
+            const auto file = fs::weakly_canonical(fs::absolute(path, failed), failed);
+            const auto folder = fs::weakly_canonical(fs::absolute(name_, failed).parent_path(), failed);
+            const auto relative = file.lexically_relative(folder);
+            if (failed || relative.empty() || *relative.begin() != "..") continue;
+            warn(place(key),
+                 key + ": the new record file " + file.string() + " is outside the configuration's folder " +
+                     folder.string() + ", because a relative path counts from the working directory",
+                 "write an absolute path, so that every start uses the same file");
+        }
     }
 
     // What `<name>` of the row stands for in this path.
@@ -181,21 +247,21 @@ private:
     void check_drivers(const std::map<std::string, Written>& all) {
         if (!options_.drivers) return;
         const auto& drivers = *options_.drivers;
-        for (const auto& [name, source] : settings_.data_sources) {
+        for (auto& [name, source] : settings_.data_sources) {
             if (!source.driver.empty())
                 check_driver("datasources." + name, source, drivers.stores, drivers.store_keys, "store", all);
         }
-        const auto check_lock = [&](const std::string& section, const DataSource& service) {
+        const auto check_lock = [&](const std::string& section, DataSource& service) {
             if (service.driver != "none" && !service.driver.empty())
                 check_driver(section, service, drivers.gates, drivers.gate_keys, "lock", all);
         };
         check_lock("lock", settings_.lock);
-        for (const auto& [name, service] : settings_.locks) check_lock("locks." + name, service);
+        for (auto& [name, service] : settings_.locks) check_lock("locks." + name, service);
     }
 
     template <class Factories, class Keys>
-    void check_driver(const std::string& section, const DataSource& source, const Factories& factories,
-                      const Keys& keys, std::string_view what, const std::map<std::string, Written>& all) {
+    void check_driver(const std::string& section, DataSource& source, const Factories& factories, const Keys& keys,
+                      std::string_view what, const std::map<std::string, Written>& all) {
         if (!factories.contains(source.driver)) {
             std::vector<std::string_view> names;
             std::string list;
@@ -216,7 +282,7 @@ private:
         }
         const auto declared = keys.find(source.driver);
         if (declared == keys.end()) return;
-        for (const auto& [key, value] : source.values) {
+        for (auto& [key, value] : source.values) {
             if (key == create_schema_key) continue;  // a row of the table
             const auto path = section + "." + key;
             const auto found = std::ranges::find(declared->second, key, &DriverKey::name);
@@ -241,7 +307,7 @@ private:
     }
 
     // A driver's key is checked as a row of the table would be.
-    void check_driver_value(const std::string& path, const DriverKey& key, const std::string& value) {
+    void check_driver_value(const std::string& path, const DriverKey& key, std::string& value) {
         Row row{.path = key.name};
         row.min = key.min;
         row.max = key.max;
@@ -269,7 +335,9 @@ private:
                 break;
         }
         OperationSettings scratch;
-        if (auto complaint = assign(row, {settings_, scratch, {}}, value)) blame(place(path), path, *complaint);
+        value = standard_spelling(row, value);
+        if (auto complaint = assign(row, {settings_, scratch, {}}, value))
+            blame(place(path), path, expanded_.contains(path) ? without_value(*complaint, value) : *complaint);
     }
 
     void caution_about_own_rows() {
@@ -303,7 +371,8 @@ private:
         for (auto& [id, key] : keys) {
             const auto path = section + "." + id;
             if (key.file.empty()) {
-                if (others_can_read && place(path + ".secret").source == name_) {
+                if (others_can_read && place(path + ".secret").source == name_ &&
+                    !expanded_.contains(path + ".secret")) {
                     warn(place(path + ".secret"), "everybody on this machine can read this file, and it holds a secret",
                          "chmod o-r " + name_ + ", or use secret-file");
                 }
@@ -362,7 +431,9 @@ private:
 
     const LoadOptions& options_;
     std::string name_;
+    bool is_file_;
     std::filesystem::path folder_;
+    std::set<std::string> expanded_;  // paths whose value came from a `${NAME}`
     Settings settings_;
     std::vector<Fault> faults_;
 };
@@ -383,11 +454,11 @@ std::map<std::string, std::string> process_environment() {
 Result<Settings> load(const std::string& path, const LoadOptions& options) {
     auto file = read_file(path, largest_file);
     if (!file) return Error(file.error());
-    return Loader(options, path, std::filesystem::path(path).parent_path()).run(file->text, file->others_can_read);
+    return Loader(options, path, true).run(file->text, file->others_can_read);
 }
 
 Result<Settings> load_text(std::string_view text, const std::string& name, const LoadOptions& options) {
-    return Loader(options, name, {}).run(text, false);
+    return Loader(options, name, false).run(text, false);
 }
 
 }  // namespace nebis::config

@@ -14,7 +14,8 @@ namespace nebis::config {
 
 /// What is read beside the file. Precedence: `sets` > `environment` > file > default.
 struct LoadOptions {
-    std::map<std::string, std::string> environment = {};  ///< only names that begin with NEBIS__ are looked at
+    /// Names that begin with NEBIS__ are settings. A `${NAME}` is looked up here, then in the process's environment.
+    std::map<std::string, std::string> environment = {};
     /// "lock-expire-millis=5000", as `--set` gives them; "nebis.idempotent." may stand before.
     std::vector<std::string> sets = {};
     /// Their keys are checked; null, or a driver without declared keys: any key is taken.

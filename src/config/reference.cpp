@@ -36,6 +36,8 @@ constexpr std::array sections{
     Section{"Sealed snapshots", "seal.keys.<name>.secret", ""},
     Section{"Answers in files", "spill.folder", ""},
     Section{"HTTP and messages", "http.listen", ""},
+    Section{"CORS", "http.cors.allowed-origins", "For pages that call the HTTP server from another origin."},
+    Section{"Logging", "log.exception-text", ""},
 };
 
 constexpr std::string_view introduction = R"(# Configuration
@@ -76,10 +78,46 @@ an error.
 
 **Flags**: `--set operations.payOrder.mode=atomic`; `nebis.idempotent.` may stand in front.
 
-**YAML**: UTF-8 (a byte order mark and CRLF do no harm), at most 1 MiB, one document. Refused, with file, line and column: unknown and repeated
-keys, tabs in the indentation, anchors, aliases, merge keys and tags; numbers with a unit, a sign or a leading zero; `yes`, `on`, `True` for
-`true`; texts that some readers take for something else (`no`, `012`, `1e3`) unless in quotes. Durations are whole numbers, the unit stands in the
-key; 0 never means "for ever".
+**The file** may be the application's own, such as an `application.yml`. Nebis reads `nebis: idempotent:`, or `forgeadmin: idempotent:`, and
+leaves all other top-level keys alone, with their placeholders. A misspelling of `nebis` or `idempotent` is an error. Of several YAML documents,
+one may hold the settings; Spring profiles are not evaluated. Keys may be dotted: `lock-renew.enabled: false`.
+
+**YAML**: UTF-8 (a byte order mark and CRLF do no harm), at most 1 MiB. Refused in the settings, with file, line and column: unknown and repeated
+keys, tabs in the indentation, anchors, aliases, merge keys and tags; numbers with a sign or a leading zero; texts that some readers take for
+something else (`no`, `012`, `1e3`) unless in quotes.
+
+| value | spellings |
+| --- | --- |
+| duration | a number in the unit of the key; or `800ms`, `10s`, `1.5s`, `5m`, `1h30m`, `7d`, `PT10S`. 0 never means "for ever" |
+| size | a number of bytes; or `64KiB`, `1MiB`, `1GiB`. `KB`, `MB` and `GB` are also powers of 1024 |
+| flag | `true`, `yes`, `on`; `false`, `no`, `off`; in any case |
+| choice | in any case, with `_` or `-` |
+
+**Placeholders** in the file's values are filled from the environment. Values of variables and of `--set` are taken literally. Inside `{ }` and
+`[ ]`, YAML needs quotes around a placeholder. For a list, one variable may hold `a,b`.
+
+| written | value |
+| --- | --- |
+| `${NAME}` | the variable; an error with file, line and column if it is not set |
+| `${NAME:default}` | the default if the variable is not set |
+| `${NAME:-default}` | the default if the variable is not set or empty |
+| `$${` | a literal `${` |
+
+**Connections** of data sources and locks may be given as a `url`, which also implies the `driver`, or as `host`, `port` and `user`. A URL may
+also stand under `address`. Other keys may stand beside it. If two keys give the same value, the higher source wins, so a password from the
+environment replaces that of a URL in the file; two different values from one source are an error. The drivers `postgresql`, `mariadb`, `valkey`
+and `sqlite3` are `postgres`, `mysql`, `redis` and `sqlite`.
+
+| URL | query parameters |
+| --- | --- |
+| `postgres://app:pw@db1:5432,db2/shop`, `postgresql://…`, `jdbc:postgresql://…` | `sslmode`, `ssl`, `sslrootcert`, `sslcert`, `sslkey` |
+| `mysql://app:pw@db:3306/shop`, `mariadb://…`, `jdbc:mysql://…`, `jdbc:mariadb://…` | `ssl-mode`, `useSSL`, `requireSSL`, `verifyServerCertificate`, `ssl-ca`, `ssl-cert`, `ssl-key`, `socket` |
+| `redis://:pw@[::1]:6379/0`, `valkey://…`; with TLS `rediss://…`, `valkeys://…` | `topology`, `master-name`, `ssl_ca_certs`, `ssl_certfile`, `ssl_keyfile` |
+| `jdbc:sqlite:shop.db`, `sqlite:shop.db` | none |
+
+The URLs of servers also take `user`, `password`, `password-file`, `dbname`, `host`, `port`, `connect_timeout` and the `tls-…` keys. Percent-encode `@`, `/`, `?`
+and `%` in names and passwords. Another parameter is an error if it concerns TLS or selects a schema. Common options of other client libraries
+(`useUnicode`, `serverTimezone`, `application_name`) are ignored, and all others are ignored with a warning.
 
 **Secrets** can stand in files: `secret-file` takes a path, relative to the configuration file; one line break at the end doesn't count. A warning
 says when others on the machine can read it. Passwords can, too (`password-file`), or come from the environment as every setting does:

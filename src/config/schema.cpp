@@ -24,29 +24,34 @@ json::value chosen(std::string_view choice) {
     return json::string(choice);
 }
 
+json::object placeholder_schema() { return {{"type", "string"}, {"pattern", "\\$\\{"}}; }
+
+// Numbers and flags may also be written as text: with a unit, in quotes or as a placeholder.
+json::array or_text(const char* type) { return json::array{type, "string"}; }
+
 json::value of_row(const Row& row, Settings& defaults) {
     json::object out;
     out["description"] = json::string(row.about);
     switch (row.kind) {
-        case Kind::flag: out["type"] = "boolean"; break;
+        case Kind::flag: out["type"] = or_text("boolean"); break;
         case Kind::count:
         case Kind::bytes:
         case Kind::millis:
         case Kind::hours:
-            out["type"] = "integer";
+            out["type"] = or_text("integer");
             out["minimum"] = row.min;
             out["maximum"] = row.max;
             break;
         case Kind::choice: {
             json::array choices;
             for (const auto choice : row.choices) choices.push_back(chosen(choice));
-            out["enum"] = std::move(choices);
+            out["anyOf"] = json::array{json::object{{"enum", std::move(choices)}}, placeholder_schema()};
             break;
         }
         case Kind::text:
         case Kind::secret:
             out["type"] = "string";
-            if (row.min > 0) out["minLength"] = row.min;
+            if (row.min > 0) out["minLength"] = 1;  // a placeholder may be shorter than its value
             if (row.max > 0) out["maxLength"] = row.max;
             break;
         case Kind::list:
@@ -75,9 +80,9 @@ json::value of_row(const Row& row, Settings& defaults) {
 json::value of_driver_key(const DriverKey& key) {
     json::object out{{"description", json::string(key.about)}};
     switch (key.kind) {
-        case DriverKey::Kind::flag: out["type"] = "boolean"; break;
+        case DriverKey::Kind::flag: out["type"] = or_text("boolean"); break;
         case DriverKey::Kind::integer:
-            out["type"] = "integer";
+            out["type"] = or_text("integer");
             out["minimum"] = key.min;
             out["maximum"] = key.max;
             break;
@@ -96,6 +101,13 @@ void add_driver_keys(json::object& properties,
             if (!properties.contains(key.name)) properties[key.name] = of_driver_key(key);
         }
     }
+    const auto add = [&](const char* name, json::value type, const char* about) {
+        properties.emplace(name, json::object{{"description", about}, {"type", std::move(type)}});
+    };
+    add("url", "string", "A connection URL, such as postgres://user:password@host:5432/database.");
+    add("host", "string", "The host part of `address`.");
+    add("port", or_text("integer"), "The port part of `address`.");
+    add("user", "string", "Another name for `username`.");
 }
 
 class Maker {
@@ -149,18 +161,19 @@ void print(std::string& out, const json::value& value, std::size_t depth) {
     out += indent(depth) + '}';
 }
 
-json::object shell(json::value inner, const char* name) {
+json::object root_section(bool other_keys) {
     return {{"type", json::array{"object", "null"}},
-            {"additionalProperties", false},
-            {"properties", json::object{{name, std::move(inner)}}}};
+            {"additionalProperties", other_keys},
+            {"properties", json::object{{"idempotent", json::object{{"$ref", "#/$defs/settings"}}}}}};
 }
 
 }  // namespace
 
 std::string json_schema(const Drivers& drivers) {
     json::object root{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", "Configuration of Nebis"}};
-    for (auto& [key, value] : shell(shell(Maker(drivers).of_slot(slots(), ""), "idempotent"), "nebis"))
-        root[key] = value;
+    root["type"] = json::array{"object", "null"};
+    root["properties"] = json::object{{"nebis", root_section(false)}, {"forgeadmin", root_section(true)}};
+    root["$defs"] = json::object{{"settings", Maker(drivers).of_slot(slots(), "")}};
     std::string out;
     print(out, root, 0);
     return out + "\n";

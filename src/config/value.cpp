@@ -44,13 +44,10 @@ std::optional<Complaint> read_number(const Row& row, std::string_view text, std:
     const auto digits = text.substr(text.starts_with("-") ? 1 : 0);
     const bool all_digits = !digits.empty() && std::ranges::all_of(digits, [](char c) { return c >= '0' && c <= '9'; });
     if (!all_digits) {
-        const bool unit_behind =
-            !text.empty() && text[0] >= '0' && text[0] <= '9' &&
-            text.find_first_not_of("0123456789 abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ") ==
-                std::string_view::npos &&
-            !text.starts_with("0x") && !text.starts_with("0o") && !text.starts_with("0b");
         auto hint = must_be(row);
-        if (unit_behind) hint += "; the unit stands in the key, not in the value";
+        if (row.kind == Kind::hours) hint += ", or whole hours with a unit, such as 36h or 7d";
+        if (row.path.ends_with("-millis")) hint += ", or a duration such as 800ms, 10s, 5m, 2h or 7d";
+        if (row.kind == Kind::bytes) hint += ", or a size such as 64KiB or 1MiB";
         return Complaint{quoted(text) + " is no whole number", hint};
     }
     if (digits.size() > 1 && digits[0] == '0') {

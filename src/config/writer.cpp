@@ -3,6 +3,8 @@
 
 #include "config/checks.hpp"
 #include "config/names.hpp"
+#include "config/placeholders.hpp"
+#include "config/spellings.hpp"
 #include "observe/messages.hpp"
 
 #include <algorithm>
@@ -10,7 +12,6 @@
 namespace nebis::config {
 namespace {
 
-constexpr std::string_view root_prefix = "nebis.idempotent.";
 constexpr std::string_view environment_prefix = "NEBIS__IDEMPOTENT__";
 
 std::vector<std::string> split(std::string_view text, std::string_view separator) {
@@ -69,7 +70,7 @@ std::vector<std::string> list_of(std::string_view text) {
     return items;
 }
 
-// Numbers and flags, which quotes would make a text.
+// Numbers and flags.
 bool is_plain(const Row* row) {
     return row && row->kind != Kind::text && row->kind != Kind::secret && row->kind != Kind::list &&
            row->kind != Kind::choice;
@@ -78,8 +79,34 @@ bool is_plain(const Row* row) {
 // A text that some reader takes for a number, flag or date.
 bool means_another_type(const Node& scalar, const Row* row) {
     if (scalar.quoted || is_plain(row) || !reads_as_other_type(scalar.text)) return false;
-    if (row) return row->kind != Kind::choice || std::ranges::find(row->choices, scalar.text) == row->choices.end();
-    return scalar.text != "true" && scalar.text != "false";  // a driver's flag is a flag, whichever driver it is
+    if (row)
+        return row->kind != Kind::choice ||
+               std::ranges::find(row->choices, lower_case(scalar.text)) == row->choices.end();
+    // A driver's flag is a flag, whichever driver it is.
+    const auto flag = standard_spelling({.path = {}, .kind = Kind::flag}, scalar.text);
+    return flag != "true" && flag != "false";
+}
+
+// Splits a dotted key into the keys that it stands for: a value if `leaf`, else a section. Names may hold dots
+// themselves, so every split is tried; the shortest name wins.
+bool split_dotted(const Slot& slot, std::string_view rest, bool leaf, std::vector<std::string>& parts) {
+    constexpr std::size_t longest_key = 512;
+    if (rest.size() > longest_key) return false;
+    for (auto dot = rest.find('.');; dot = rest.find('.', dot + 1)) {
+        const bool last = dot == std::string_view::npos;
+        const auto part = rest.substr(0, dot);
+        const auto found = slot.children.find(part);
+        const Slot* next = found != slot.children.end() ? found->second.get() : slot.named.get();
+        parts.emplace_back(part);
+        if (last && !part.empty() && (next ? (next->row != nullptr) == leaf : slot.driver && leaf)) return true;
+        if (!last && next && split_dotted(*next, rest.substr(dot + 1), leaf, parts)) return true;
+        parts.pop_back();
+        if (last) return false;
+    }
+}
+
+bool is_java_class(std::string_view name) {
+    return name.find('.') != std::string_view::npos && name.find(':') == std::string_view::npos;
 }
 
 }  // namespace
@@ -113,33 +140,6 @@ const Slot& slots() {
 
 // ---- the file
 
-void Writer::read_file(const Node& root) {
-    if (root.kind == Node::Kind::nothing) return;
-    if (root.kind != Node::Kind::map)
-        return blame(root.at, "a configuration is a map of keys", "begin with nebis: and idempotent: below it");
-    for (const auto& [key, value] : root.members) {
-        if (key.text == "forgeadmin") {
-            blame(key.at, "'forgeadmin' is the original component's name",
-                  "write nebis: in its place; the keys below it are the same");
-        } else if (key.text != "nebis") {
-            const bool known = slots().children.contains(key.text);
-            blame(key.at, "unknown key " + shown(key.text),
-                  known ? "it belongs under nebis: and idempotent:" : "the only key here is 'nebis'");
-        } else if (value.kind == Node::Kind::map) {
-            for (const auto& [inner, settings] : value.members) {
-                if (inner.text != "idempotent") {
-                    blame(inner.at, "unknown key " + shown(inner.text), "the only key under nebis: is 'idempotent'");
-                } else {
-                    std::vector<std::string> path;
-                    walk(settings, slots(), path);
-                }
-            }
-        } else if (value.kind != Node::Kind::nothing) {
-            blame(value.at, "'nebis' must be a map of keys", "write idempotent: below it");
-        }
-    }
-}
-
 void Writer::walk(const Node& node, const Slot& slot, std::vector<std::string>& path) {
     if (node.kind == Node::Kind::nothing) return;
     if (node.kind != Node::Kind::map) {
@@ -153,6 +153,7 @@ void Writer::walk(const Node& node, const Slot& slot, std::vector<std::string>& 
 }
 
 void Writer::member(const Node& key, const Node& value, const Slot& slot, std::vector<std::string>& path) {
+    if (dotted_member(key, value, slot, path)) return;
     const auto found = slot.children.find(key.text);
     const Slot* next = found != slot.children.end() ? found->second.get() : slot.named.get();
     if (!next && !slot.driver) return unknown(key, slot, path);
@@ -168,6 +169,55 @@ void Writer::member(const Node& key, const Node& value, const Slot& slot, std::v
     path.pop_back();
 }
 
+// Reads `a.b: value` as `a: {b: value}`. Returns false if the key is not such a path.
+bool Writer::dotted_member(const Node& key, const Node& value, const Slot& slot, const std::vector<std::string>& path) {
+    if (key.text.find('.') == std::string::npos || slot.driver) return false;
+    const bool empty = value.kind == Node::Kind::nothing;
+    const bool section = empty || value.kind == Node::Kind::map;
+    if (slot.named && (section || slot.named->row)) return false;  // a name with dots in it
+    std::vector<std::string> parts;
+    if (!split_dotted(slot, key.text, empty || !section, parts) &&
+        !(empty && split_dotted(slot, key.text, false, parts))) {
+        // Go one level down, so that the error can suggest a key there.
+        const auto dot = key.text.find('.');
+        parts = {key.text.substr(0, dot), key.text.substr(dot + 1)};
+        const auto first = slot.children.find(parts[0]);
+        if (!slot.named && (first == slot.children.end() || first->second->row)) return false;
+    }
+    if (parts.size() < 2) return false;
+    std::vector<std::string> inner_path = path;
+    const Slot* inner = &slot;
+    Node inner_key = key;
+    inner_key.text = parts.back();
+    parts.pop_back();
+    for (const auto& part : parts) {
+        const auto found = inner->children.find(part);
+        if (found == inner->children.end() && !good_name(inner_path, part, key.at)) return true;
+        inner = found != inner->children.end() ? found->second.get() : inner->named.get();
+        inner_path.push_back(part);
+    }
+    member(inner_key, value, *inner, inner_path);
+    return true;
+}
+
+// Appends the scalar to the items of `into`, with its placeholders expanded.
+bool Writer::expand(const Node& scalar, Written& into) {
+    auto result = expand_placeholders(scalar.text, variables_);
+    if (auto* complaint = std::get_if<Complaint>(&result)) {
+        Location at = scalar.at;
+        at.column += complaint->offset + (scalar.quoted ? 1 : 0);
+        blame(std::move(at), shown(dotted(into.path)) + " " + complaint->what, std::move(complaint->hint));
+        return false;
+    }
+    auto& expansion = std::get<Expansion>(result);
+    into.expanded = into.expanded || expansion.from_variable;
+    if (expansion.has_placeholder && !into.value.list && into.row && into.row->kind == Kind::list)
+        into.value = list_of(expansion.text);
+    else
+        into.value.items.push_back(std::move(expansion.text));
+    return true;
+}
+
 void Writer::leaf(const Node& node, const Row* row, const std::vector<std::string>& path) {
     const auto name = shown(dotted(path));
     const auto unclear = [&](const Node& scalar) {
@@ -179,28 +229,32 @@ void Writer::leaf(const Node& node, const Row* row, const std::vector<std::strin
               row && row->kind == Kind::choice ? "one of: " + type_text(*row) : "put it in double quotes");
         return true;
     };
+    Written written{row, path, Value(), node.at, Source::file, node.quoted};
     switch (node.kind) {
         case Node::Kind::nothing: return;
         case Node::Kind::map:
             return blame(node.at, name + " must be one value, not a map",
                          row ? "expected: " + type_text(*row) : "write key: value");
-        case Node::Kind::scalar: {
-            if (node.quoted && is_plain(row))
-                return blame(node.at, name + " is in quotes, which makes it a text", "write it without quotes");
-            if (unclear(node)) return;
-            return add({row, path, Value(node.text), node.at, Source::file, node.quoted});
-        }
+        case Node::Kind::scalar:
+            if (!unclear(node) && expand(node, written)) add(std::move(written));
+            return;
         case Node::Kind::list: break;
     }
-    std::vector<std::string> items;
+    written.value.list = true;
     for (const auto& item : node.items) {
         if (item.kind != Node::Kind::scalar)
             return blame(item.at, "the items of " + name + " must be texts",
                          "expected: " + (row ? type_text(*row) : "text"));
-        if (unclear(item)) return;
-        items.push_back(item.text);
+        // A file under `forgeadmin` may also serve the Java component. Ignoring such a name never repeats an effect.
+        if (original_root_ && path.back() == "retryable-exceptions" && is_java_class(item.text) &&
+            !item.text.starts_with("${")) {
+            warnings_.push_back({item.at, shown(item.text) + " is the name of a Java class and is ignored",
+                                 "list the C++ types that your handlers throw"});
+        } else if (unclear(item) || !expand(item, written)) {
+            return;
+        }
     }
-    add({row, path, Value(std::move(items)), node.at, Source::file});
+    add(std::move(written));
 }
 
 void Writer::unknown(const Node& key, const Slot& slot, const std::vector<std::string>& path) {
@@ -314,32 +368,6 @@ void Writer::read_environment(const std::map<std::string, std::string>& environm
     }
 }
 
-namespace {
-
-// The path that a flag means. Names may hold dots themselves, so every split is tried; the longest key wins.
-bool match(const Slot& slot, std::string_view rest, std::vector<std::string>& path, const Row*& row) {
-    for (auto dot = rest.find('.');; dot = rest.find('.', dot + 1)) {
-        const auto part = rest.substr(0, dot);
-        const auto behind = dot == std::string_view::npos ? std::string_view{} : rest.substr(dot + 1);
-        const auto found = slot.children.find(part);
-        const Slot* next = found != slot.children.end() ? found->second.get() : slot.named.get();
-        path.emplace_back(part);
-        if (next && behind.empty() && next->row) {
-            row = next->row;
-            return true;
-        }
-        if (next && !behind.empty() && match(*next, behind, path, row)) return true;
-        if (!next && slot.driver && behind.empty() && !part.empty()) {
-            row = nullptr;
-            return true;
-        }
-        path.pop_back();
-        if (dot == std::string_view::npos) return false;
-    }
-}
-
-}  // namespace
-
 void Writer::read_sets(const std::vector<std::string>& sets) {
     for (const auto& set : sets) {
         const auto equals = set.find('=');
@@ -349,10 +377,10 @@ void Writer::read_sets(const std::vector<std::string>& sets) {
             blame(at, "a setting needs a value", "write --set lock-expire-millis=5000");
             continue;
         }
-        if (name.starts_with(root_prefix)) name.remove_prefix(root_prefix.size());
+        for (const std::string_view root : {"nebis.idempotent.", "forgeadmin.idempotent."})
+            if (name.starts_with(root)) name.remove_prefix(root.size());
         std::vector<std::string> path;
-        const Row* row = nullptr;
-        if (name.empty() || !match(slots(), name, path, row)) {
+        if (!split_dotted(slots(), name, true, path)) {
             std::vector<std::string_view> names;
             for (const auto& known : table()) names.push_back(known.path);
             const auto near = nearest(name, names);
@@ -370,7 +398,7 @@ void Writer::read_sets(const std::vector<std::string>& sets) {
             before.push_back(part);
             if (!slot) break;
         }
-        if (good) text(row, std::move(path), set.substr(equals + 1), at, Source::flag);
+        if (good) text(slot ? slot->row : nullptr, std::move(path), set.substr(equals + 1), at, Source::flag);
     }
 }
 
@@ -381,6 +409,14 @@ void Writer::text(const Row* row, std::vector<std::string> path, const std::stri
 
 void Writer::add(Written written) {
     auto path = dotted(written.path);
+    if (written.row && !written.value.list)
+        written.value.items[0] = standard_spelling(*written.row, written.value.items[0]);
+    // The YAML reader reports a key that stands twice in one map; dotted keys can reach one path from two maps.
+    if (const auto first = all_.find(path);
+        first != all_.end() && written.source == Source::file &&
+        std::ranges::none_of(faults_, [&](const Fault& fault) { return fault.at.line == written.at.line; }))
+        blame(written.at, shown(path) + " is set twice",
+              "the first one is in line " + std::to_string(first->second.at.line));
     if (written.row && !written.row->alternative.empty()) {
         for (auto other = all_.begin(); other != all_.end();) {
             const auto& [other_path, there] = *other;

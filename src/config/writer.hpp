@@ -38,24 +38,32 @@ struct Written {
     Value value;
     Location at;
     Source source = Source::file;
-    bool quoted = false;  ///< the text begins one column behind `at`
+    bool quoted = false;    ///< the text begins one column behind `at`
+    bool expanded = false;  ///< a part of the value came from a `${NAME}`: messages must not quote it
 };
 
 /// Collects what was written. A higher source replaces what a lower one said; two spellings of one value in the same
 /// source are a fault.
 class Writer {
 public:
-    explicit Writer(std::vector<Fault>& faults) : faults_(faults) {}
+    /// `variables`: where placeholders are looked up before the environment of the process.
+    Writer(std::vector<Fault>& faults, std::vector<Fault>& warnings,
+           const std::map<std::string, std::string>& variables)
+        : faults_(faults), warnings_(warnings), variables_(variables) {}
 
     void read_file(const Node& root);
     void read_environment(const std::map<std::string, std::string>& environment);
     void read_sets(const std::vector<std::string>& sets);
 
-    const std::map<std::string, Written>& all() const noexcept { return all_; }
+    std::map<std::string, Written>& all() noexcept { return all_; }
 
 private:
+    void read_below_root(const Node& key, const Node& value);
+    void check_application_key(const Node& key, const Node& value, bool has_section);
     void walk(const Node& node, const Slot& slot, std::vector<std::string>& path);
     void member(const Node& key, const Node& value, const Slot& slot, std::vector<std::string>& path);
+    bool dotted_member(const Node& key, const Node& value, const Slot& slot, const std::vector<std::string>& path);
+    bool expand(const Node& scalar, Written& into);
     void leaf(const Node& node, const Row* row, const std::vector<std::string>& path);
     void unknown(const Node& key, const Slot& slot, const std::vector<std::string>& path);
     bool good_name(const std::vector<std::string>& path, const std::string& name, const Location& at);
@@ -67,6 +75,9 @@ private:
     }
 
     std::vector<Fault>& faults_;
+    std::vector<Fault>& warnings_;
+    const std::map<std::string, std::string>& variables_;
+    bool original_root_ = false;          // the keys being read are under `forgeadmin`
     std::map<std::string, Written> all_;  // by dotted path
 };
 

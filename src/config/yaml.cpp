@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <istream>
+#include <iterator>
 #include <streambuf>
 
 namespace nebis::config {
@@ -17,13 +18,41 @@ namespace {
 // Thrown from a handler to leave the parser; what is wrong has been noted already.
 struct Enough {};
 
+constexpr std::size_t most_documents = 64;
+
+bool is_at_or_below(std::string_view path, std::string_view section) {
+    return path.starts_with(section) && (path.size() == section.size() || path[section.size()] == '.');
+}
+
+bool is_settings_path(std::string_view path) {
+    return is_at_or_below(path, "nebis") || is_at_or_below(path, "forgeadmin.idempotent");
+}
+
+// The node at a dotted path, however the file divides the path into keys.
+const Node* find_dotted(const Node& map, std::string_view path) {
+    for (const auto& [key, value] : map.members) {
+        if (key.text == path) return &value;
+        if (!is_at_or_below(path, key.text)) continue;
+        if (const Node* found = find_dotted(value, path.substr(key.text.size() + 1))) return found;
+    }
+    return nullptr;
+}
+
+bool is_for_a_spring_profile(const Node& document) {
+    const Node* profiles = find_dotted(document, "spring.profiles");
+    return find_dotted(document, "spring.config.activate.on-profile") ||
+           (profiles && profiles->kind == Node::Kind::scalar);
+}
+
 class Builder final : public YAML::EventHandler {
 public:
     Builder(const std::string& name, std::vector<Fault>& faults) : name_(name), faults_(faults) {}
 
     Node root() && { return std::move(root_); }
 
-    void OnDocumentStart(const YAML::Mark&) override {}
+    const Location& start() const { return start_; }
+
+    void OnDocumentStart(const YAML::Mark& mark) override { start_ = at(mark); }
     void OnDocumentEnd() override {}
 
     void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
@@ -32,6 +61,7 @@ public:
     }
 
     void OnAlias(const YAML::Mark& mark, YAML::anchor_t) override {
+        if (in_application_section()) return OnNull(mark, 0);
         blame(mark, "an alias (*name)",
               "write the value out: what a configuration says should be seen where it stands");
     }
@@ -76,7 +106,19 @@ private:
         throw Enough{};
     }
 
+    // True inside the value of a key that belongs to the application.
+    bool in_application_section() const {
+        if (stack_.empty() || !stack_[0].key_waits) return false;
+        std::string path = stack_[0].node.members.back().first.text;
+        if (path == "forgeadmin") {
+            if (stack_.size() < 2 || !stack_[1].key_waits) return false;
+            path += "." + stack_[1].node.members.back().first.text;
+        }
+        return !is_settings_path(path);
+    }
+
     void check(const YAML::Mark& mark, YAML::anchor_t anchor, const std::string& tag) {
+        if (in_application_section()) return;
         if (anchor != 0) blame(mark, "an anchor (&name)", "write the value out where it is used");
         if (!tag.empty() && tag != "?" && tag != "!")
             blame(mark, "a tag (!name)", "write the plain value; in quotes, if it begins with !");
@@ -106,7 +148,7 @@ private:
             parent.node.members.back().second = std::move(node);
             parent.key_waits = false;
         } else {
-            check_key(parent.node, node);
+            if (!in_application_section()) check_key(parent.node, node);
             parent.node.members.push_back({std::move(node), Node{}});
             parent.key_waits = true;
         }
@@ -130,6 +172,7 @@ private:
     std::vector<Fault>& faults_;
     std::vector<Open> stack_;
     Node root_;
+    Location start_;
 };
 
 // Reads a view without copying it.
@@ -183,8 +226,15 @@ bool check_bytes(std::string_view text, const std::string& name, std::vector<Fau
     return faults.size() == before;
 }
 
-std::string hint_for(const YAML::ParserException& fault) {
+std::string hint_for(const YAML::ParserException& fault, std::string_view text) {
     const std::string& what = fault.msg;
+    const auto position = std::min(static_cast<std::size_t>(std::max(fault.mark.pos, 0)), text.size());
+    if (position > 0 && text.substr(position - 1).starts_with("${"))
+        return "inside { } and [ ] a placeholder needs quotes: \"${NAME}\"";
+    if (text.substr(position).starts_with("```")) return "remove the Markdown fences";
+    if (const auto space = text.substr(0, position).find(":\u00a0"); space != std::string_view::npos)
+        return "line " + std::to_string(std::ranges::count(text.substr(0, space), '\n') + 1) +
+               " has a no-break space after a colon: replace it with a plain space";
     if (what.find("illegal map value") != std::string::npos) {
         return "a value that holds ': ' or ends with ':' needs quotes, and a key stands on a line of its own";
     }
@@ -195,7 +245,34 @@ std::string hint_for(const YAML::ParserException& fault) {
     return "see docs/configuration.md for an example";
 }
 
+// Adds the top-level keys of a further document to `root`.
+void merge_document(Node& root, Node document, const Location& start, std::vector<Fault>& faults) {
+    if (document.kind == Node::Kind::nothing) return;
+    if (holds_settings(document) && is_for_a_spring_profile(document))
+        faults.push_back({start, "the settings of Nebis are in a document for one Spring profile",
+                          "Nebis does not select profiles: move them to the main document, and use ${NAME} for values "
+                          "that differ"});
+    if (root.kind == Node::Kind::nothing) {
+        root = std::move(document);
+    } else if (root.kind != Node::Kind::map || document.kind != Node::Kind::map ||
+               (holds_settings(root) && holds_settings(document))) {
+        faults.push_back({start, "a second document begins here",
+                          "the settings of Nebis must be in one document: remove the '---' and merge them"});
+    } else {
+        std::ranges::move(document.members, std::back_inserter(root.members));
+    }
+}
+
 }  // namespace
+
+bool holds_settings(const Node& root) {
+    return std::ranges::any_of(root.members, [](const Node::Member& top) {
+        return is_settings_path(top.first.text) ||
+               std::ranges::any_of(top.second.members, [&](const Node::Member& inner) {
+                   return is_settings_path(top.first.text + "." + inner.first.text);
+               });
+    });
+}
 
 Node read_yaml(std::string_view text, const std::string& name, std::vector<Fault>& faults) {
     if (text.size() > largest_file) {
@@ -203,46 +280,35 @@ Node read_yaml(std::string_view text, const std::string& name, std::vector<Fault
         return {};
     }
     if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // some editors put a byte order mark there
+    // YAML counts a lone CR as a line break, but the parser does not: a first comment would hide the whole file.
+    std::string with_line_feeds(text);
+    for (std::size_t at = 0; at < text.size(); ++at)
+        if (text[at] == '\r' && !text.substr(at).starts_with("\r\n")) with_line_feeds[at] = '\n';
+    text = with_line_feeds;
     if (!check_bytes(text, name, faults)) return {};
     ViewBuffer buffer(text);
     std::istream stream(&buffer);
-    Builder builder(name, faults);
+    const auto place = [&](const YAML::Mark& mark) { return Builder(name, faults).at(mark); };
     try {
         YAML::Parser parser(stream);
-        if (!parser.HandleNextDocument(builder)) return {};
-        Node root = std::move(builder).root();
-        // The parser is asked again with a builder of its own: where a second document begins is where its first event
-        // comes from.
-        struct Second final : public YAML::EventHandler {
-            YAML::Mark first;
-            void OnDocumentStart(const YAML::Mark& mark) override {
-                first = mark;
-                throw Enough{};
+        Node root;
+        for (std::size_t count = 0;; ++count) {
+            Builder builder(name, faults);
+            if (!parser.HandleNextDocument(builder)) return root;
+            const Location start = builder.start();
+            // The parser reports some stray characters as an endless series of empty documents.
+            if (count == most_documents) {
+                faults.push_back({start, "this is no YAML, or there are more than 64 documents", "check this line"});
+                return {};
             }
-            void OnDocumentEnd() override {}
-            void OnNull(const YAML::Mark&, YAML::anchor_t) override {}
-            void OnAlias(const YAML::Mark&, YAML::anchor_t) override {}
-            void OnScalar(const YAML::Mark&, const std::string&, YAML::anchor_t, const std::string&) override {}
-            void OnSequenceStart(const YAML::Mark&, const std::string&, YAML::anchor_t,
-                                 YAML::EmitterStyle::value) override {}
-            void OnSequenceEnd() override {}
-            void OnMapStart(const YAML::Mark&, const std::string&, YAML::anchor_t, YAML::EmitterStyle::value) override {
-            }
-            void OnMapEnd() override {}
-        } second;
-        try {
-            parser.HandleNextDocument(second);
-        } catch (const Enough&) {
-            faults.push_back({builder.at(second.first), "a second document begins here",
-                              "a configuration is one document: remove the '---'"});
+            merge_document(root, std::move(builder).root(), start, faults);
         }
-        return root;
     } catch (const Enough&) {
     } catch (const YAML::ParserException& fault) {
-        faults.push_back({builder.at(fault.mark), "this is no YAML: " + fault.msg, hint_for(fault)});
+        faults.push_back({place(fault.mark), "this is no YAML: " + fault.msg, hint_for(fault, text)});
     } catch (const YAML::Exception& fault) {
         faults.push_back(
-            {builder.at(fault.mark), "this is no YAML: " + fault.msg, "see docs/configuration.md for an example"});
+            {place(fault.mark), "this is no YAML: " + fault.msg, "see docs/configuration.md for an example"});
     }
     return {};
 }

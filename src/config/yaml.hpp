@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-/// The YAML that a configuration may be written in: maps, lists and scalars. Anchors, aliases, merge keys, tags,
-/// several documents, repeated keys and tabs in the indentation are refused, since each of them says something else
-/// than a reader sees.
+/// The YAML that a configuration may be written in: maps, lists and scalars. In the settings of Nebis, anchors,
+/// aliases, merge keys, tags and repeated keys are refused, since each of them says something else than a reader sees.
+/// The sections of the application may use them.
 namespace nebis::config {
 
 struct Node {
@@ -34,8 +34,11 @@ struct Node::Member {
 constexpr std::size_t largest_file = 1024 * 1024;
 constexpr std::size_t deepest_nesting = 16;
 
-/// The document's root; adds what is wrong to `faults` and reads on as far as it can. An empty document is a Node of
-/// kind `nothing`.
+/// True if the map has the key `nebis` or `forgeadmin.idempotent`, nested or dotted.
+bool holds_settings(const Node& root);
+
+/// The top-level keys of all documents as one root. Only one document may hold settings. It adds what is wrong to
+/// `faults` and reads on as far as it can. An empty document is a Node of kind `nothing`.
 Node read_yaml(std::string_view text, const std::string& name, std::vector<Fault>& faults);
 
 }  // namespace nebis::config

@@ -121,7 +121,7 @@ TEST_F(ProgramSecrets, C56_a_secret_in_a_wrong_place_is_refused_and_not_shown) {
 
 TEST_F(ProgramSecrets, C56_an_address_with_a_password_in_it_is_refused_and_the_password_not_shown) {
     const std::string in_memory = "datasources: {primary: {driver: memory}}\n    lock: ";
-    for (const std::string& before : {"app:" + password, password, "redis://:" + password})
+    for (const std::string& before : {"app:" + password, password, "ftp://:" + password})
         for (const std::string& line : {
                  std::string("datasources: {primary: {driver: postgres, address: '"),
                  std::string("datasources: {primary: {driver: mysql, database: app, address: '"),

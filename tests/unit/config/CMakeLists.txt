@@ -4,3 +4,11 @@ nebis_test(config_test
     LINK nebis_config nebis_identify
     LABELS unit
     TIMEOUT 20)
+nebis_test(config_spellings_test
+    SOURCES spellings_test.cpp url_test.cpp
+    LINK nebis_config nebis_identify
+    LABELS unit
+    TIMEOUT 20)
+if(TARGET config_spellings_test)
+    target_include_directories(config_spellings_test PRIVATE "${Nebis_SOURCE_DIR}/tests")
+endif()

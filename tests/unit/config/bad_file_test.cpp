@@ -192,8 +192,6 @@ TEST(BadFile, B103_there_are_no_includes_so_none_can_loop) {
 }
 
 TEST(BadFile, B103_root_must_be_ours) {
-    EXPECT_THAT(refusal_of_text("forgeadmin:\n  idempotent:\n    enabled: true\n"),
-                AllOf(StartsWith("nebis.yaml:1:1:"), HasSubstr("write nebis:")));
     EXPECT_THAT(refusal_of_text("lock-expire-millis: 5000\n"), HasSubstr("it belongs under nebis: and idempotent:"));
     EXPECT_THAT(refusal_of_text("nebis:\n  idempotant: {}\n"),
                 AllOf(StartsWith("nebis.yaml:2:3:"), HasSubstr("'idempotent'")));

@@ -34,11 +34,9 @@ TEST(BadValue, B103_key_in_the_wrong_section_is_pointed_to) {
     EXPECT_THAT(refusal("operations: {pay: {scheduler-enabled: true}}"), HasSubstr("for the whole instance"));
 }
 
-TEST(BadValue, B103_unit_in_the_value_is_refused) {
-    EXPECT_THAT(refusal("lock-expire-millis: 10s"),
-                AllOf(HasSubstr("'10s' is no whole number"), HasSubstr("the unit stands in the key")));
-    EXPECT_THAT(refusal("lock-expire-millis: 800ms"), HasSubstr("the unit stands in the key"));
-    EXPECT_THAT(refusal("max-request-bytes: 1 MiB"), HasSubstr("the unit stands in the key"));
+TEST(BadValue, B103_wrong_unit_in_the_value_is_refused) {
+    EXPECT_THAT(refusal("lock-expire-millis: 10MB"), AllOf(HasSubstr("'10MB' is no whole number"), HasSubstr("10s")));
+    EXPECT_THAT(refusal("max-request-bytes: 1 s"), HasSubstr("such as 64KiB"));
 }
 
 TEST(BadValue, B103_a_bare_ten_is_ten_of_the_keys_unit) {
@@ -60,18 +58,16 @@ TEST(BadValue, B103_negative_overflow_and_out_of_range) {
 
 TEST(BadValue, B103_numbers_are_plain_decimal) {
     for (const std::string text :
-         {"1e4", "0x2710", "1_000", "+5000", "5000.0", "5,000", "~5000", "五千", "0o17", "5000ms "}) {
+         {"1e4", "0x2710", "1_000", "+5000", "5000.0", "5,000", "~5000", "五千", "0o17", "5000mss"}) {
         EXPECT_THAT(refusal("lock-expire-millis: " + text), HasSubstr("is no whole number")) << text;
     }
     EXPECT_THAT(refusal("lock-expire-millis: 05000"), HasSubstr("octal"));
-    EXPECT_THAT(refusal("lock-expire-millis: \"5000\""), AllOf(HasSubstr("in quotes"), HasSubstr("without quotes")));
 }
 
-TEST(BadValue, B103_only_true_and_false_are_flags) {
-    for (const std::string text : {"yes", "on", "no", "off", "True", "TRUE", "1", "y"}) {
+TEST(BadValue, B103_other_words_are_no_flags) {
+    for (const std::string text : {"maybe", "ture", "1", "y"}) {
         EXPECT_THAT(refusal("fail-open: " + text), HasSubstr("write true or false")) << text;
     }
-    EXPECT_THAT(refusal("fail-open: \"true\""), HasSubstr("without quotes"));
     EXPECT_FALSE(loaded("fail-open: false").defaults.fail_open);
 }
 
@@ -111,7 +107,7 @@ TEST(BadValue, B103_shapes) {
 TEST(BadValue, B103_choices_have_suggestions) {
     EXPECT_THAT(refusal("mode: atomik"),
                 AllOf(HasSubstr("did you mean 'atomic'?"), HasSubstr("execute, atomic, hooked, mark")));
-    EXPECT_THAT(refusal("duplicate-handler: THROW"), HasSubstr("did you mean 'throw'?"));
+    EXPECT_THAT(refusal("duplicate-handler: THROWS"), HasSubstr("did you mean 'throw'?"));
     EXPECT_THAT(refusal("profile: relaxed"), HasSubstr("one of: strict, article"));
 }
 

@@ -25,7 +25,7 @@ TEST(Describe, what_is_shown_loads_to_the_same) {
     const auto first = loaded(rich);
     const auto text = describe(first, false);
     const auto again = load_text(text, "shown.yaml");
-    // The one thing that can't be loaded again is a masked secret: the URL here.
+    // The one thing that can't be loaded again is a masked secret: the URL's password here.
     ASSERT_TRUE(again) << again.error().text() << "\n" << text;
     EXPECT_EQ(describe(*again, false), text);
     EXPECT_EQ(again->defaults.retention, first.defaults.retention);

@@ -67,7 +67,7 @@ TEST(Load, data_sources_and_lock) {
               "true");  // a driver that makes its file must know
     EXPECT_EQ(s.data_sources.at("archive").session_wait, 50ms);
     EXPECT_EQ(s.lock.driver, "redis");
-    EXPECT_EQ(s.lock.values.at("url"), "redis://h");
+    EXPECT_EQ(s.lock.values.at("address"), "h:6379");
     EXPECT_EQ(s.lock.max_sessions, 2u);
     EXPECT_EQ(loaded("").lock.driver, "local");
 }
@@ -139,7 +139,11 @@ TEST(Load, drivers_declare_their_keys) {
     EXPECT_THAT(with("synchronous: ful"), HasSubstr("did you mean 'full'?"));
     EXPECT_THAT(with("connections: 0"), HasSubstr("too low"));
     EXPECT_THAT(with("connections: many"), HasSubstr("no whole number"));
-    EXPECT_THAT(with("shared: yes"), HasSubstr("double quotes"));
+    EXPECT_THAT(with("shared: maybe"), HasSubstr("write true or false"));
+    EXPECT_EQ(loaded("datasources.primary: {driver: sqlite, path: x, shared: TRUE}", options)
+                  .data_sources.at("primary")
+                  .values.at("shared"),
+              "true");
     EXPECT_THAT(with("path2: [a]"), HasSubstr("must be one value"));
     EXPECT_THAT(refusal("datasources: {primary: {driver: sqlite}}", options),
                 AllOf(HasSubstr("needs the key 'path'"), HasSubstr("the file")));

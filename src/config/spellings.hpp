@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "config/table.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// Other spellings of values, and names that are probably misspelled.
+namespace nebis::config {
+
+std::string lower_case(std::string_view text);
+
+/// The spelling that `assign` takes: "10s" becomes "10000" for a key in milliseconds, "1 MiB" a number of bytes, "TRUE"
+/// and "yes" become "true", and a choice gets the case of the table. Any other text is returned unchanged.
+std::string standard_spelling(const Row& row, std::string_view text);
+
+/// For a name in `retryable-exceptions` and its sibling lists that is probably a misspelling of a type of the standard
+/// library, Boost or Nebis: what to warn about.
+std::optional<Complaint> check_exception_spelling(std::string_view name);
+
+}  // namespace nebis::config
