@@ -79,6 +79,9 @@ public:
             Commands subscribe;
             subscribe.add({"SUBSCRIBE", channel_of(usage_.prefix)});
             auto reply = (*connection)->ask(subscribe, deadline);
+            // twemproxy has no SUBSCRIBE. Without a watch, waiting duplicates poll.
+            if (!reply && servers_->may_be_proxy() && reply.error().code() == "redis-closed")
+                return std::unique_ptr<GateWatch>();
             if (!reply) return std::move(reply).error();
             if (reply->is_error()) return error_of(*reply, "subscribing");
             return std::unique_ptr<GateWatch>(std::make_unique<Watch>(*std::move(connection)));

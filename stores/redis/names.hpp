@@ -34,6 +34,7 @@ public:
     std::string rule(std::string_view operation) const;
     std::string layout() const { return name("buckets", 0); }  ///< how many the table was begun with
     std::string probe(std::size_t bucket) const { return name("probe", bucket); }  ///< for a start to try rights on
+    std::string marker_prefix() const { return prefix_ + "confirm:"; }             ///< see `Confirm`
 
 private:
     std::string name(std::string_view kind, std::size_t bucket, std::string_view member = {}) const;

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <exception>
 #include <mutex>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -37,6 +38,9 @@ std::string_view line_of(std::string_view info, std::string_view name) {
     info.remove_prefix(at + wanted.size());
     return info.substr(0, info.find_first_of("\r\n"));
 }
+
+/// The number that `text` starts with, or 0.
+long long number_in(std::string_view text) { return std::atoll(std::string(text).c_str()); }
 
 class RedisStore final : public Store {
 public:
@@ -107,8 +111,8 @@ private:
             if (reply->kind != Reply::Kind::array || reply->elements.size() != 2) continue;
             reply->elements[1].kind = Reply::Kind::error;
             const Error why = error_of(reply->elements[1], "trying " + reply->elements[0].text);
-            // A full memory, a failover: that passes, and whoever is served meanwhile is told.
-            if (why.kind() == ErrorKind::maybe_applied) return lacks_right(why.detail());
+            // A read-only server or a failing disk keeps its own error, which start-up retries for a while.
+            return why.kind() == ErrorKind::maybe_applied ? lacks_right(why.detail()) : why;
         }
         return {};
     }
@@ -138,6 +142,7 @@ private:
         Commands ask;
         ask.add({"INFO"});
         ask.add({"CONFIG", "GET", "appendfsync"});
+        ask.add({"EVAL", "return 1", "0"});  // the probe uses EVAL only if the server has not cached it
         if (shared_->confirm.replicas > 0) ask.add({"WAIT", "0", "1"});
         auto sent = connection.send(ask, deadline);
         if (!sent) return of_a_read(std::move(sent).error());
@@ -145,6 +150,9 @@ private:
         if (!info) return of_a_read(std::move(info).error());
         auto fsync = connection.receive(deadline);
         if (!fsync) return of_a_read(std::move(fsync).error());
+        auto evaluated = connection.receive(deadline);
+        if (!evaluated) return of_a_read(std::move(evaluated).error());
+        if (evaluated->error_word() == "NOPERM") return lacks_right("trying EVAL: " + evaluated->text.substr(0, 100));
         if (shared_->confirm.replicas > 0) {
             auto waited = connection.receive(deadline);
             if (!waited) return of_a_read(std::move(waited).error());
@@ -155,9 +163,13 @@ private:
             return Error(ErrorKind::unavailable, "this Redis is a replica", connection.address().text(),
                          "`address` must name the master; with Sentinels, set `topology: sentinel`")
                 .with_code("redis-readonly");
+        if (const auto version = line_of(info->text, "redis_version"); !version.empty() && number_in(version) < 6)
+            return Error(ErrorKind::misconfigured, "the Redis store needs Redis 6.0 or newer",
+                         "the server has version " + std::string(version.substr(0, 20)), "upgrade Redis")
+                .with_code("redis-version");
         // Leases and retentions are told by it. An old Redis doesn't say.
         const auto clock = line_of(info->text, "server_time_usec");
-        if (!clock.empty() && std::atoll(std::string(clock).c_str()) < year_2020_micros)
+        if (!clock.empty() && number_in(clock) < year_2020_micros)
             return Error(ErrorKind::misconfigured, "the clock of the Redis server stands before 2020",
                          connection.address().text(), "set it; let NTP keep it")
                 .with_code("redis-clock");
@@ -176,6 +188,9 @@ private:
             caution(
                 "Redis has no limit of memory now, but would evict records under the first that it gets; set "
                 "`maxmemory-policy noeviction`");
+        if (const auto limit = number_in(line_of(info->text, "maxmemory"));
+            limit > 0 && number_in(line_of(info->text, "used_memory")) >= limit)
+            caution("Redis is out of memory and refuses new keys; raise `maxmemory`");
         if (line_of(info->text, "aof_enabled") == "0") {
             caution(
                 "Redis keeps no append-only file: a restart forgets records, and what it forgets runs again; set "
@@ -190,7 +205,7 @@ private:
                 "records; set `appendfsync always`");
         }
         if (shared_->confirm.replicas > 0 &&
-            std::atoi(std::string(line_of(info->text, "connected_slaves")).c_str()) < shared_->confirm.replicas)
+            number_in(line_of(info->text, "connected_slaves")) < shared_->confirm.replicas)
             caution("Redis has fewer replicas than `wait-replicas` asks for: nothing can be recorded until it has");
         if (shared_->confirm.replicas == 0 && line_of(info->text, "connected_slaves") != "0")
             caution(
@@ -222,13 +237,19 @@ Result<std::shared_ptr<Store>> store(StoreOptions options) {
     if (options.buckets > records::most_buckets)
         return Error(ErrorKind::misconfigured, "too many buckets", {}, "`buckets` takes 1 to 256")
             .with_code("redis-setting");
+    if (const auto& addresses = options.servers.addresses;
+        options.servers.topology == Topology::single && std::set(addresses.begin(), addresses.end()).size() > 1)
+        return Error(ErrorKind::misconfigured, "the Redis store takes one `address` with `topology: single`",
+                     "another server lacks the records of the first, so requests would run twice",
+                     "name only the master, or set `topology: sentinel` or `topology: cluster`")
+            .with_code("redis-setting");
     if (options.buckets == 0)
         options.buckets = options.servers.topology == Topology::cluster ? records::most_buckets : 1;
     auto servers = Servers::make(options.servers);
     if (!servers) return std::move(servers).error();
     records::Names names(options.servers.key_prefix, options.table, options.buckets);
-    std::shared_ptr<Shared> shared(
-        new Shared{*std::move(servers), std::move(names), {options.wait_replicas, options.wait_timeout}, {}});
+    Confirm confirm{options.wait_replicas, options.wait_timeout, names.marker_prefix()};
+    std::shared_ptr<Shared> shared(new Shared{*std::move(servers), std::move(names), std::move(confirm), {}});
     return std::shared_ptr<Store>(std::make_shared<RedisStore>(std::move(shared)));
 }
 

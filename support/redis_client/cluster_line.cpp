@@ -33,7 +33,8 @@ struct Trip {
 
 class ClusterLine final : public Line {
 public:
-    ClusterLine(std::shared_ptr<Servers> servers, Confirm confirm) : servers_(std::move(servers)), confirm_(confirm) {}
+    ClusterLine(std::shared_ptr<Servers> servers, Confirm confirm)
+        : servers_(std::move(servers)), confirm_(std::move(confirm)) {}
 
     Result<void> prepare(Deadline deadline) override {
         auto slots = servers_->slots(deadline);
@@ -94,7 +95,9 @@ private:
                 continue;
             }
             group.connection = *connection;
-            append(group.commands, confirm_, deadline);
+            const Trip& last = group.trips.back();
+            if (confirm_.replicas > 0 && last.asking) group.commands.add({"ASKING"});
+            append(group.commands, confirm_, calls[last.row], deadline);
             if (auto sent = group.connection->send(group.commands, deadline); !sent)
                 group.lost = std::move(sent).error();
         }
@@ -111,6 +114,7 @@ private:
     void read(const Address& node, Group& group, std::span<Result<Reply>> out, Deadline deadline, bool again,
               std::vector<Trip>& on) {
         std::vector<std::size_t> answered;
+        const bool marker_asks = group.trips.back().asking;
         for (Trip& trip : group.trips) {
             std::optional<Reply> reply;
             for (int i = trip.asking ? 2 : 1; i > 0 && !group.lost; --i) {  // ASKING has a reply of its own
@@ -139,12 +143,11 @@ private:
             if (send_on(trip, *reply, group.connection->address()) && again) on.push_back(std::move(trip));
         }
         if (confirm_.replicas <= 0) return;
-        Result<Reply> answer = Error(ErrorKind::unavailable, "not asked");
-        if (!group.lost) {
-            answer = group.connection->receive(deadline);
-            if (!answer) group.lost = answer.error();
-        }
-        note_confirmed(confirm_, answer, answered, out);
+        if (marker_asks && !group.lost)
+            if (auto asked = group.connection->receive(deadline); !asked) group.lost = std::move(asked).error();
+        auto confirmed = group.lost ? Result<bool>(false) : receive_confirmation(*group.connection, confirm_, deadline);
+        if (!confirmed || !*confirmed) mark_unconfirmed(answered, out);
+        if (!confirmed) group.lost = std::move(confirmed).error();
     }
 
     /// True: another try may bring the answer; the server has surely done nothing.
@@ -199,7 +202,7 @@ private:
 }  // namespace
 
 std::unique_ptr<Line> make_cluster_line(std::shared_ptr<Servers> servers, Confirm confirm) {
-    return std::make_unique<ClusterLine>(std::move(servers), confirm);
+    return std::make_unique<ClusterLine>(std::move(servers), std::move(confirm));
 }
 
 }  // namespace nebis::redis

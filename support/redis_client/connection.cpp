@@ -63,7 +63,10 @@ Result<void> Connection::log_in(const Opening& how, Deadline deadline) {
         else
             all.add({"AUTH", how.credentials.username, *password});
     }
-    all.add({"CLIENT", "SETNAME", "nebis"});
+    if (how.set_name)
+        all.add({"CLIENT", "SETNAME", "nebis"});
+    else
+        all.add({"PING"});
     if (how.database != 0) all.add({"SELECT", std::to_string(how.database)});
     if (auto out = send(all, deadline); !out) return out;
     for (std::size_t i = 0; i < all.count(); ++i) {

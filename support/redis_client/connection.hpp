@@ -35,6 +35,7 @@ struct Opening {
     int database = 0;
     std::shared_ptr<const TlsContext> tls;  ///< null: none
     ReplyLimits limits;
+    bool set_name = true;  ///< send CLIENT SETNAME
 };
 
 /// One connection that is logged in. Once it failed, or while it owes a reply, it must not be used again: what comes

@@ -56,6 +56,11 @@ constexpr std::array known{
           "see the README of this driver for the ACL it needs"},
     Known{"ERR The user executing the script", ErrorKind::maybe_applied, "this user of Redis lacks a right",
           "see the README of this driver for the ACL it needs"},
+    Known{"The user executing the script", ErrorKind::maybe_applied, "this user of Redis lacks a right",
+          "see the README of this driver for the ACL it needs"},
+    Known{"ERR bad lua script for redis cluster", ErrorKind::misconfigured,
+          "the proxy in front of Redis accepts only scripts with literal KEYS[n]",
+          "connect to the cluster directly with `topology: cluster`, or set the proxy's script_check_enable to 0"},
     Known{"DENIED", ErrorKind::misconfigured, "Redis runs in protected mode",
           "give it a password, or bind it to the loopback"},
     Known{"CROSSSLOT", ErrorKind::misconfigured, "the names of one key lie in two slots",
@@ -71,7 +76,19 @@ constexpr std::array known{
           "set `key-prefix` to keep applications apart"},
 };
 
+/// Redis 6 puts the position in the script before a command's error: "ERR Error running script (…): @user_script:7:
+/// @user_script: 7: -OOM command not allowed". Returns the error without it.
+std::string_view without_script_position(std::string_view text) {
+    constexpr std::string_view source = "@user_script:";
+    if (!text.starts_with(source) && !text.starts_with("ERR Error running script")) return text;
+    const auto position = text.rfind(source);
+    if (position == std::string_view::npos) return text;
+    const auto cause = text.find_first_not_of("0123456789: -", position + source.size());
+    return cause == std::string_view::npos ? text : text.substr(cause);
+}
+
 const Known* find(std::string_view text) {
+    text = without_script_position(text);
     const auto at = std::ranges::find_if(known, [text](const Known& one) { return text.starts_with(one.begins); });
     return at == known.end() ? nullptr : &*at;
 }
@@ -87,7 +104,8 @@ std::string shortened(std::string_view text) {
 
 std::string code_of(const Reply& reply) {
     std::string code = "redis-";
-    for (const char c : reply.error_word().substr(0, 20))
+    const std::string_view text = find(reply.text) ? without_script_position(reply.text) : reply.error_word();
+    for (const char c : text.substr(0, std::min<std::size_t>(text.find(' '), 20)))
         if (std::isalnum(static_cast<unsigned char>(c))) code += static_cast<char>(std::tolower(c));
     return code;
 }

@@ -15,10 +15,11 @@ namespace {
 /// One server takes all: a single one, or the master that Sentinels name.
 class MasterLine final : public Line {
 public:
-    MasterLine(std::shared_ptr<Servers> servers, Confirm confirm) : servers_(std::move(servers)), confirm_(confirm) {}
+    MasterLine(std::shared_ptr<Servers> servers, Confirm confirm)
+        : servers_(std::move(servers)), confirm_(std::move(confirm)) {}
 
     Result<void> prepare(Deadline deadline) override {
-        if (connection_ && connection_->usable()) return {};
+        if (connection_ && connection_->usable() && !servers_->is_replaced(connection_->address())) return {};
         connection_.reset();
         auto made = servers_->connect_master(deadline);
         if (!made) return std::move(made).error();
@@ -27,6 +28,7 @@ public:
     }
 
     void run(std::span<const Call> calls, std::span<Result<Reply>> out, Deadline deadline) override {
+        if (calls.empty()) return;
         if (auto ready = prepare(deadline); !ready) {
             for (auto& one : out) one = ready.error();
             return;
@@ -44,7 +46,7 @@ private:
                                   std::span<Result<Reply>> out, Deadline deadline, bool with_text) {
         Commands commands;
         for (const std::size_t row : rows) append(commands, calls[row], with_text);
-        append(commands, confirm_, deadline);
+        append(commands, confirm_, calls[rows.back()], deadline);
         std::optional<Error> lost;
         if (auto sent = connection_->send(commands, deadline); !sent) lost = std::move(sent).error();
         std::vector<std::size_t> unknown;
@@ -67,10 +69,10 @@ private:
                 out[row] = *std::move(reply);
             }
         }
-        if (!lost && confirm_.replicas > 0) {
-            auto answer = connection_->receive(deadline);
-            note_confirmed(confirm_, answer, rows, out);
-            if (!answer) lost = std::move(answer).error();
+        if (confirm_.replicas > 0) {
+            auto confirmed = lost ? Result<bool>(false) : receive_confirmation(*connection_, confirm_, deadline);
+            if (!confirmed || !*confirmed) mark_unconfirmed(rows, out);
+            if (!confirmed) lost = std::move(confirmed).error();
         }
         if (lost) {
             for (const std::size_t row : unknown)
@@ -91,8 +93,12 @@ private:
 
 }  // namespace
 
-void append(Commands& out, const Confirm& confirm, Deadline deadline) {
+void append(Commands& out, const Confirm& confirm, const Call& last, Deadline deadline) {
     if (confirm.replicas <= 0) return;
+    // A script that starts with DEL may write even when Redis is out of memory.
+    constexpr std::string_view write_marker =
+        "redis.call('DEL', KEYS[1]) redis.call('SET', KEYS[1], '') return redis.call('DEL', KEYS[1])";
+    out.add({"EVAL", write_marker, "1", confirm.marker_prefix + '{' + std::string(tag_of(last.keys.front())) + '}'});
     using std::chrono::milliseconds;
     // The answer must be here in time; and 0 would mean for ever.
     const auto rest = std::chrono::floor<milliseconds>(deadline - std::chrono::steady_clock::now()) * 3 / 4;
@@ -100,16 +106,22 @@ void append(Commands& out, const Confirm& confirm, Deadline deadline) {
     out.add({"WAIT", std::to_string(confirm.replicas), std::to_string(timeout.count())});
 }
 
-void note_confirmed(const Confirm& confirm, const Result<Reply>& answer, std::span<const std::size_t> rows,
-                    std::span<Result<Reply>> out) {
-    if (answer && answer->kind == Reply::Kind::integer && answer->integer >= confirm.replicas) return;
+Result<bool> receive_confirmation(Connection& connection, const Confirm& confirm, Deadline deadline) {
+    auto marker = connection.receive(deadline);
+    if (!marker) return std::move(marker).error();
+    auto replicas = connection.receive(deadline);
+    if (!replicas) return std::move(replicas).error();
+    return !marker->is_error() && replicas->kind == Reply::Kind::integer && replicas->integer >= confirm.replicas;
+}
+
+void mark_unconfirmed(std::span<const std::size_t> rows, std::span<Result<Reply>> out) {
     for (const std::size_t row : rows)
         if (out[row]) out[row]->unconfirmed = true;
 }
 
 std::unique_ptr<Line> make_line(std::shared_ptr<Servers> servers, Confirm confirm) {
-    if (servers->topology() == Topology::cluster) return make_cluster_line(std::move(servers), confirm);
-    return std::make_unique<MasterLine>(std::move(servers), confirm);
+    if (servers->topology() == Topology::cluster) return make_cluster_line(std::move(servers), std::move(confirm));
+    return std::make_unique<MasterLine>(std::move(servers), std::move(confirm));
 }
 
 }  // namespace nebis::redis

@@ -8,20 +8,25 @@
 #include <cstddef>
 #include <memory>
 #include <span>
+#include <string>
 
 namespace nebis::redis {
 
-/// How many replicas must have what a call read or wrote before its reply counts (WAIT). Redis counts everything that
-/// the server had done by then, whoever asked for it.
+/// How many replicas must have what a call read or wrote before its reply counts (WAIT).
+///
+/// Since Redis 7.2, WAIT covers only the writes of its own connection, so it confirms nothing after a read. A marker
+/// key is therefore written and deleted first: a replica that has the marker has everything that the calls saw.
 struct Confirm {
     int replicas = 0;  ///< 0: the master alone
     std::chrono::milliseconds timeout{0};
+    std::string marker_prefix = {};  ///< the marker's name up to its hash tag
 };
-/// As a command behind the calls that it is for; shorter where the deadline is near.
-void append(Commands& out, const Confirm& confirm, Deadline deadline);
-/// Its answer, for those of `rows` that have a reply.
-void note_confirmed(const Confirm& confirm, const Result<Reply>& answer, std::span<const std::size_t> rows,
-                    std::span<Result<Reply>> out);
+/// Appends the marker's script, in the slot of `last`, and WAIT. The wait is shorter when the deadline is near.
+void append(Commands& out, const Confirm& confirm, const Call& last, Deadline deadline);
+/// Reads both replies and returns whether enough replicas confirmed. **Errors**: the connection's.
+Result<bool> receive_confirmation(Connection& connection, const Confirm& confirm, Deadline deadline);
+/// Marks the replies of `rows` as unconfirmed.
+void mark_unconfirmed(std::span<const std::size_t> rows, std::span<Result<Reply>> out);
 
 /// Takes calls to the server that serves their keys and brings the replies, pipelined. Opens connections when they are
 /// needed, and anew when they broke. **Threads**: one at a time.

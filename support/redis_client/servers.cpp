@@ -16,6 +16,7 @@ using std::chrono::milliseconds;
 
 /// While a Cluster is in trouble its map is asked for no more often than this.
 constexpr milliseconds shortest_look{50};
+constexpr milliseconds sentinel_poll_pause{250};
 
 Error bad(std::string message, std::string hint) {
     return Error(ErrorKind::misconfigured, std::move(message), {}, std::move(hint)).with_code("redis-setting");
@@ -76,7 +77,16 @@ Result<std::shared_ptr<Servers>> Servers::make(const Options& options) {
 Result<std::unique_ptr<Connection>> Servers::open(const Address& address, const Opening& how, Deadline deadline) {
     const auto now = Clock::now();
     if (!backoff_.may_try(address, now)) return left_alone(address);
-    auto made = Connection::open(address, how, std::min(deadline, now + connect_timeout_));
+    const Deadline until = std::min(deadline, now + connect_timeout_);
+    Opening attempt = how;
+    attempt.set_name = !may_be_proxy_;
+    auto made = Connection::open(address, attempt, until);
+    // A proxy such as twemproxy closes the connection on CLIENT SETNAME. The name is optional, so stop sending it.
+    if (!made && attempt.set_name && made.error().code() == "redis-closed") {
+        may_be_proxy_ = true;
+        attempt.set_name = false;
+        made = Connection::open(address, attempt, until);
+    }
     if (made)
         backoff_.succeeded(address);
     else if (now < deadline)  // who came too late has learnt nothing about the server
@@ -131,17 +141,47 @@ void Servers::doubt_master() {
 
 // ---- Sentinel
 
-Result<Servers::Named> Servers::named_by(const Address& sentinel, Deadline deadline) {
-    auto connection = open(sentinel, sentinel_opening_, deadline);
-    if (!connection) return std::move(connection).error();
+bool Servers::is_replaced(const Address& address) {
+    if (topology_ != Topology::sentinel) return false;
+    const std::lock_guard lock(mutex_);
+    return elected_ && elected_->master != address;
+}
+
+void Servers::poll_sentinels(const std::stop_token& stop) {
+    std::map<Address, Votes> votes;
+    for (const Address& sentinel : addresses_) {
+        if (stop.stop_requested()) return;
+        const auto named = named_by(sentinel, polled_[sentinel], Clock::now() + connect_timeout_);
+        if (!named) continue;
+        Votes& of = votes[named->master];
+        of = {std::max(of.epoch, named->epoch), of.count + 1};
+        const std::lock_guard lock(mutex_);
+        // A Sentinel that was cut off names the old master with an old epoch. Epochs restart when the Sentinels are set
+        // up again, so a unanimous vote counts whatever its epoch.
+        const bool current = of.epoch > elected_->epoch || of.count == addresses_.size() ||
+                             (of.epoch == elected_->epoch && of.count > addresses_.size() / 2);
+        if (!current) continue;
+        if (elected_->master != named->master) master_ = named->master;
+        elected_ = Named{named->master, of.epoch};
+    }
+}
+
+Result<Servers::Named> Servers::named_by(const Address& sentinel, std::unique_ptr<Connection>& connection,
+                                         Deadline deadline) {
+    if (!connection || !connection->usable()) {
+        connection.reset();
+        auto opened = open(sentinel, sentinel_opening_, deadline);
+        if (!opened) return std::move(opened).error();
+        connection = *std::move(opened);
+    }
     Commands ask;
     ask.add({"SENTINEL", "get-master-addr-by-name", master_name_});
     ask.add({"SENTINEL", "MASTER", master_name_});
     const Deadline until = std::min(deadline, Clock::now() + connect_timeout_);
-    if (auto sent = (*connection)->send(ask, until); !sent) return std::move(sent).error();
-    auto address = (*connection)->receive(until);
+    if (auto sent = connection->send(ask, until); !sent) return std::move(sent).error();
+    auto address = connection->receive(until);
     if (!address) return std::move(address).error();
-    auto about = (*connection)->receive(until);
+    auto about = connection->receive(until);
     if (!about) return std::move(about).error();
     if (address->is_error()) return error_of(*address, "asking a Sentinel");
     if (address->kind == Reply::Kind::nil)
@@ -166,10 +206,6 @@ Result<Servers::Named> Servers::named_by(const Address& sentinel, Deadline deadl
 /// All are asked, and the one of the newest configuration is tried first, then the one that most of them name: a
 /// Sentinel that was cut off still names the master of before, which may still believe to be one.
 Result<std::unique_ptr<Connection>> Servers::ask_sentinels(Deadline deadline) {
-    struct Votes {
-        std::uint64_t epoch = 0;
-        std::size_t count = 0;
-    };
     std::map<Address, Votes> votes;
     std::optional<Error> last;
     for (std::size_t i = 0; i < addresses_.size(); ++i) {
@@ -177,7 +213,8 @@ Result<std::unique_ptr<Connection>> Servers::ask_sentinels(Deadline deadline) {
         if (now >= deadline) break;
         // Those that don't answer leave time for the rest, and for the master.
         const auto share = (deadline - now) / static_cast<int>(addresses_.size() - i + 1);
-        auto named = named_by(addresses_[i], now + share);
+        std::unique_ptr<Connection> sentinel;
+        auto named = named_by(addresses_[i], sentinel, now + share);
         if (!named) {
             last = std::move(named).error();
             continue;
@@ -187,14 +224,16 @@ Result<std::unique_ptr<Connection>> Servers::ask_sentinels(Deadline deadline) {
         ++of.count;
     }
     std::vector<std::pair<Address, Votes>> named(votes.begin(), votes.end());
-    std::ranges::stable_sort(named, [](const auto& a, const auto& b) {
-        return std::pair(a.second.epoch, a.second.count) > std::pair(b.second.epoch, b.second.count);
-    });
+    std::ranges::stable_sort(named, [](const auto& a, const auto& b) { return a.second > b.second; });
     for (const auto& one : named) {
+        if (one.second.epoch < named.front().second.epoch) break;  // replaced, even if its successor is unavailable
         auto made = connect_if_master(one.first, deadline);
         if (made) {
             const std::lock_guard lock(mutex_);
             master_ = one.first;
+            elected_ = Named{one.first, one.second.epoch};
+            if (!poller_)
+                poller_.emplace(sentinel_poll_pause, [this](const std::stop_token& stop) { poll_sentinels(stop); });
             return made;
         }
         last = std::move(made).error();

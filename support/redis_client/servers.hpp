@@ -3,8 +3,11 @@
 
 #include "backoff.hpp"
 #include "connection.hpp"
+#include "periodic_task.hpp"
 #include "slots.hpp"
 
+#include <atomic>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -21,6 +24,8 @@ public:
     static Result<std::shared_ptr<Servers>> make(const Options& options);
 
     Topology topology() const noexcept { return topology_; }
+    /// True once a server has closed a connection during login, as proxies do on a command that they do not know.
+    bool may_be_proxy() const noexcept { return may_be_proxy_; }
 
     /// A connection to one very server.
     Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline);
@@ -28,6 +33,9 @@ public:
     Result<std::unique_ptr<Connection>> connect_master(Deadline deadline);
     /// The master of before may be none any more.
     void doubt_master();
+    /// True if the Sentinels name another master than `address`. After a planned failover the old master accepts
+    /// writes for about ten seconds and then drops them, so a background thread polls the Sentinels.
+    bool is_replaced(const Address& address);
 
     /// The Cluster's map; asked for anew when there is none or it was doubted.
     Result<std::shared_ptr<const SlotMap>> slots(Deadline deadline);
@@ -43,7 +51,14 @@ private:
         Address master;
         std::uint64_t epoch = 0;  ///< of the configuration it was named by
     };
-    Result<Named> named_by(const Address& sentinel, Deadline deadline);
+    struct Votes {
+        std::uint64_t epoch = 0;
+        std::size_t count = 0;
+        friend auto operator<=>(const Votes&, const Votes&) = default;
+    };
+    /// Opens `connection` unless it is usable.
+    Result<Named> named_by(const Address& sentinel, std::unique_ptr<Connection>& connection, Deadline deadline);
+    void poll_sentinels(const std::stop_token& stop);
     Result<std::unique_ptr<Connection>> connect_if_master(const Address& address, Deadline deadline);
 
     Topology topology_ = Topology::single;
@@ -53,12 +68,16 @@ private:
     Opening sentinel_opening_;
     std::chrono::milliseconds connect_timeout_{500};
     Backoff backoff_;
+    std::atomic<bool> may_be_proxy_{false};
+    std::map<Address, std::unique_ptr<Connection>> polled_;  ///< used only by the poller
 
     std::mutex mutex_;  ///< guards what follows
     std::optional<Address> master_;
+    std::optional<Named> elected_;  ///< what the Sentinels named last; `doubt_master` keeps it
     std::shared_ptr<const SlotMap> slots_;
     bool slots_doubted_ = false;
     Deadline slots_read_{};
+    std::optional<PeriodicTask> poller_;  ///< last, so that its thread ends before the members that it uses
 };
 
 }  // namespace nebis::redis

@@ -4,9 +4,9 @@ target_include_directories(nebis_test_http PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/.
 target_link_libraries(nebis_test_http PRIVATE nebis_flags PUBLIC Boost::headers)
 
 # Real Redis servers, and a scripted one that misbehaves.
-add_library(nebis_test_redis STATIC redis_server.cpp fake_redis.cpp)
+add_library(nebis_test_redis STATIC redis_server.cpp fake_redis.cpp redis_users.cpp)
 target_include_directories(nebis_test_redis PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/.." "${Nebis_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/support")
-target_link_libraries(nebis_test_redis PRIVATE nebis_flags PUBLIC Nebis::redis_client)
+target_link_libraries(nebis_test_redis PRIVATE nebis_flags nebis_source_dir PUBLIC Nebis::redis_client)
 
 # Real servers for tests, run by tools/servers.
 add_library(nebis_test_servers STATIC servers.cpp)

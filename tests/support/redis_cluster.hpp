@@ -3,6 +3,7 @@
 
 #include "redis_client/slots.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <array>
 #include <chrono>
@@ -44,8 +45,9 @@ public:
     static bool run(const std::string& words) {
         return std::system(("timeout 60 " + words + " >/dev/null 2>&1").c_str()) == 0;
     }
-    redis::Options options() const {
+    redis::Options options(const redis::Credentials& who = redis_lock_user()) const {
         redis::Options with;
+        with.credentials = who;
         with.addresses = {nodes_[0]->address(), nodes_[4]->address()};
         with.topology = redis::Topology::cluster;
         with.connect_timeout = std::chrono::seconds(2);

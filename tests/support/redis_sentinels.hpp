@@ -2,6 +2,7 @@
 #pragma once
 
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <algorithm>
 #include <array>
@@ -38,8 +39,10 @@ public:
         if (!ready) throw std::runtime_error("the Sentinels don't find each other");
     }
 
-    redis::Options options() const {
+    redis::Options options(const redis::Credentials& who = redis_lock_user()) const {
         redis::Options with;
+        with.credentials = who;
+        with.sentinel_credentials = redis_sentinel_user();
         with.addresses.clear();
         for (const auto& one : sentinels_) with.addresses.push_back(one->address());
         with.topology = redis::Topology::sentinel;

@@ -2,6 +2,7 @@
 #include "redis_server.hpp"
 
 #include "redis_client/socket.hpp"
+#include "redis_users.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
@@ -114,13 +115,29 @@ RedisServer::~RedisServer() {
 void RedisServer::start() {
     const std::string port = std::to_string(port_), conf = folder_ + "/redis.conf";
     std::vector<std::string> words{"redis-server"};
+    const auto users = documented_redis_users(options_, sentinel_);
     if (sentinel_) {
-        std::ofstream(conf).close();  // Sentinel insists on a file that it may write
+        std::ofstream file(conf);  // Sentinel insists on a file that it may write
+        for (const auto& user : users) {
+            file << "user";
+            for (const auto& word : user) file << ' ' << word;
+            file << '\n';
+        }
         words.push_back(conf);
+    } else {
+        for (const auto& user : users) {
+            words.emplace_back("--user");
+            words.insert(words.end(), user.begin(), user.end());
+        }
     }
     words.insert(words.end(), {"--port", port, "--bind", "127.0.0.1", "--dir", folder_});
     if (!sentinel_) words.insert(words.end(), {"--save", "", "--appendonly", "no", "--repl-diskless-sync-delay", "0"});
-    words.insert(words.end(), options_.begin(), options_.end());
+    for (const auto& option : options_) {
+        // Redis 6 wants the host and the port of --replicaof as two arguments.
+        const auto space = words.back() == "--replicaof" ? option.find(' ') : std::string::npos;
+        words.push_back(option.substr(0, space));
+        if (space != std::string::npos) words.push_back(option.substr(space + 1));
+    }
     if (sentinel_) words.emplace_back("--sentinel");
     std::vector<char*> argv;
     for (auto& word : words) argv.push_back(word.data());

@@ -93,7 +93,7 @@ end
 for i = 1, #KEYS - 4 do answers[i] = decide(i) end
 local fault = taken[1] and write()
 -- A full memory still replays; any other refusal is for all.
-if type(fault) == 'table' and not string.find(fault.err, '^OOM') then return fault end
+if type(fault) == 'table' and not string.find(fault.err, 'OOM command not allowed') then return fault end
 if fault then
     for _, i in ipairs(taken) do answers[i] = damaged(now, fault) end
 end

@@ -47,7 +47,7 @@ local fault = index_all('ZREM', leases, unleased) or index_all('ZREM', expiries,
 if fault then return fault end
 for i = 1, #texts do
     if ends[i] then
-        call('SET', KEYS[3 + i], rows[i], 'PXAT', written(ends[i]))
+        call('SET', KEYS[3 + i], rows[i], 'PX', written(ends[i] - now)) -- PXAT needs Redis 6.2
     elseif rows[i] then
         call('SET', KEYS[3 + i], rows[i])
     end

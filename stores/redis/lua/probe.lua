@@ -4,7 +4,9 @@ local time = redis.pcall('TIME')
 if time.err then return { 'TIME', time.err } end
 local now = written(clock())
 for _, command in ipairs({
-    { 'GET', KEYS[1] }, { 'EXISTS', KEYS[1] }, { 'SET', KEYS[1], now }, { 'MSET', KEYS[1], now }, { 'MGET', KEYS[1] },
+    { 'DEL', KEYS[1] }, -- removes what a refused probe left, and lets the rest run when memory is full
+    { 'GET', KEYS[1] }, { 'EXISTS', KEYS[1] }, { 'SET', KEYS[1], now, 'PX', '60000' }, { 'MSET', KEYS[1], now },
+    { 'MGET', KEYS[1] },
     { 'GETRANGE', KEYS[1], '0', '1' }, { 'SETRANGE', KEYS[1], '0', now }, { 'PEXPIREAT', KEYS[1], written(clock() + 60000) },
     { 'DEL', KEYS[1] }, { 'ZADD', KEYS[1], now, 'member' }, { 'ZCARD', KEYS[1] },
     { 'ZRANGEBYSCORE', KEYS[1], '-inf', now, 'LIMIT', '0', '1' }, { 'ZREM', KEYS[1], 'member' },

@@ -16,3 +16,5 @@ nebis_test(redis_flood_test SOURCES flood_redis_test.cpp LINK nebis_test_redis N
            TIMEOUT 120)
 nebis_test(redis_split_test SOURCES split_redis_test.cpp LINK nebis_test_redis nebis_test_postgres nebis_checker Nebis::redis
            LABELS integration kill TIMEOUT 120)
+nebis_test(redis_twemproxy_test SOURCES twemproxy_redis_test.cpp LINK nebis_test_servers Nebis::conformance Nebis::redis
+           LABELS integration TIMEOUT 180 TOGETHER)

@@ -21,7 +21,9 @@ using nebis::test::Sentinels;
 
 Options alone() {
     static RedisServer one;
-    return {.addresses = {one.address()}, .connect_timeout = std::chrono::seconds(5)};
+    return {.addresses = {one.address()},
+            .credentials = nebis::test::redis_lock_user(),
+            .connect_timeout = std::chrono::seconds(5)};
 }
 Options behind_sentinels() {
     static Sentinels all;

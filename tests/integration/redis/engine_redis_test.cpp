@@ -5,6 +5,7 @@
 #include "nebis/testing.hpp"
 #include "support/order_request.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <gtest/gtest.h>
 
@@ -110,6 +111,7 @@ public:
         parts.store = store;
         redis::Options with;
         with.addresses = {redis_.address()};
+        with.credentials = nebis::test::redis_lock_user();
         parts.gate = redis::gate(with).value();
         // No results of the process's own: what replays comes from Redis or the table.
         parts.configuration =

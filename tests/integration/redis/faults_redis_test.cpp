@@ -3,6 +3,7 @@
 #include "faultproxy/fault_proxy.hpp"
 #include "nebis/redis.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <gtest/gtest.h>
 
@@ -31,6 +32,7 @@ Deadline in(milliseconds span) { return std::chrono::steady_clock::now() + span;
 redis::Options at(const RedisServer& server) {
     redis::Options options;
     options.addresses = {server.address()};
+    options.credentials = nebis::test::redis_lock_user();
     options.connect_timeout = seconds(10);
     return options;
 }
@@ -164,7 +166,7 @@ TEST(RedisFaults, a_password_file_is_read_anew_and_only_when_it_is_private) {
         ::chmod(file.c_str(), mode);
     };
     auto options = at(server);
-    options.credentials.password_file = file;
+    options.credentials = {"", "", file};
     write("first", 0600);
     Door door(options);
     EXPECT_TRUE(granted(door.enter("k", 1)));
@@ -218,6 +220,7 @@ TEST(RedisFaults, unix_socket_and_database) {
     RedisServer server({"--unixsocket", "socket"});
     redis::Options options;
     options.addresses = {"unix:" + server.folder() + "/socket"};
+    options.credentials = nebis::test::redis_lock_user();
     options.database = 3;
     ASSERT_TRUE(granted(Door(options).enter("k", 1)));
     EXPECT_EQ(server.ask({"KEYS", "*"}).elements.size(), 0U) << "database 0 is empty";
@@ -254,6 +257,7 @@ public:
     redis::Options options(std::string host, const char* authority) const {
         redis::Options with;
         with.addresses = {host + ":" + std::to_string(tls_port_)};
+        with.credentials = nebis::test::redis_lock_user();
         with.connect_timeout = seconds(10);
         with.tls.enabled = true;
         with.tls.ca_file = file(authority);

@@ -4,6 +4,7 @@
 #include "nebis/redis.hpp"
 #include "support/order_request.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <gtest/gtest.h>
 
@@ -28,6 +29,7 @@ protected:
         parts.store = store_;
         redis::Options with;
         with.addresses = {redis_.address()};
+        with.credentials = nebis::test::redis_lock_user();
         parts.gate = redis::gate(with).value();
         parts.configuration = std::string("nebis: {idempotent: {local-cache-millis: 0, limits: {flood-filter-keys: ") +
                               (filter ? "10000" : "0") + "}}}";

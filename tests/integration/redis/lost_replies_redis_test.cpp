@@ -7,6 +7,7 @@
 #include "nebis/redis.hpp"
 #include "support/planted.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <gtest/gtest.h>
 
@@ -41,6 +42,7 @@ protected:
     redis::Options through_proxy() const {
         redis::Options options;
         options.addresses = {proxy.address()};
+        options.credentials = nebis::test::redis_lock_user();
         options.connect_timeout = seconds(10);
         return options;
     }

@@ -3,6 +3,7 @@
 #include "support/crowd.hpp"
 #include "support/postgres_server.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <gtest/gtest.h>
 
@@ -19,6 +20,7 @@ using nebis::test::RedisServer;
 std::shared_ptr<Gate> gate_at(const RedisServer& server) {
     redis::Options options;
     options.addresses = {server.address()};
+    options.credentials = nebis::test::redis_lock_user();
     return redis::gate(options).value();
 }
 

@@ -4,6 +4,7 @@
 #include "nebis/redis.hpp"
 #include "support/order_request.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <gmock/gmock.h>
 
@@ -47,6 +48,7 @@ protected:
         parts.store = store_;
         redis::Options with;
         with.addresses = {redis_.address()};
+        with.credentials = nebis::test::redis_lock_user();
         with.v1_compat = compat;
         with.key_prefix = "shop:";
         parts.gate = redis::gate(with).value();

@@ -16,3 +16,5 @@ nebis_test(redis_store_cut_test SOURCES cut_redis_test.cpp LINK nebis_test_redis
            LABELS integration kill TIMEOUT 300)
 nebis_test(redis_store_sealed_test SOURCES sealed_redis_test.cpp LINK nebis_test_redis Nebis::redis_store Nebis::core Nebis::local
            LABELS integration TIMEOUT 120)
+nebis_test(redis_store_setups_test SOURCES setups_redis_test.cpp LINK nebis_test_redis Nebis::redis_store
+           LABELS integration TIMEOUT 120)

@@ -22,6 +22,7 @@ StoreOptions alone() {
     static RedisServer one;
     StoreOptions options;
     options.servers.addresses = {one.address()};
+    options.servers.credentials = nebis::test::redis_store_user();
     options.servers.connect_timeout = std::chrono::seconds(5);
     return options;
 }
@@ -33,7 +34,7 @@ Sentinels& sentinels() {
 
 StoreOptions behind_sentinels() {
     StoreOptions options;
-    options.servers = sentinels().options();
+    options.servers = sentinels().options(nebis::test::redis_store_user());
     return options;
 }
 
@@ -48,7 +49,7 @@ StoreOptions confirmed() {
 StoreOptions cluster() {
     static Cluster all;
     StoreOptions options;
-    options.servers = all.options();
+    options.servers = all.options(nebis::test::redis_store_user());
     return options;
 }
 

@@ -28,7 +28,7 @@ class RedisStoreFailover : public testing::Test {
 protected:
     redis::StoreOptions options(int wait_replicas) const {
         redis::StoreOptions made;
-        made.servers = all.options();
+        made.servers = all.options(nebis::test::redis_store_user());
         made.wait_replicas = wait_replicas;
         made.wait_timeout = milliseconds(1'000);
         return made;

@@ -5,6 +5,7 @@
 #include "stores/redis/names.hpp"
 #include "support/record_table.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -16,6 +17,7 @@ namespace nebis::test {
 inline redis::StoreOptions store_at(const std::string& address, const std::string& table = RecordTable::fresh_name()) {
     redis::StoreOptions options;
     options.servers.addresses = {address};
+    options.servers.credentials = redis_store_user();
     options.servers.connect_timeout = std::chrono::seconds(10);
     options.table = table;
     return options;

@@ -10,7 +10,7 @@
 namespace nebis::redis {
 
 enum class Topology : std::uint8_t {
-    single,    ///< one server; of several addresses the first that answers
+    single,    ///< one server; the lock uses the first of several addresses that answers, the store refuses them
     sentinel,  ///< the addresses are Sentinels; they are asked for the master of `master_name`
     cluster,   ///< the addresses are some nodes of a Redis Cluster; the others are learnt from them
 };
