@@ -60,7 +60,8 @@ Result<std::string> Client::call_member(HttpClient& http, const Address& member,
         if (!word) return as_not_applied(std::move(word).error());
         auto reply = http.post(member, path, body, *word, deadline);
         if (!reply) return std::move(reply).error();
-        if (reply->status == 200) return std::move(reply->body);
+        // A stream may report an error after its status line.
+        if (reply->status == 200 && !reply->body.starts_with(R"({"error":)")) return std::move(reply->body);
         auto why = error_of(reply->status, reply->body);
         // A token that ended, or that a restarted etcd forgot.
         if (!is_token_stale(why) || tries > 0) return why;

@@ -56,7 +56,8 @@ std::string shortened(std::string_view text) {
 Error error_of(long status, std::string_view body) {
     const auto report = read_report(body);
     const std::string where = "status " + std::to_string(status);
-    if (!report) {
+    // Newer gateways report an unknown path as JSON.
+    if (!report || (status == 404 && report->text == "Not Found")) {
         if (status == 404)
             return Error(ErrorKind::misconfigured, "no JSON gateway of etcd answers", where,
                          "`lock.address` must name a client URL of etcd 3.4 or newer")

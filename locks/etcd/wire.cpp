@@ -74,7 +74,7 @@ std::string txn(json::array compares, json::object then, const json::object* oth
 // ---- reading
 
 std::optional<json::object> object_in(std::string_view body) {
-    json::error_code fault;
+    boost::system::error_code fault;
     json::parse_options options;
     options.max_depth = deepest;
     auto value = json::parse(body, fault, {}, options);
@@ -247,15 +247,18 @@ Result<std::string> read_token(std::string_view body) {
 std::optional<Report> read_report(std::string_view body) {
     const auto reply = object_in(body);
     if (!reply) return std::nullopt;
-    // A stream reports its error in an object of its own.
-    const auto* error = reply->if_contains("error");
-    if (error && error->is_object())
-        if (const auto* const inner = error->get_object().if_contains("message")) error = inner;
+    // etcd sends {"error": text, "code": n} or {"message": text, "code": n}, depending on its version. A stream wraps
+    // the report in an object named "error".
+    const json::object* const wrapped = object_at(*reply, "error");
+    const json::object& report = wrapped ? *wrapped : *reply;
+    const auto* error = report.if_contains("error");
+    // A proxy's own JSON error may have a "message" too, but it has no gRPC code.
+    if (!error && (wrapped || integer(report, "code").value_or(0) != 0)) error = report.if_contains("message");
     const auto* const text = error ? error->if_string() : nullptr;
     if (!text) return std::nullopt;
     Report out;
     out.text.assign(text->data(), text->size());
-    out.code = integer(*reply, "code").value_or(0);
+    out.code = integer(report, "code").value_or(0);
     return out;
 }
 

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base64.hpp"
 #include "nebis/conformance.hpp"
 #include "nebis/redis.hpp"
 #include "support/etcd_server.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <atomic>
 
@@ -16,6 +18,15 @@ using nebis::test::RedisServer;
 /// One server for the whole program, started by the first case that runs, not when cases are listed.
 EtcdServer& server() {
     static EtcdServer one;
+    [[maybe_unused]] static const bool has_users = [] {
+        for (const std::string name : {"root", "nebis"}) {
+            one.ask("/v3/auth/user/add", R"({"name":")" + name + R"(","password":"word"})");
+            one.ask("/v3/auth/role/add", R"({"name":")" + name + R"("})");
+            one.ask("/v3/auth/user/grant", R"({"user":")" + name + R"(","role":")" + name + R"("})");
+        }
+        one.ask("/v3/auth/enable", "{}");
+        return true;
+    }();
     return one;
 }
 
@@ -25,8 +36,15 @@ std::string next_prefix() {
 }
 
 std::shared_ptr<nebis::Lock> lock(const std::string& prefix) {
+    // The one permission that the README lists.
+    server().ask("/v3/auth/role/grant",
+                 R"({"name":"nebis","perm":{"permType":"READWRITE","key":")" +
+                     nebis::etcd::to_base64(prefix + "idempotent:lock:") + R"(","range_end":")" +
+                     nebis::etcd::to_base64(prefix + "idempotent:lock;") + R"("}})",
+                 server().token("root", "word"));
     auto with = server().options();
     with.key_prefix = prefix;
+    with.credentials = {"nebis", "word", {}};
     return nebis::etcd::lock(with).value();
 }
 
@@ -46,6 +64,7 @@ bool register_all() {
         const auto prefix = next_prefix();
         nebis::redis::Options cache;
         cache.addresses = {redis.address()};
+        cache.credentials = nebis::test::redis_lock_user();
         cache.key_prefix = prefix;
         cache.connect_timeout = std::chrono::seconds(5);
         return nebis::compose(lock(prefix), nebis::redis::result_cache(cache).value());

@@ -125,6 +125,15 @@ TEST(EtcdErrors, each_report_says_what_to_do) {
     EXPECT_FALSE(error_of(400, R"({"error":"a\nb","code":3})").detail().find('\n') != std::string::npos);
 }
 
+TEST(EtcdErrors, reports_without_an_error_member_are_understood) {
+    EXPECT_TRUE(is_token_stale(error_of(401, R"({"code":16,"message":"etcdserver: invalid auth token"})")));
+    EXPECT_TRUE(is_lease_gone(error_of(404, R"({"code":5,"message":"etcdserver: requested lease not found"})")));
+    EXPECT_EQ(error_of(403, R"({"code":7,"message":"etcdserver: permission denied"})").code(), "etcd-right");
+    EXPECT_EQ(error_of(503, R"({"error":{"code":14,"message":"etcdserver: no leader"}})").code(), "etcd-leader");
+    EXPECT_EQ(error_of(404, R"({"code":5,"message":"Not Found"})").code(), "etcd-gateway");
+    EXPECT_EQ(error_of(502, R"({"message":"no leader"})").code(), "etcd-status") << "a proxy's reply has no code";
+}
+
 TEST(EtcdAddress, every_form_is_read_and_nonsense_is_not) {
     EXPECT_EQ(parse_address("etcd.example:2379")->text(), "etcd.example:2379");
     EXPECT_EQ(parse_address("[::1]:2379")->text(), "[::1]:2379");

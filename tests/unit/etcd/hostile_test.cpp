@@ -47,6 +47,27 @@ TEST(EtcdHostile, sliced_replies_are_put_together) {
     EXPECT_EQ(said(lock_at(server.address()).acquire("k", 1)), "granted");
 }
 
+TEST(EtcdHostile, a_token_is_renewed_whichever_shape_the_error_has) {
+    const std::string message = R"("code":16,"message":"etcdserver: invalid auth token"})";
+    for (const auto& [status, report] : {std::pair{"401 Unauthorized", "{" + message},
+                                         std::pair{"401 Unauthorized", R"({"error":"invalid auth token",)" + message},
+                                         std::pair{"200 OK", R"({"error":{)" + message + "}"}}) {
+        const std::string refusal = std::string("HTTP/1.1 ") + status +
+                                    "\r\nContent-Length: " + std::to_string(report.size()) + "\r\n\r\n" + report;
+        std::atomic<int> logins{0};
+        FakeHttp server([&](const FakeHttp::Heard& request) -> FakeHttp::Says {
+            if (is(request, "/v3/auth/authenticate"))
+                return http_says(++logins == 1 ? R"({"token":"expired"})" : R"({"token":"valid"})");
+            if (request.head.find("expired") != std::string::npos) return {refusal, false, false};
+            return after_a_grant(http_says(granted))(request);
+        });
+        auto options = at(server.address());
+        options.credentials = {"shop", "word", {}};
+        EXPECT_EQ(said(LockCalls(etcd::lock(options).value()).acquire("k", 1)), "granted") << report;
+        EXPECT_EQ(logins, 2);
+    }
+}
+
 TEST(EtcdHostile, what_is_no_reply_is_maybe_applied_and_harms_nothing) {
     const std::string head = "HTTP/1.1 200 OK\r\nContent-Length: ";
     for (const FakeHttp::Says& says : {
