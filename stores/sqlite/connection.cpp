@@ -12,10 +12,7 @@
 namespace nebis::sqlite {
 namespace {
 
-// Measured: the log is copied back to the file by the committing thread; larger steps copy hot pages less often.
-constexpr const char* settings_of_each_connection =
-    "PRAGMA wal_autocheckpoint = 2000;"
-    "PRAGMA journal_size_limit = 67108864;";
+constexpr const char* settings_of_each_connection = "PRAGMA journal_size_limit = 67108864";
 
 int step_once(Statement& statement, sqlite3* handle, const char* sql) {
     if (!statement.prepared())
@@ -40,6 +37,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, boo
     // Four B-trees are opened for each row written; their cursors and records outgrow SQLite's usual slots and would go
     // through malloc.
     sqlite3_db_config(handle, SQLITE_DBCONFIG_LOOKASIDE, nullptr, 4352, 64);
+    connection->checkpointer_.emplace(handle, options.vfs);
     connection->wait_until(deadline);
     sqlite3_busy_handler(handle, &Connection::on_busy, connection.get());
     // A file that others may have written is read with suspicion: no view, trigger or default of it may call a function
@@ -57,6 +55,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, boo
 Connection::Connection(sqlite3* handle) : handle_(handle) {}
 
 Connection::~Connection() {
+    checkpointer_.reset();
     rows_.clear();
     for (Statement* one : {&begin_immediate_, &begin_read_, &commit_, &savepoint_, &release_}) *one = Statement();
     sqlite3_close_v2(handle_);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "checkpointer.hpp"
 #include "gathered_log.hpp"
 #include "nebis/sqlite.hpp"
 #include "statement.hpp"
@@ -8,6 +9,7 @@
 #include <array>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace nebis::sqlite {
@@ -65,6 +67,7 @@ private:
     static void on_rollback(void* self);
 
     sqlite3* handle_;
+    std::optional<Checkpointer> checkpointer_;
     Deadline wait_until_{};
     Statement begin_immediate_, begin_read_, commit_, savepoint_, release_;
     std::map<std::string, std::unique_ptr<Rows>> rows_;

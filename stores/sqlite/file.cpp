@@ -3,13 +3,69 @@
 
 #include "errors.hpp"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 
 namespace nebis::sqlite {
 namespace detail {
+namespace {
 
-File::File(Options options) : options_(std::move(options)), turn_(WriteTurn::of(options_.path)) {}
+/// Several connections share the file by its name, so it needs one.
+bool names_a_file(const std::string& path) {
+    return !path.empty() && path.find(":memory:") == std::string::npos && !path.starts_with("file:");
+}
+
+Options with_absolute_path(Options options) {
+    if (!names_a_file(options.path)) return options;
+    std::error_code failed;
+    const auto absolute = std::filesystem::absolute(options.path, failed);
+    if (!failed) options.path = absolute.string();
+    return options;
+}
+
+/// 0, or the errno that explains why this user cannot use the path in that way.
+int access_error(const std::filesystem::path& path, int mode) {
+    return ::faccessat(AT_FDCWD, path.c_str(), mode, AT_EACCESS) == 0 ? 0 : errno;
+}
+
+bool is_denied(int error) { return error == EACCES || error == EROFS; }
+
+}  // namespace
+
+File::File(Options options)
+    : path_as_given_(options.path),
+      options_(with_absolute_path(std::move(options))),
+      turn_(WriteTurn::of(options_.path)) {}
+
+Result<void> File::check_access(bool create) const {
+    if (!names_a_file(options_.path)) return {};  // `connect` reports it
+    const auto refuse = [](std::string message, std::string hint, std::string code) {
+        return Error(ErrorKind::misconfigured, std::move(message), {}, std::move(hint)).with_code(std::move(code));
+    };
+    // SQLite puts its -wal and -shm files next to the target of a symbolic link.
+    std::error_code failed;
+    std::filesystem::path file = std::filesystem::weakly_canonical(options_.path, failed);
+    if (failed) file = options_.path;
+    const std::string folder = file.parent_path().string();
+    const int of_folder = access_error(folder, W_OK | X_OK), of_file = access_error(file, R_OK | W_OK);
+    if (of_folder == ENOENT || of_file == ENOTDIR)
+        return refuse("the folder of the SQLite file " + file.string() + " does not exist",
+                      "create the folder, or correct `path`", "sqlite-cantopen");
+    if (std::filesystem::is_directory(file, failed))
+        return refuse("the SQLite path " + file.string() + " is a folder", "set `path` to a file in it", "sqlite-path");
+    if (of_file == ENOENT && !create)
+        return refuse("there is no record table at " + file.string() + ": the file does not exist",
+                      "run `nebis migrate up` or set `create-schema: true`", "sqlite-no-table");
+    if (is_denied(of_file) || is_denied(of_folder))
+        return refuse("this user may not write to " + (is_denied(of_file) ? file.string() : "the folder " + folder),
+                      "let this user write the database file, its -wal and -shm files and their folder",
+                      "sqlite-readonly");
+    return {};
+}
 
 runtime::StoreTime File::now() const {
     if (options_.clock) {
@@ -26,9 +82,7 @@ Deadline File::bounded(Deadline deadline) const {
 }
 
 Result<std::unique_ptr<Connection>> File::connect(Deadline deadline) const {
-    // Several connections share the file by its name, so it needs one.
-    if (options_.path.empty() || options_.path.find(":memory:") != std::string::npos ||
-        options_.path.starts_with("file:"))
+    if (!names_a_file(options_.path))
         return Error(ErrorKind::misconfigured, "`path` must name a file", options_.path,
                      "use the store `memory` where nothing is to be kept")
             .with_code("sqlite-path");
@@ -90,7 +144,7 @@ bool File::same_as(const File& other) const {
 
 Database::Database(Options options) : file_(std::make_shared<detail::File>(std::move(options))) {}
 
-const std::string& Database::path() const noexcept { return file_->options().path; }
+const std::string& Database::path() const noexcept { return file_->path_as_given(); }
 
 Result<std::shared_ptr<sqlite3>> Database::borrow(Deadline deadline) const {
     auto connection = file_->lend(deadline);

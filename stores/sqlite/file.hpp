@@ -18,7 +18,11 @@ class File : public std::enable_shared_from_this<File> {
 public:
     explicit File(Options options);
 
+    /// Its path is absolute, so a later change of the working directory does not lead to another file.
     const Options& options() const noexcept { return options_; }
+    const std::string& path_as_given() const noexcept { return path_as_given_; }
+    /// Checks what no retry can fix: a missing file (unless `create`) or folder, and missing write permission.
+    Result<void> check_access(bool create) const;
     const std::shared_ptr<WriteTurn>& turn() const noexcept { return turn_; }
     runtime::StoreTime now() const;
     /// The caller's deadline, and no more than `busy_timeout` from now.
@@ -35,6 +39,7 @@ public:
 private:
     void take_back(std::unique_ptr<Connection> connection) noexcept;
 
+    const std::string path_as_given_;
     const Options options_;
     const std::shared_ptr<WriteTurn> turn_;
     std::mutex mutex_;

@@ -50,10 +50,15 @@ Result<void> verify_file(Connection& connection) {
     return {};
 }
 
+Result<void> verify_table_exists(Connection& connection, const std::string& table) {
+    auto found = query(connection, "SELECT 1 FROM pragma_table_info(?1)", table);
+    if (!found) return std::move(found).error();
+    if (!found->empty()) return {};
+    return wrong("the table " + table + " is missing", {}, "sqlite-no-table",
+                 "run `nebis migrate up` or set `create-schema: true`");
+}
+
 Result<void> verify_version(Connection& connection, const std::string& table) {
-    auto meta = query(connection, "SELECT 1 FROM sqlite_schema WHERE type = 'table' AND name = 'idempotent_meta'");
-    if (!meta) return std::move(meta).error();
-    if (meta->empty()) return wrong("the table idempotent_meta is missing", {}, "sqlite-no-table");
     // Of the shared tables, and of this one.
     auto versions =
         query(connection, "SELECT value FROM idempotent_meta WHERE name IN ('schema', '" + table + "/schema')");
@@ -93,7 +98,6 @@ Result<void> verify_clock(StoreMillis now) {
 Result<void> verify_columns(Connection& connection, const std::string& table) {
     auto found = query(connection, "SELECT name, type, \"notnull\" FROM pragma_table_info(?1)", table);
     if (!found) return std::move(found).error();
-    if (found->empty()) return wrong("the table " + table + " is missing", {}, "sqlite-no-table");
     for (const ColumnRule& rule : columns) {
         const auto at =
             std::find_if(found->begin(), found->end(), [&](const auto& row) { return row[0] == rule.name; });
@@ -195,7 +199,9 @@ Result<void> create_schema(Connection& connection, const std::string& table) {
 
 Result<void> verify_schema(Connection& connection, const std::string& table, StoreMillis now) {
     if (auto clock = verify_clock(now); !clock) return clock;
+    if (auto records = verify_table_exists(connection, table); !records) return records;
     if (auto file = verify_file(connection); !file) return file;
+    if (auto meta = verify_table_exists(connection, "idempotent_meta"); !meta) return meta;
     if (auto version = verify_version(connection, table); !version) return version;
     if (auto found = verify_columns(connection, table); !found) return found;
     if (auto key = find_key(connection, table); !key) return std::move(key).error();

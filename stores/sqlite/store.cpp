@@ -3,6 +3,7 @@
 #include "errors.hpp"
 #include "identify/digest.hpp"
 #include "migrations.hpp"
+#include "nebis/engine.hpp"
 #include "schema.hpp"
 #include "session.hpp"
 #include "sqlite_store.hpp"
@@ -11,6 +12,18 @@
 #include <map>
 
 namespace nebis::sqlite {
+namespace {
+
+/// Adds the file's absolute path to an error.
+Error in_file(const Error& error, const detail::File& file) {
+    if (error.code() == "sqlite-path") return error;
+    const std::string where = "file " + file.options().path;
+    return Error(error.kind(), error.message(), error.detail().empty() ? where : error.detail() + "; " + where,
+                 error.hint())
+        .with_code(error.code());
+}
+
+}  // namespace
 
 std::string shown(std::string_view trace_id) {
     return "key " + identify::to_hex(identify::sha256(trace_id)).substr(0, 12) + "…";
@@ -25,22 +38,28 @@ StoreTraits SqliteStore::traits() const noexcept {
 }
 
 Result<void> SqliteStore::verify(Deadline deadline) {
+    if (!good_table_name(table_)) return bad_table_name();
+    if (auto usable = file_->check_access(file_->options().create_schema); !usable) return usable;
     if (file_->options().create_schema)
         if (auto made = create_schema(deadline); !made) return made;
     auto connection = connect(deadline);
-    if (!connection) return std::move(connection).error();
-    return verify_schema(**connection, table_, file_->now().millis);
+    if (!connection) return in_file(connection.error(), *file_);
+    if (auto fits = verify_schema(**connection, table_, file_->now().millis); !fits)
+        return in_file(fits.error(), *file_);
+    return {};
 }
 
 Result<void> SqliteStore::create_schema(Deadline deadline) {
     if (!good_table_name(table_)) return bad_table_name();
+    if (auto usable = file_->check_access(true); !usable) return usable;
     Options options = file_->options();
     options.create_schema = true;
     auto connection = detail::File(std::move(options)).connect(deadline);
-    if (!connection) return std::move(connection).error();
+    if (!connection) return in_file(connection.error(), *file_);
     const Turn turn(file_->turn(), file_->bounded(deadline));
     if (auto mine = turn.check(); !mine) return mine;
-    return sqlite::create_schema(**connection, table_);
+    if (auto made = sqlite::create_schema(**connection, table_); !made) return in_file(made.error(), *file_);
+    return {};
 }
 
 Result<std::unique_ptr<StoreSession>> SqliteStore::open(Deadline deadline) {
@@ -118,9 +137,9 @@ std::vector<DriverKey> keys() {
         made.about = std::move(about);
         return made;
     };
-    DriverKey path =
-        key("path", DriverKey::Kind::text, "",
-            "The database file. Several processes of one machine may share it; a network file system may not hold it.");
+    DriverKey path = key("path", DriverKey::Kind::text, "",
+                         "The database file; a relative path counts from the working directory at start-up. Several "
+                         "processes of one machine may share it; a network file system may not hold it.");
     path.required = true;
     DriverKey synchronous = key("synchronous", DriverKey::Kind::choice, "full",
                                 "full: a commit is on the disk when it returns. normal: faster, but a power failure "
@@ -144,6 +163,14 @@ std::vector<DriverKey> keys() {
 }
 
 }  // namespace
+
+Result<Database> Database::open(const Engine& engine, std::string_view data_source) {
+    const auto settings = engine.data_source("sqlite", data_source);
+    if (!settings) return settings.error();
+    auto options = options_of(*settings);
+    if (!options) return std::move(options).error();
+    return Database(std::move(*options));
+}
 
 void add_to(Drivers& drivers) {
     drivers.stores["sqlite"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Store>> {

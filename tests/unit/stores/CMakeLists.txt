@@ -13,3 +13,6 @@ add_dependencies(sqlite_processes_test sqlite_helper)
 
 nebis_test(sqlite_atomic_race_test SOURCES sqlite_atomic_race_test.cpp LINK Nebis::core Nebis::sqlite LABELS race TIMEOUT 120)
 target_include_directories(sqlite_atomic_race_test PRIVATE "${Nebis_SOURCE_DIR}/tests")
+
+nebis_test(sqlite_setups_test SOURCES sqlite_setups_test.cpp LINK Nebis::core Nebis::sqlite LABELS unit)
+target_include_directories(sqlite_setups_test PRIVATE "${Nebis_SOURCE_DIR}")

@@ -153,7 +153,7 @@ TEST_F(SqliteSchema, B104_table_names_that_are_statements_are_refused) {
 }
 
 TEST_F(SqliteSchema, missing_file_and_missing_folder) {
-    EXPECT_EQ(refusal("sqlite-cantopen").kind(), ErrorKind::unavailable);
+    EXPECT_EQ(refusal("sqlite-no-table").kind(), ErrorKind::misconfigured);
     sqlite::Options options;
     options.path = folder_.file("no/such/folder.db");
     options.create_schema = true;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/extend.hpp"
+#include "nebis/fwd.hpp"
 #include "nebis/store.hpp"
 
 #include <sqlite3.h>
@@ -50,6 +51,10 @@ class Database {
 public:
     explicit Database(Options options);
     explicit Database(std::string path) : Database(Options{.path = std::move(path)}) {}
+
+    /// The file of one of the engine's data sources, for `atomic` handlers. An empty name means the default one.
+    /// **Errors**: `misconfigured` if there is no such data source or its driver is not `sqlite`.
+    static Result<Database> open(const Engine& engine, std::string_view data_source = {});
 
     const std::string& path() const noexcept;
 
