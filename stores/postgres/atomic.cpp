@@ -23,6 +23,13 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 using Kind = AtomicReport::Kind;
 
+Error past_maximum_lease() {
+    return Error(ErrorKind::unavailable,
+                 "the `atomic` handler ran longer than `lock-renew.max-expire-millis` and was rolled back", {},
+                 "raise that setting, or make the handler shorter")
+        .with_code("postgres-slow");
+}
+
 /// One attempt in one transaction. The order of the steps is the protocol's, "Rules of every atomic transaction". Until
 /// COMMIT is sent, whatever goes wrong is surely rolled back: the server refuses every other commit (`Sql::guard`).
 class Attempt {
@@ -41,8 +48,9 @@ public:
         if (!lent) return ended(Kind::rolled_back, std::move(lent).error());
         connection_ = lent->get();
         AtomicReport report = in_transaction(body);
+        const bool escaped = connection_->pooled() && body_escaped(report);
         if (report.kind != Kind::committed || connection_->in_transaction()) roll_back();
-        return report;
+        return escaped ? outcome_unknown() : report;
     }
 
 private:
@@ -63,7 +71,9 @@ private:
         if (!handle) return ended(Kind::rolled_back, driver::body_left_it_unusable());
         auto [report, threw] = driver::run_body(body, handle);
         const auto left = connection_->take_back();
-        if (threw) return report;  // rolled back
+        left_ = left;
+        if (threw && steady_clock::now() >= deadline_) report.error = past_maximum_lease();  // the likely cause
+        if (threw) return report;                                                            // rolled back
         return after_body(std::move(report), left);
     }
 
@@ -120,7 +130,7 @@ private:
     Refused judge(const Rows& locked, StoreMillis now) {
         auto head = read_head(locked, 0, record_column);
         if (!head) return failed(std::move(head).error());
-        const auto verdict = runtime::judge_begin(*head, claim_.begin, now);
+        const auto verdict = judge_row(locked, 0, *head, claim_.begin, now);
         if (runtime::acquires(verdict)) return take(*head, verdict, now);
         auto begun = refused(locked, 0, *head, verdict, now);
         if (!begun) return failed(std::move(begun).error());
@@ -179,7 +189,7 @@ private:
         if (seen.is_null(0, record_column)) return found(driver::held_by_somebody(now));
         auto head = read_head(seen, 0, record_column);
         if (!head) return failed(std::move(head).error());
-        const auto verdict = runtime::judge_begin(*head, claim_.begin, now);
+        const auto verdict = judge_row(seen, 0, *head, claim_.begin, now);
         // It might be had, but somebody is about to.
         if (runtime::acquires(verdict) || verdict == BeginVerdict::lapse) return found(driver::held_by_somebody(now));
         auto begun = refused(seen, 0, *head, verdict, now);
@@ -215,11 +225,11 @@ private:
         params.add(std::string(begin.request_snapshot));
         return params;
     }
-    Params finished_row(RecordStatus status, const Response& response) const {
+    Params finished_row(RecordStatus status, std::string response) const {
         Params first;
         first.add(static_cast<std::int64_t>(status));
         Params params = mine(std::move(first));
-        params.add(runtime::encode_response(response));
+        params.add(std::move(response));
         params.add(claim_.retention_millis);
         return params;
     }
@@ -254,6 +264,7 @@ private:
         using Left = Connection::Left;
         const bool refusal = report.status == RecordStatus::rejected;
         if (left == Left::ended) return not_committed(std::move(report), driver::body_ended_it());
+        if (steady_clock::now() >= deadline_) return not_committed(std::move(report), past_maximum_lease());
         if (left == Left::unusable) return not_committed(std::move(report), driver::body_left_it_unusable());
         if (left == Left::aborted && !refusal) return not_committed(std::move(report), driver::body_ignored_an_error());
         return finish(std::move(report));
@@ -265,14 +276,12 @@ private:
         if (!response) return not_committed(std::move(report), response.error());
         // Once COMMIT has been sent to a server that is gone, nobody knows.
         if (!connection_->usable())
-            return not_committed(std::move(report), surely_not_applied(lost("the connection ended")));
-        const Params row = finished_row(report.status, *response);
+            return not_committed(std::move(report),
+                                 surely_not_applied(lost("the connection ended"))
+                                     .with_hint("the server also ends a transaction that is idle for 10 s"));
+        const Params row = finished_row(report.status, runtime::encode_response(*response));
         const Sql first = report.status == RecordStatus::rejected ? Sql::undo_body : Sql::release_body;
-        auto committed =
-            claim_.unprotected
-                ? connection_->go_on({{first}, {Sql::unguard}, {Sql::commit}}, bounded())
-                : connection_->go_on(
-                      {{first}, {Sql::unguard}, {Sql::by_index}, {Sql::finish_mine, &row}, {Sql::commit}}, bounded());
+        auto committed = commit(first, row);
         if (!committed && connection_->refused().value_or(Sql::commit) != Sql::commit)
             return stopped_before_commit(std::move(report), std::move(committed).error());
         if (!committed && committed.error().kind() != ErrorKind::maybe_applied)
@@ -284,6 +293,47 @@ private:
         report.error = std::move(committed).error();
         return report;
     }
+
+    Result<std::vector<Rows>> commit(Sql first, const Params& row) {
+        left_.reset();
+        if (claim_.unprotected) return connection_->go_on({{first}, {Sql::unguard}, {Sql::commit}}, bounded());
+        return connection_->go_on({{first},
+                                   {Sql::unguard},
+                                   {Sql::own_identity, &connection_->identity()},
+                                   {Sql::finish_mine, &row},
+                                   {Sql::commit}},
+                                  bounded());
+    }
+
+    // ---- behind a pooler, where the session can't be made read-only
+
+    /// Whether the body left our transaction, so that its later writes may be committed.
+    bool body_escaped(const AtomicReport& report) {
+        if (report.error && report.error->code() == driver::body_ended_it().code()) return true;
+        if (!left_) return false;
+        if (*left_ == Connection::Left::ended) return true;
+        if (!connection_->usable()) return false;
+        extend_deadline();
+        const auto undone = connection_->go_on({{Sql::undo_body}}, bounded());
+        return !undone && undone.error().code() == "postgres-3B001";  // no such savepoint: another transaction
+    }
+
+    AtomicReport outcome_unknown() {
+        // The claim ended with the transaction, so it is made again. If that fails, the caller still learns the
+        // outcome.
+        extend_deadline();
+        if (!claim_.unprotected && connection_->usable()) {
+            const bool claimed = !claim();
+            if (!claimed || !commit(Sql::release_body, finished_row(RecordStatus::unknown, {}))) roll_back();
+        }
+        AtomicReport report = ended(Kind::rolled_back, driver::body_ended_it());
+        report.failure = std::make_exception_ptr(OutcomeUnknown(
+            "the `atomic` body ended its transaction behind a connection pooler, so its later writes may "
+            "be committed; leave BEGIN, COMMIT and ROLLBACK to the library"));
+        return report;
+    }
+
+    void extend_deadline() { deadline_ = steady_clock::now() + pool_.options().statement_timeout; }
 
     static AtomicReport stopped_before_commit(AtomicReport report, Error error) {
         // An open transaction needn't be ours: another has neither our savepoint nor our cursor.
@@ -297,7 +347,8 @@ private:
     const AtomicClaim& claim_;
     const std::string table_;
     const Execution& execution_;
-    const Deadline deadline_;
+    Deadline deadline_;
+    std::optional<Connection::Left> left_;  ///< how the body left the connection, until the finish is sent
     Connection* connection_ = nullptr;
     std::uint64_t version_;
 };
@@ -308,7 +359,10 @@ public:
 
     AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override {
         const auto* const store = dynamic_cast<const PostgresStore*>(claim.store);
-        return Attempt(*pool_, claim, store ? store->table() : driver::default_table, execution, deadline).run(body);
+        AtomicReport report =
+            Attempt(*pool_, claim, store ? store->table() : driver::default_table, execution, deadline).run(body);
+        if (store && report.error) store->barrier().note(*report.error);
+        return report;
     }
 
     bool serves(const Store& store) const noexcept override {

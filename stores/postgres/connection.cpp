@@ -2,7 +2,6 @@
 #include "connection.hpp"
 
 #include "errors.hpp"
-#include "opening.hpp"
 
 #include <poll.h>
 
@@ -18,12 +17,11 @@ using std::chrono::steady_clock;
 
 namespace {
 
-constexpr const char* pinned =
-    "SET default_transaction_isolation = 'read committed'; SET default_transaction_deferrable = off; SET TimeZone = "
-    "'UTC'; SET enable_hashjoin = off; SET enable_mergejoin = off; SET enable_seqscan = off; SET plan_cache_mode = "
-    "force_generic_plan; SET idle_in_transaction_session_timeout = 10000; SET jit = off; SELECT "
-    "set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN "
-    "'remote_apply' ELSE 'on' END, false)";
+std::string pinned() {
+    return "SET default_transaction_isolation = 'read committed'; SET default_transaction_deferrable = off; SET "
+           "TimeZone = 'UTC'; SELECT " +
+           pinned_settings(Scope::session);
+}
 
 std::int64_t millis_until(Deadline deadline) {
     return std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
@@ -37,7 +35,9 @@ Error too_late() {
 /// The server ended the session: how far it came isn't known.
 bool is_fatal(PGresult* result) {
     const char* const severity = PQresultErrorField(result, PG_DIAG_SEVERITY_NONLOCALIZED);
-    return !severity || std::string_view(severity) != "ERROR";
+    const char* const state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+    // Class 08 is also how a pooler reports that it lost its server.
+    return !severity || std::string_view(severity) != "ERROR" || (state && std::string_view(state).starts_with("08"));
 }
 
 /// The server's words about a value, and those of triggers, may hold what a statement was given.
@@ -45,8 +45,6 @@ bool may_show_values(std::string_view state, std::string_view raised_by) {
     return state.starts_with("22") || state.starts_with("38") || state.starts_with("P0") ||
            raised_by == "exec_stmt_raise";  // PL/pgSQL's RAISE, under any SQLSTATE
 }
-
-void ignore_notice(void*, const PGresult*) {}
 
 }  // namespace
 
@@ -70,37 +68,36 @@ bool Connection::wait(short events, Deadline deadline) const {
     }
 }
 
-Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline) {
-    auto parameters = parameters_of(options);
-    if (!parameters) return std::move(parameters).error();
-    std::vector<const char*> names, values;
-    for (const auto& [name, value] : *parameters) {
-        names.push_back(name.c_str());
-        values.push_back(value.c_str());
-    }
-    names.push_back(nullptr);
-    values.push_back(nullptr);
-    PGconn* const raw = PQconnectStartParams(names.data(), values.data(), 0);
-    if (!raw) return Error(ErrorKind::unavailable, "out of memory").with_code("postgres-memory");
-    PQsetNoticeReceiver(raw, ignore_notice, nullptr);
-    std::unique_ptr<Connection> made(new Connection(raw, options.statement_timeout));
-    const auto until = std::min(deadline, steady_clock::now() + options.connect_timeout);
-    if (auto up = made->connect(until); !up) return std::move(up).error();
-    if (PQserverVersion(raw) < 140000)
-        return Error(ErrorKind::misconfigured, "PostgreSQL is too old", {}, "version 14 or newer is needed")
-            .with_code("postgres-version");
-    if (auto set = made->query(pinned, until); !set) return surely_not_applied(std::move(set).error());
-    return made;
+Connection::Connection(PGconn* connection, milliseconds statement_timeout)
+    : connection_(connection), statement_timeout_(statement_timeout.count()) {
+    PQsetNoticeReceiver(connection_, on_notice, this);
 }
 
-Result<void> Connection::connect(Deadline deadline) {
-    if (PQstatus(connection_) == CONNECTION_BAD) return connect_error(PQerrorMessage(connection_));
-    for (PostgresPollingStatusType next = PGRES_POLLING_WRITING; next != PGRES_POLLING_OK;) {
-        if (next == PGRES_POLLING_FAILED) return connect_error(PQerrorMessage(connection_));
-        if (!wait(next == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline)) return connect_error("timed out");
-        next = PQconnectPoll(connection_);
+void Connection::on_notice(void* self, const PGresult* notice) {
+    // The warning has no SQLSTATE of its own, and its text is translated.
+    const char* const raised_by = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
+    if (raised_by && std::string_view(raised_by) == "SyncRepWaitForLSN")
+        static_cast<Connection*>(self)->unreplicated_ = true;
+}
+
+Result<void> Connection::pin_settings(Deadline deadline) {
+    if (pooled_) {
+        query_settings_ =
+            "SET TRANSACTION ISOLATION LEVEL READ COMMITTED; SELECT " + pinned_settings(Scope::transaction) + "; ";
+        return {};
     }
-    if (PQsetnonblocking(connection_, 1) != 0) return connect_error(PQerrorMessage(connection_));
+    if (auto set = query(pinned(), deadline); !set) return surely_not_applied(std::move(set).error());
+    return {};
+}
+
+Result<void> Connection::configure(std::initializer_list<std::string> settings, Deadline deadline) {
+    std::string sql;
+    for (const std::string& setting : settings) sql += (pooled_ ? "SET LOCAL " : "SET ") + setting + "; ";
+    if (pooled_) {
+        query_settings_ += sql;
+        return {};
+    }
+    if (auto set = query(sql, deadline); !set) return surely_not_applied(std::move(set).error());
     return {};
 }
 
@@ -135,7 +132,13 @@ Result<PGresult*> Connection::next(Deadline deadline) {
 }
 
 Result<Rows> Connection::query(const std::string& sql, Deadline deadline) {
+    // Statements that are sent together are one transaction, and a BEGIN among them continues it.
+    return query_alone(pooled_ && !in_transaction() ? query_settings_ + sql : sql, deadline);
+}
+
+Result<Rows> Connection::query_alone(const std::string& sql, Deadline deadline) {
     if (millis_until(deadline) <= 0) return too_late();
+    unreplicated_ = false;
     if (PQsendQuery(connection_, sql.c_str()) != 1) return surely_not_applied(broken());
     if (auto sent = flush(deadline); !sent) return std::move(sent).error();
     std::optional<Rows> rows;
@@ -151,14 +154,20 @@ Result<Rows> Connection::query(const std::string& sql, Deadline deadline) {
     }
     if (fault) return *std::move(fault);
     if (!rows) return broken();
+    if (unreplicated_) return unreplicated();
     return *std::move(rows);
 }
 
 Result<void> Connection::prepare(const std::string& table, Deadline deadline, Use use) {
     if (PQenterPipelineMode(connection_) != 1) return broken();
-    const auto statements = statements_of(table, use);
-    for (const auto& [name, sql] : statements)
-        if (PQsendPrepare(connection_, name, sql.c_str(), 0, nullptr) != 1) return broken();
+    for (auto& [sql, text] : statements_of(table, use, pooled_)) {
+        // Behind a pooler this only checks that the statement fits the tables.
+        if (PQsendPrepare(connection_, pooled_ ? "" : name_of(sql), text.c_str(), 0, nullptr) != 1) return broken();
+        if (!pooled_) continue;
+        const auto index = static_cast<std::size_t>(sql);
+        texts_.resize(std::max(texts_.size(), index + 1));
+        texts_[index] = std::move(text);
+    }
     if (PQpipelineSync(connection_) != 1) return broken();
     if (auto sent = flush(deadline); !sent) return surely_not_applied(std::move(sent).error());
     for (;;) {
@@ -185,10 +194,11 @@ Result<std::vector<Rows>> Connection::run(std::initializer_list<Step> steps, Dea
     const auto timeout = left >= statement_timeout_
                              ? statement_timeout_
                              : static_cast<std::int64_t>(std::bit_floor(static_cast<std::uint64_t>(left)));
-    if (timeout == server_timeout_) return exchange(steps, nullptr, deadline);
+    if (pooled_ ? in_transaction() : timeout == server_timeout_) return exchange(steps, nullptr, deadline);
     Params limits;
     limits.add(timeout);
     limits.add(std::min(timeout, lock_timeout));
+    if (pooled_) return exchange_pooled(steps, &limits, deadline);
     auto rows = exchange(steps, &limits, deadline);
     if (rows || !spent_) server_timeout_ = timeout;
     return rows;
@@ -197,23 +207,49 @@ Result<std::vector<Rows>> Connection::run(std::initializer_list<Step> steps, Dea
 Result<std::vector<Rows>> Connection::go_on(std::initializer_list<Step> steps, Deadline deadline) {
     refused_.reset();
     if (millis_until(deadline) <= 0) return too_late();
+    if (pooled_ && !in_transaction()) return exchange_pooled(steps, nullptr, deadline);
     return exchange(steps, nullptr, deadline);
 }
 
-Result<std::vector<Rows>> Connection::exchange(std::initializer_list<Step> steps, const Params* timeouts,
-                                               Deadline deadline) {
-    const auto send = [&](const Step& step) {
-        static const Params none;
-        std::vector<const char*> values;
-        std::vector<int> lengths, formats;
-        for (const auto& value : (step.params ? *step.params : none).values()) {
-            values.push_back(value.data());
-            lengths.push_back(static_cast<int>(value.size()));
-            formats.push_back(1);
-        }
-        return PQsendQueryPrepared(connection_, name_of(step.sql), static_cast<int>(values.size()), values.data(),
-                                   lengths.data(), formats.data(), 1) == 1;
-    };
+Result<std::vector<Rows>> Connection::exchange_pooled(std::initializer_list<Step> steps, const Params* timeouts,
+                                                      Deadline deadline) {
+    const Sql first = steps.begin()->sql;
+    if (first == Sql::roll_back) return std::vector<Rows>();
+    const bool callers = first == Sql::open_transaction || first == Sql::open_atomic;  // the caller also ends it
+    std::vector<Step> all{{callers ? first : Sql::open_transaction},
+                          {timeouts ? Sql::pin_batch : Sql::pin_atomic, timeouts}};
+    all.insert(all.end(), steps.begin() + (callers ? 1 : 0), steps.end());
+    if (!callers) all.push_back({Sql::commit});
+    auto rows = exchange(all, nullptr, deadline);
+    if (rows) {
+        rows->erase(rows->begin() + (callers ? 1 : 0), rows->begin() + 2);
+        if (!callers) rows->pop_back();
+    } else if (!callers && !spent_ && in_transaction()) {
+        const Step roll_back{Sql::roll_back};
+        if (!exchange(std::span(&roll_back, 1), nullptr, deadline)) spent_ = true;
+    }
+    return rows;
+}
+
+bool Connection::send(const Step& step) {
+    static const Params none;
+    std::vector<const char*> values;
+    std::vector<int> lengths, formats;
+    for (const auto& value : (step.params ? *step.params : none).values()) {
+        values.push_back(value.data());
+        lengths.push_back(static_cast<int>(value.size()));
+        formats.push_back(1);
+    }
+    const int count = static_cast<int>(values.size());
+    if (pooled_)
+        return PQsendQueryParams(connection_, texts_.at(static_cast<std::size_t>(step.sql)).c_str(), count, nullptr,
+                                 values.data(), lengths.data(), formats.data(), 1) == 1;
+    return PQsendQueryPrepared(connection_, name_of(step.sql), count, values.data(), lengths.data(), formats.data(),
+                               1) == 1;
+}
+
+Result<std::vector<Rows>> Connection::exchange(std::span<const Step> steps, const Params* timeouts, Deadline deadline) {
+    unreplicated_ = false;
     int syncs = 1;
     if (timeouts) {
         if (!send({Sql::timeouts, timeouts}) || PQpipelineSync(connection_) != 1) return surely_not_applied(broken());
@@ -221,7 +257,8 @@ Result<std::vector<Rows>> Connection::exchange(std::initializer_list<Step> steps
     }
     for (const Step& step : steps)
         if (!send(step)) return surely_not_applied(broken());  // no sync has gone: the server commits nothing
-    if (PQpipelineSync(connection_) != 1) return surely_not_applied(broken());
+    if (PQpipelineSync(connection_) != 1)
+        return steps.back().sql == Sql::commit ? broken() : surely_not_applied(broken());  // a COMMIT needs no sync
     if (auto sent = flush(deadline); !sent) return std::move(sent).error();
     std::vector<Rows> rows;
     std::optional<Error> fault;
@@ -249,9 +286,10 @@ Result<std::vector<Rows>> Connection::exchange(std::initializer_list<Step> steps
                 }
                 if (fault) break;
                 fault = answered(*result);
-                if (syncs == 1 && rows.size() < steps.size()) refused_ = std::data(steps)[rows.size()].sql;
+                if (syncs == 1 && rows.size() < steps.size()) refused_ = steps[rows.size()].sql;
         }
     }
+    if (unreplicated_) return unreplicated();
     if (!fault) return rows;
     if (connection_is_spent(*fault)) spent_ = true;
     return *std::move(fault);
@@ -264,6 +302,7 @@ PGconn* Connection::lend() noexcept {
 }
 
 Connection::Left Connection::take_back() noexcept {
+    PQsetNoticeReceiver(connection_, on_notice, this);  // the body may have installed its own
     const auto state = PQtransactionStatus(connection_);
     // A pipeline or an answer that wasn't read to its end is something under way.
     if (state == PQTRANS_UNKNOWN || state == PQTRANS_ACTIVE || PQexitPipelineMode(connection_) != 1 ||

@@ -3,6 +3,7 @@
 
 #include "codec.hpp"
 #include "nebis/postgres.hpp"
+#include "opening.hpp"
 #include "statements.hpp"
 
 #include <initializer_list>
@@ -23,13 +24,26 @@ struct Step {
 };
 
 /// One connection that never blocks past a deadline. **Threads**: one at a time.
+///
+/// A direct connection pins its settings once and prepares named statements. Behind a pooler each transaction may run
+/// in another server session, which other clients share. There every transaction sets what it needs for itself alone,
+/// in the same round trip, and statements are unnamed.
 class Connection {
 public:
-    /// Connects and pins the session's settings: those on which a promise of the store rests.
+    /// Connects to the first address that answers and, if there are several, is writable. Pins the settings on which
+    /// the store's guarantees rest.
     static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline);
     ~Connection() { PQfinish(connection_); }
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
+
+    /// Whether a pooler or another proxy that may change the server session is in between.
+    bool pooled() const noexcept { return pooled_; }
+    /// The role and the search path that the session started with.
+    const Params& identity() const noexcept { return identity_; }
+
+    /// Settings, each "name = value", for every later `query`. Call it outside of a transaction.
+    Result<void> configure(std::initializer_list<std::string> settings, Deadline deadline);
 
     /// Prepares the statements of a table and goes over to pipelines. Only then `run`.
     Result<void> prepare(const std::string& table, Deadline deadline, Use use);
@@ -38,9 +52,12 @@ public:
     /// `prepare`.
     Result<Rows> query(const std::string& sql, Deadline deadline);
 
+    /// A statement that can't run inside a transaction block. Behind a pooler it runs with the role's own settings.
+    Result<Rows> query_alone(const std::string& sql, Deadline deadline);
+
     /// The steps in one round trip, as one transaction unless they say otherwise. **Errors**: what the server answered
     /// (then nothing is applied), `unavailable` when nothing was sent, else `maybe_applied`. After the last two the
-    /// connection is spent.
+    /// connection may be spent.
     Result<std::vector<Rows>> run(std::initializer_list<Step> steps, Deadline deadline);
 
     /// The same for a transaction that sets the server's time-outs by itself.
@@ -67,8 +84,14 @@ public:
     void spend() noexcept { spent_ = true; }
 
 private:
-    Connection(PGconn* connection, std::chrono::milliseconds statement_timeout)
-        : connection_(connection), statement_timeout_(statement_timeout.count()) {}
+    Connection(PGconn* connection, std::chrono::milliseconds statement_timeout);
+
+    static Result<std::unique_ptr<Connection>> start(const Options& options, Parameters parameters, const Place& place);
+    /// If it fails while `connecting`, the deadline came first, and another call continues the attempt.
+    Result<void> log_in(bool must_be_writable, Deadline deadline);
+    bool connecting() const noexcept { return polling_ == PGRES_POLLING_READING || polling_ == PGRES_POLLING_WRITING; }
+    Result<void> pin_settings(Deadline deadline);
+    static void on_notice(void* self, const PGresult* notice);
 
     /// False: the deadline came.
     bool wait(short events, Deadline deadline) const;
@@ -77,9 +100,19 @@ private:
     /// The next result of a statement; null when it has no more.
     Result<PGresult*> next(Deadline deadline);
     Error broken();
-    Result<std::vector<Rows>> exchange(std::initializer_list<Step> steps, const Params* timeouts, Deadline deadline);
+    Result<std::vector<Rows>> exchange(std::span<const Step> steps, const Params* timeouts, Deadline deadline);
+    /// `exchange` behind a pooler, for steps that start outside of a transaction.
+    Result<std::vector<Rows>> exchange_pooled(std::initializer_list<Step> steps, const Params* timeouts,
+                                              Deadline deadline);
+    bool send(const Step& step);
 
     PGconn* connection_;
+    PostgresPollingStatusType polling_ = PGRES_POLLING_WRITING;
+    bool pooled_ = false;
+    Params identity_;
+    std::string query_settings_;      ///< behind a pooler: what starts each transaction of `query`
+    std::vector<std::string> texts_;  ///< behind a pooler: the statements, indexed by `Sql`
+    bool unreplicated_ = false;       ///< the server warned that a commit didn't wait for its standby
     std::int64_t statement_timeout_;
     std::int64_t server_timeout_ = 0;  ///< what the server was told last
     std::optional<Sql> refused_;

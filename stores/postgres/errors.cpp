@@ -90,21 +90,35 @@ Error error_of(std::string_view sqlstate, std::string message) {
 Error connect_error(std::string message) {
     while (message.ends_with('\n')) message.pop_back();
     const auto says = [&](std::string_view words) { return message.find(words) != std::string::npos; };
-    if (says("too many clients") || says("connection slots") || says("too many connections"))
+    if (says("too many clients") || says("connection slots") || says("too many connections") ||
+        says("no more connections allowed"))
         return made(rule_of("53300"), std::move(message));
     if (says("authentication") || says("no password") || says("pg_hba.conf") || says("role \""))
         return made(rule_of("28"), std::move(message));
-    if (says("database \"") && says("does not exist")) return made(rule_of("3D"), std::move(message));
+    if ((says("database \"") && says("does not exist")) || says("no such database"))
+        return made(rule_of("3D"), std::move(message));
     if (says("session is read-only") || says("hot standby")) return made(rule_of("25006"), std::move(message));
     if (says("certificate") || says("does not support SSL"))
         return Error(ErrorKind::misconfigured, "TLS with PostgreSQL failed", std::move(message),
                      "the certificate must name the host of `address`, and `tls-ca-file` hold its authority; check "
-                     "`tls-cert-file` and `tls-key-file`, too")
+                     "`sslmode`, `tls-cert-file` and `tls-key-file`, too")
             .with_code("postgres-tls");
-    return Error(ErrorKind::unavailable, "PostgreSQL can't be reached", std::move(message),
+    return unreachable(std::move(message));
+}
+
+Error unreachable(std::string detail) {
+    return Error(ErrorKind::unavailable, "PostgreSQL can't be reached", std::move(detail),
                  "check that it runs and that `address` is right")
         .with_code("postgres-connection");
 }
+
+Error unreplicated() {
+    return Error(ErrorKind::maybe_applied, "PostgreSQL committed, but its wait for a synchronous standby was canceled",
+                 {}, "check the standby in pg_stat_replication; a failover before it catches up loses this commit")
+        .with_code("postgres-unreplicated");
+}
+
+bool is_unreplicated(const Error& error) noexcept { return error.code() == "postgres-unreplicated"; }
 
 Error lost(std::string message) {
     // Below the first line libpq may show what the statement was given: `log_parameter_max_length_on_error`.

@@ -15,6 +15,11 @@ Error error_of(std::string_view sqlstate, std::string message);
 /// Why no connection came about. libpq keeps no SQLSTATE for it, so its text decides; what isn't known is
 /// `unavailable`.
 Error connect_error(std::string message);
+Error unreachable(std::string detail);
+
+/// The server committed, but its wait for a synchronous standby was canceled: `maybe_applied`.
+Error unreplicated();
+bool is_unreplicated(const Error& error) noexcept;
 
 /// The connection broke or was too slow after something had been sent. Of `message` only the first line is told.
 Error lost(std::string message);

@@ -5,16 +5,24 @@
 #include "requests.hpp"
 #include "schema.hpp"
 
+#include <array>
 #include <vector>
 
 namespace nebis::postgres {
 namespace {
 
+// Whether the current role may finish records in the table $1 of the current search path.
+constexpr std::string_view may_write =
+    "(has_any_column_privilege(to_regclass($1), 'SELECT') AND has_any_column_privilege(to_regclass($1), "
+    "'UPDATE'))::int";
 // How long the record's row may be waited for, and what is put back afterwards.
-constexpr const char* look_around =
-    "SELECT current_setting('transaction_isolation'), current_setting('lock_timeout'), set_config('lock_timeout', "
-    "'1000', true)";
-constexpr const char* put_back = "SELECT set_config('lock_timeout', $1, true)";
+constexpr std::string_view look_around =
+    "SELECT current_setting('transaction_isolation'), current_setting('lock_timeout'), current_setting('role'), "
+    "current_setting('search_path'), set_config('lock_timeout', '1000', true), ";
+constexpr const char* put_back =
+    "SELECT set_config('lock_timeout', $1, true), set_config('role', $2, true), set_config('search_path', $3, true)";
+// The caller may have changed these for its own statements. They are reset in this order until the record is found.
+constexpr std::array resets{"SELECT set_config('role', NULL, true)", "SELECT set_config('search_path', NULL, true)"};
 
 enum class Format : int { text = 0, binary = 1 };
 
@@ -34,6 +42,29 @@ Result<Rows> ask(PGconn* connection, const char* sql, const Params& params, Form
     return rows;
 }
 
+/// Whether the record was finished. It is recognized by its random owner, so no other table's row can match.
+Result<bool> write_end(PGconn* transaction, const std::string& table, const Params& name, const Params& row,
+                       bool writable) {
+    const std::string finish = text_of(Sql::finish_waiting, table);
+    bool tried = false;
+    for (std::size_t next = 0;; ++next) {
+        const bool last = next == resets.size();
+        // If no table is writable, the server's error says why, and the transaction can't commit.
+        if (writable || (last && !tried)) {
+            auto written = ask(transaction, finish.c_str(), row, Format::binary);
+            if (!written) return std::move(written).error();
+            if (written->size() > 0) return true;
+            tried = true;
+        }
+        if (last) return false;
+        if (auto reset = ask(transaction, resets.at(next), Params(), Format::text); !reset)
+            return std::move(reset).error();
+        auto rights = ask(transaction, ("SELECT " + std::string(may_write)).c_str(), name, Format::text);
+        if (!rights) return std::move(rights).error();
+        writable = rights->bytes(0, 0) == "1";
+    }
+}
+
 }  // namespace
 
 Result<void> finish_in(const Execution& execution, pg_conn* transaction, const Response& response,
@@ -43,7 +74,9 @@ Result<void> finish_in(const Execution& execution, pg_conn* transaction, const R
     if (!good_table_name(table)) return bad_table_name();
     if (PQtransactionStatus(transaction) != PQTRANS_INTRANS || PQpipelineStatus(transaction) != PQ_PIPELINE_OFF)
         return driver::no_transaction("BEGIN");
-    auto around = ask(transaction, look_around, Params(), Format::text);
+    Params name;
+    name.add('"' + table + '"');
+    auto around = ask(transaction, std::string(look_around).append(may_write).c_str(), name, Format::text);
     if (!around) return std::move(around).error();
     if (around->bytes(0, 0) != "read committed") return driver::not_read_committed();
 
@@ -51,13 +84,13 @@ Result<void> finish_in(const Execution& execution, pg_conn* transaction, const R
         driver::kept(execution, execution.fencing_token(), response, how.max_response_bytes, how.retention);
     if (!stored) return stored.error();
     const FinishRequest request = driver::end_of(execution, how, *stored);
-    auto written = ask(transaction, text_of(Sql::finish_waiting, table).c_str(), finished_rows(std::span(&request, 1)),
-                       Format::binary);
+    auto written =
+        write_end(transaction, table, name, finished_rows(std::span(&request, 1)), around->bytes(0, 5) == "1");
     if (!written) return std::move(written).error();
     Params before;
-    before.add(std::string(around->bytes(0, 1)));
+    for (const int column : {1, 2, 3}) before.add(std::string(around->bytes(0, column)));
     if (auto restored = ask(transaction, put_back, before, Format::text); !restored) return std::move(restored).error();
-    if (written->size() == 0) return driver::taken_over();
+    if (!*written) return driver::taken_over();
     return {};
 }
 

@@ -10,10 +10,9 @@ Result<KeyReport> PostgresStore::check_key(Deadline deadline) {
     if (!connection) return std::move(connection).error();
     const std::string quoted = "\"" + table_ + "\"";
     // Rows are taken as they lie, and looked for by the index, however few they are.
+    if (auto set = (*connection)->configure({"enable_bitmapscan = off"}, deadline); !set) return std::move(set).error();
     auto size = (*connection)
-                    ->query("SET enable_seqscan = off; SET enable_bitmapscan = off; SELECT pg_relation_size('" +
-                                quoted + "') / current_setting('block_size')::int",
-                            deadline);
+                    ->query("SELECT pg_relation_size('" + quoted + "') / current_setting('block_size')::int", deadline);
     if (!size) return surely_not_applied(std::move(size).error());
     const auto pages = number_in(size->bytes(0, 0));
     KeyReport report;

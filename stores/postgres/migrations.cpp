@@ -22,8 +22,8 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 /// Whoever waits for a table lock makes everybody behind it wait, too: so long, and not longer, before it steps back.
-constexpr const char* short_waits = "SET lock_timeout = 100";
-constexpr const char* long_waits = "SET lock_timeout = 0";
+constexpr const char* short_waits = "lock_timeout = 100";
+constexpr const char* long_waits = "lock_timeout = 0";
 constexpr milliseconds step_back{100};
 /// Some thousand rows: its row locks last some ten milliseconds.
 constexpr std::int64_t pages_of_a_batch = 64;
@@ -88,11 +88,13 @@ Result<std::unique_ptr<Connection>> PostgresMigrations::connect(const MigrateOpt
     // The sessions of a store are pinned to small plans; this one counts whole tables. A role's own bound on statements
     // would end an index in the middle: the deadline bounds us, the server hears of it below.
     const auto left = std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
-    auto set = (*connection)
-                   ->query("SET enable_seqscan = on; SET enable_hashjoin = on; SET statement_timeout = " +
-                               std::to_string(std::clamp<std::int64_t>(left, 1, 2'000'000'000)) + "; " + short_waits,
-                           deadline);
-    if (!set) return surely_not_applied(std::move(set).error());
+    auto set =
+        (*connection)
+            ->configure({"enable_seqscan = on", "enable_hashjoin = on",
+                         "statement_timeout = " + std::to_string(std::clamp<std::int64_t>(left, 1, 2'000'000'000)),
+                         short_waits},
+                        deadline);
+    if (!set) return std::move(set).error();
     if (!options.time_zone.empty()) {
         auto known =
             (*connection)->query("SELECT FROM pg_timezone_names WHERE name = '" + options.time_zone + "'", deadline);
@@ -126,7 +128,9 @@ Result<PostgresMigrations::Found> PostgresMigrations::look_at_table(Connection& 
     const std::string newest = std::to_string(newest_schema);
     if (catalogue.kind.empty()) {
         status.missing = {"the table " + table_ + " is missing"};
-        found.steps = {{{"make the tables", schema_sql(table_)}, StepKind::quick}};
+        const bool first = !catalogue.key_rule && !catalogue.meta;
+        found.steps = {
+            {{"make the tables", first ? schema_sql(table_) : missing_schema(catalogue, table_)}, StepKind::quick}};
         add_archive(catalogue, found);
         return found;
     }
@@ -135,9 +139,10 @@ Result<PostgresMigrations::Found> PostgresMigrations::look_at_table(Connection& 
     for (const auto& [there, name] :
          {std::pair(catalogue.key_rule, "idempotent_key_rule"), std::pair(catalogue.meta, "idempotent_meta")})
         if (!there) status.missing.push_back("the table " + std::string(name) + " is missing");
-    if (!status.missing.empty())
-        found.steps.push_back(
-            {{"make the shared tables", statements("CREATE TABLE IF NOT EXISTS idempotent_")}, StepKind::quick});
+    if (std::string shared = missing_shared_tables(catalogue); !shared.empty()) {
+        shared.pop_back();  // its last line break
+        found.steps.push_back({{"make the shared tables", std::move(shared)}, StepKind::quick});
+    }
     auto obstacles = takeover.obstacles(connection, deadline);
     if (!obstacles) return without_rights(surely_not_applied(std::move(obstacles).error()));
     status.obstacles = *std::move(obstacles);
@@ -236,22 +241,27 @@ Result<void> PostgresMigrations::run(Connection& connection, const PlannedStep& 
         }
         return {};
     }
-    if (auto set = connection.query(long_waits, deadline); !set) return std::move(set).error();
-    if (auto done = connection.query(sql, deadline); !done) return std::move(done).error();
-    if (auto set = connection.query(short_waits, deadline); !set) return std::move(set).error();
-    return {};
+    if (auto set = connection.configure({long_waits}, deadline); !set) return set;
+    auto done =
+        planned.kind == StepKind::concurrent ? connection.query_alone(sql, deadline) : connection.query(sql, deadline);
+    if (!done) return std::move(done).error();
+    return connection.configure({short_waits}, deadline);
 }
 
 Result<std::vector<SchemaStep>> PostgresMigrations::up(const MigrateOptions& options, Deadline deadline) {
     auto connection = connect(options, deadline);
     if (!connection) return std::move(connection).error();
-    auto lock = SchemaLock::take(**connection, options.lock_wait, deadline);
+    auto lock = lock_schema(options_, **connection, options.lock_wait, deadline);
     if (!lock) return std::move(lock).error();
     auto found = look(**connection, options, deadline);
     if (!found) return std::move(found).error();
     if (auto may = may_go_up(found->status, table_); !may) return std::move(may).error();
     std::vector<SchemaStep> done;
     for (auto& planned : found->steps) {
+        if ((*lock)->lost())
+            return Error(ErrorKind::unavailable, "the connection that holds the schema lock was lost", {},
+                         "what is done stays; run up again, and check the pooler's `idle_transaction_timeout`")
+                .with_code("schema-lock");
         if (auto applied = run(**connection, planned, deadline); !applied) {
             const Error& why = applied.error();
             return without_rights(Error(why.kind(), "step '" + planned.step.about + "': " + why.message(), why.detail(),
@@ -267,7 +277,7 @@ Result<std::vector<SchemaStep>> PostgresMigrations::up(const MigrateOptions& opt
 Result<std::int64_t> PostgresMigrations::down(std::int64_t may_lose, const MigrateOptions& options, Deadline deadline) {
     auto connection = connect(options, deadline);
     if (!connection) return std::move(connection).error();
-    auto lock = SchemaLock::take(**connection, options.lock_wait, deadline);
+    auto lock = lock_schema(options_, **connection, options.lock_wait, deadline);
     if (!lock) return std::move(lock).error();
     auto found = look(**connection, options, deadline);
     if (!found) return std::move(found).error();

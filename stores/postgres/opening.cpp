@@ -2,11 +2,15 @@
 #include "opening.hpp"
 
 #include "driver/password_file.hpp"
+#include "errors.hpp"
 
 #include <arpa/inet.h>
+#include <netdb.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <memory>
 
 namespace nebis::postgres {
 namespace {
@@ -25,10 +29,6 @@ Error bad_address(const std::string& address) {
                  "write host:port, [v6]:port or unix:/folder/.s.PGSQL.5432")
         .with_code("postgres-address");
 }
-
-struct Place {
-    std::string host, number, port;
-};
 
 bool is_number(const std::string& host) {
     std::array<unsigned char, sizeof(in6_addr)> ignored{};
@@ -64,45 +64,79 @@ Result<Place> parse(const std::string& address) {
     return place;
 }
 
+Error bad_tls(std::string message, std::string hint) {
+    return Error(ErrorKind::misconfigured, std::move(message), {}, std::move(hint)).with_code("postgres-tls");
+}
+
+Result<std::string> ssl_mode_of(const Tls& tls) {
+    std::string mode = tls.mode;
+    if (mode.empty()) mode = tls.enabled ? "verify-full" : "disable";
+    if (std::ranges::find(ssl_modes, mode) == ssl_modes.end())
+        return bad_tls("`sslmode` has an unknown value",
+                       "use disable, allow, prefer, require, verify-ca or verify-full");
+    const bool verifies = mode.starts_with("verify-");
+    if (tls.enabled && !verifies && mode != "require")
+        return bad_tls("`tls: true` contradicts `sslmode: " + mode + "`, which permits plain text",
+                       "remove one of the two settings");
+    if (verifies && tls.ca_file.empty())
+        return bad_tls("TLS with PostgreSQL needs `tls-ca-file`",
+                       "name the PEM file of the authorities to trust (/etc/ssl/certs/ca-certificates.crt holds the "
+                       "system's), or set `sslmode: require` to encrypt without verifying the certificate");
+    return mode;
+}
+
 }  // namespace
 
-Result<std::vector<std::pair<std::string, std::string>>> parameters_of(const Options& options) {
-    std::string hosts, numbers, ports;
+Result<std::vector<Place>> places_of(const Options& options) {
     if (options.addresses.empty()) return bad_address("");
+    std::vector<Place> places;
     for (const auto& address : options.addresses) {
         auto place = parse(address);
         if (!place) return std::move(place).error();
-        const char* const comma = hosts.empty() ? "" : ",";
-        hosts.append(comma).append(place->host);
-        numbers.append(comma).append(place->number);
-        ports.append(comma).append(place->port);
+        places.push_back(*std::move(place));
     }
+    return places;
+}
+
+Result<std::vector<Place>> resolve(const Place& place) {
+    if (!place.number.empty() || place.host.starts_with('/')) return std::vector{place};
+    addrinfo wanted{};
+    wanted.ai_socktype = SOCK_STREAM;
+    addrinfo* first = nullptr;
+    if (const int fault = ::getaddrinfo(place.host.c_str(), nullptr, &wanted, &first); fault != 0)
+        return unreachable("could not resolve the host name " + place.host + ": " + ::gai_strerror(fault));
+    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> found(first, ::freeaddrinfo);
+    std::vector<Place> places;
+    for (const addrinfo* one = first; one; one = one->ai_next) {
+        std::array<char, NI_MAXHOST> number{};
+        if (::getnameinfo(one->ai_addr, one->ai_addrlen, number.data(), number.size(), nullptr, 0, NI_NUMERICHOST) == 0)
+            places.push_back({place.host, number.data(), place.port});
+    }
+    if (places.empty()) return unreachable("the host name " + place.host + " has no IP address");
+    return places;
+}
+
+Result<Parameters> parameters_of(const Options& options) {
     auto password = password_of(options);
     if (!password) return std::move(password).error();
-    std::vector<std::pair<std::string, std::string>> all{
-        {"host", hosts},
-        {"hostaddr", numbers},
-        {"port", ports},
+    auto mode = ssl_mode_of(options.tls);
+    if (!mode) return std::move(mode).error();
+    Parameters all{
         {"dbname", options.database},
         {"user", options.username},
         {"password", *password},
         {"application_name", "nebis"},
         {"client_encoding", "UTF8"},
         {"gssencmode", "disable"},
-        {"target_session_attrs", options.addresses.size() > 1 ? "read-write" : "any"},
-        {"sslmode", options.tls.enabled ? "verify-full" : "disable"},
+        // libpq's own check would trust what a pooler has cached about its server.
+        {"target_session_attrs", "any"},
+        {"sslmode", *mode},
         {"ssl_min_protocol_version", "TLSv1.2"},
     };
-    if (options.tls.enabled) {
-        if (options.tls.ca_file.empty())
-            return Error(ErrorKind::misconfigured, "TLS with PostgreSQL needs `tls-ca-file`", {},
-                         "name the PEM file of the authorities to trust; /etc/ssl/certs/ca-certificates.crt are the "
-                         "system's")
-                .with_code("postgres-tls");
-        all.emplace_back("sslrootcert", options.tls.ca_file);
-        if (!options.tls.cert_file.empty()) all.emplace_back("sslcert", options.tls.cert_file);
-        if (!options.tls.key_file.empty()) all.emplace_back("sslkey", options.tls.key_file);
-    }
+    if (*mode == "disable") return all;
+    if (!options.tls.ca_file.empty()) all.emplace_back("sslrootcert", options.tls.ca_file);
+    if (!options.tls.cert_file.empty()) all.emplace_back("sslcert", options.tls.cert_file);
+    if (!options.tls.key_file.empty()) all.emplace_back("sslkey", options.tls.key_file);
     return all;
 }
 

@@ -15,7 +15,9 @@ Result<std::unique_ptr<Connection>> open_for(const Options& options, const std::
     auto opened = Connection::open(options, deadline);
     if (!opened) return opened;
     const auto until = std::min(deadline, std::chrono::steady_clock::now() + options.connect_timeout);
-    if (auto set = (*opened)->query(atomic_settings(), until); !set) return surely_not_applied(std::move(set).error());
+    if (!(*opened)->pooled())
+        if (auto set = (*opened)->query(atomic_settings(), until); !set)
+            return surely_not_applied(std::move(set).error());
     if (auto ready = (*opened)->prepare(table, until, Use::atomic); !ready)
         return surely_not_applied(std::move(ready).error());
     return opened;

@@ -3,6 +3,7 @@
 
 #include "connection.hpp"
 #include "nebis/key_check.hpp"
+#include "standby_barrier.hpp"
 
 #include <atomic>
 #include <string>
@@ -23,6 +24,7 @@ public:
 
     const Options& options() const noexcept { return options_; }
     const std::string& table() const noexcept { return table_; }
+    StandbyBarrier& barrier() const noexcept { return *barrier_; }
 
 private:
     Result<std::unique_ptr<Connection>> connect(Deadline deadline) const;
@@ -33,6 +35,8 @@ private:
     std::string table_;
     std::atomic<bool> schema_made_{false};
     std::atomic<bool> forgets_at_failover_{false};  ///< as `verify` found it
+    std::atomic<bool> fsync_off_{false};            ///< likewise
+    std::shared_ptr<StandbyBarrier> barrier_ = std::make_shared<StandbyBarrier>();
 };
 
 }  // namespace nebis::postgres

@@ -2,6 +2,7 @@
 #include "requests.hpp"
 
 #include "runtime/snapshot.hpp"
+#include "statements.hpp"
 
 #include <utility>
 
@@ -9,6 +10,14 @@ namespace nebis::postgres {
 
 using runtime::BeginVerdict;
 using runtime::RowHead;
+
+BeginVerdict judge_row(const Rows& rows, int row, const RowHead& head, const BeginRequest& request, StoreMillis now) {
+    constexpr int outcome_ref_column = record_column + 12;
+    if (rows.bytes(row, outcome_ref_column) != escaped_mark) return runtime::judge_begin(head, request, now);
+    BeginRequest held = request;
+    held.take_over_unknown = false;
+    return runtime::judge_begin(head, held, now);
+}
 
 Result<BeginOutcome> refused(const Rows& rows, int row, const RowHead& head, BeginVerdict verdict, StoreMillis now) {
     BeginOutcome out = runtime::refused_begin(head, verdict, now);

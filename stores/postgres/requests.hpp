@@ -18,6 +18,11 @@ std::int64_t to_signed(Number number) {
     return static_cast<std::int64_t>(number);
 }
 
+/// `judge_begin` for a row of `lock` or `look`. `atomic` takes UNKNOWN records over, because an attempt that didn't
+/// commit had no effect. That isn't true of a record with `escaped_mark`, which is held.
+runtime::BeginVerdict judge_row(const Rows& rows, int row, const runtime::RowHead& head, const BeginRequest& request,
+                                StoreMillis now);
+
 /// The row stays whose it is. With its record where the verdict needs one.
 Result<BeginOutcome> refused(const Rows& rows, int row, const runtime::RowHead& head, runtime::BeginVerdict verdict,
                              StoreMillis now);

@@ -89,7 +89,7 @@ Result<std::unique_ptr<RowRewriter>> Session::archive(Deadline deadline) {
     if (there->size() == 0) return std::unique_ptr<RowRewriter>();
     if (auto ready = (*connection)->prepare(name, deadline, Use::archive_rows); !ready) return std::move(ready).error();
     return std::unique_ptr<RowRewriter>(std::make_unique<Archive>(
-        std::make_unique<Session>(options_, name, Use::archive_rows, *std::move(connection))));
+        std::make_unique<Session>(options_, name, Use::archive_rows, *std::move(connection), barrier_)));
 }
 
 }  // namespace nebis::postgres

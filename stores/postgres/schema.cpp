@@ -4,6 +4,8 @@
 #include "driver/archive.hpp"
 #include "errors.hpp"
 #include "nebis/migrate.hpp"
+#include "runtime/schema_text.hpp"
+#include "table_checks.hpp"
 
 #include <algorithm>
 #include <array>
@@ -145,19 +147,23 @@ std::string for_table(std::string sql, std::string_view table) {
     return sql;
 }
 
-}  // namespace
+/// The statements of schema.sql that begin so.
+std::string schema_statements(std::string_view table, const std::string& beginning) {
+    std::string all;
+    for (const auto& one : runtime::statements_in(for_table(schema_text, table)))
+        if (one.starts_with(beginning)) all.append(one).append(";\n");
+    return all;
+}
 
-std::string schema_sql(std::string_view table) { return for_table(schema_text, table); }
-std::string archive_sql(std::string_view table) { return for_table(archive_text, table); }
+constexpr const char* schema_lock_key = "(hashtextextended('nebis schema', 0))";
 
-std::span<const ColumnRule> column_rules() noexcept { return columns; }
-
-Result<SchemaLock> SchemaLock::take(Connection& connection, std::chrono::milliseconds wait, Deadline deadline) {
+/// Calls `try_lock` until it returns true.
+template <class TryLock>
+Result<void> await_schema_lock(Deadline until, TryLock try_lock) {
     constexpr auto step = std::chrono::milliseconds(20);
-    const auto until = std::min(deadline, std::chrono::steady_clock::now() + wait);
     for (bool held = false;; held = true) {
-        auto mine = connection.query("SELECT pg_try_advisory_lock(hashtextextended('nebis schema', 0))::int", deadline);
-        if (mine && mine->bytes(0, 0) == "1") return SchemaLock(connection);
+        Result<bool> mine = try_lock();
+        if (mine && *mine) return {};
         // Who has waited for somebody until the last moment is told so, not that the last question came too late.
         const bool too_late = std::chrono::steady_clock::now() + step >= until;
         if (!mine && !(held && too_late)) return surely_not_applied(std::move(mine).error());
@@ -169,27 +175,79 @@ Result<SchemaLock> SchemaLock::take(Connection& connection, std::chrono::millise
     }
 }
 
-Result<void> SchemaLock::give_back(Deadline deadline) {
-    auto gone = connection_->query("SELECT pg_advisory_unlock(hashtextextended('nebis schema', 0))", deadline);
-    if (gone) return {};
-    connection_->spend();
-    return surely_not_applied(std::move(gone).error());
+Result<std::string> statements_to_create(Connection& connection, const std::string& table, bool archive,
+                                         Deadline deadline) {
+    auto catalogue = Catalogue::read(connection, table, deadline);
+    if (!catalogue) return std::move(catalogue).error();
+    return missing_schema(*catalogue, table) + (archive && !catalogue->archive ? archive_sql(table) : std::string());
+}
+
+Result<void> create_missing(Connection& connection, const std::string& table, bool archive, Deadline deadline) {
+    auto sql = statements_to_create(connection, table, archive, deadline);
+    if (!sql) return std::move(sql).error();
+    if (sql->empty()) return {};
+    // Two CREATE … IF NOT EXISTS at a time may fail on each other.
+    auto locked =
+        await_schema_lock(deadline, [&] { return try_transaction_lock(connection, schema_lock_key, deadline); });
+    if (!locked) return locked;
+    sql = statements_to_create(connection, table, archive, deadline);  // another instance may have been first
+    if (!sql) return std::move(sql).error();
+    if (auto made = connection.query(*sql + "COMMIT", deadline); !made) return std::move(made).error();
+    return {};
+}
+
+}  // namespace
+
+std::string schema_sql(std::string_view table) { return for_table(schema_text, table); }
+std::string archive_sql(std::string_view table) { return for_table(archive_text, table); }
+
+std::span<const ColumnRule> column_rules() noexcept { return columns; }
+
+std::string missing_shared_tables(const Catalogue& catalogue) {
+    std::string sql;
+    if (!catalogue.key_rule) sql += schema_statements(default_table, "CREATE TABLE IF NOT EXISTS idempotent_key_rule");
+    if (!catalogue.meta) sql += schema_statements(default_table, "CREATE TABLE IF NOT EXISTS idempotent_meta");
+    return sql;
+}
+
+// IF NOT EXISTS isn't enough: it looks only into the first schema of the search path, needs the right to create, and
+// for an index locks the table.
+std::string missing_schema(const Catalogue& catalogue, const std::string& table) {
+    std::string sql;
+    if (catalogue.kind.empty()) sql += schema_statements(table, "CREATE TABLE IF NOT EXISTS \"");
+    for (const auto& [suffix, column] : {std::pair("_lease", "lease_expire_time"), std::pair("_expire", "expire_time")})
+        if (!catalogue.has_index(column, false) && !catalogue.index(table + suffix))
+            sql += schema_statements(table, "CREATE INDEX IF NOT EXISTS \"" + table + suffix + '"');
+    sql += missing_shared_tables(catalogue);
+    if (catalogue.kind.empty() || !catalogue.recorded || catalogue.checksum == 0)
+        sql += schema_statements(table, "INSERT INTO idempotent_meta");
+    return sql;
+}
+
+Result<std::unique_ptr<ExclusiveLock>> lock_schema(const Options& options, Connection& connection,
+                                                   std::chrono::milliseconds wait, Deadline deadline) {
+    auto lock = std::make_unique<ExclusiveLock>(options, schema_lock_key);
+    auto locked = await_schema_lock(std::min(deadline, std::chrono::steady_clock::now() + wait),
+                                    [&] { return lock->try_take(connection, deadline); });
+    if (!locked) return std::move(locked).error();
+    return lock;
 }
 
 Result<void> create_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline) {
-    // Two CREATE … IF NOT EXISTS at a time may fail on each other.
-    constexpr std::chrono::hours as_long_as_the_caller_has{24};
-    auto lock = SchemaLock::take(connection, as_long_as_the_caller_has, deadline);
-    if (!lock) return std::move(lock).error();
-    auto made = connection.query(
-        "BEGIN; " + schema_sql(table) + (archive ? archive_sql(table) : std::string()) + "; COMMIT", deadline);
-    if (made) return lock->give_back(deadline);
+    auto made = create_missing(connection, table, archive, deadline);
+    if (made) return {};
     connection.spend();  // it may be inside the failed transaction
-    return surely_not_applied(std::move(made).error());
+    Error error = surely_not_applied(std::move(made).error());
+    if (error.code() != "postgres-permission") return error;
+    return std::move(error).with_hint(
+        "`create-schema` needs SELECT on idempotent_meta, and CREATE on the schema for a missing table; grant them, or "
+        "run `nebis migrate up` as the tables' owner");
 }
 
-Result<void> verify_schema(Connection& connection, const std::string& table, Deadline deadline) {
+Result<void> verify_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline) {
     if (auto server = verify_server(connection, deadline); !server) return server;
+    if (auto rights = verify_rights(connection, table, archive, deadline); !rights) return rights;
+    if (auto logged = verify_logged(connection, table, deadline); !logged) return logged;
     if (auto version = verify_version(connection, table, deadline); !version) return version;
     if (auto found = verify_columns(connection, table, deadline); !found) return found;
     // The protocol's one arbiter: unique, whole, at once, on trace_id alone.

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "catalogue.hpp"
 #include "connection.hpp"
+#include "exclusive_lock.hpp"
 
 #include <span>
 #include <string>
@@ -25,24 +27,23 @@ struct ColumnRule {
 };
 std::span<const ColumnRule> column_rules() noexcept;
 
-/// One at a time in a whole database: who makes or changes tables. An advisory lock of the session: it ends with the
-/// connection at the latest.
-class SchemaLock {
-public:
-    /// Tries for at most `wait`; it never waits inside the server, for whoever waits there holds a snapshot that CREATE
-    /// INDEX CONCURRENTLY waits for. **Errors**: `overloaded` "schema-lock".
-    static Result<SchemaLock> take(Connection& connection, std::chrono::milliseconds wait, Deadline deadline);
-    Result<void> give_back(Deadline deadline);
+/// The statements of schema.sql that make the shared tables which the catalogue lacks.
+std::string missing_shared_tables(const Catalogue& catalogue);
+/// The statements of schema.sql for all that the catalogue lacks; empty if that is nothing.
+std::string missing_schema(const Catalogue& catalogue, const std::string& table);
 
-private:
-    explicit SchemaLock(Connection& connection) : connection_(&connection) {}
-    Connection* connection_;
-};
+/// The lock of whoever makes or changes tables, one for the whole database. Tries for at most `wait`; it never waits
+/// inside the server, for whoever waits there holds a snapshot that CREATE INDEX CONCURRENTLY waits for.
+/// **Errors**: `overloaded` "schema-lock".
+Result<std::unique_ptr<ExclusiveLock>> lock_schema(const Options& options, Connection& connection,
+                                                   std::chrono::milliseconds wait, Deadline deadline);
 
-/// Makes what is missing; changes nothing that is there. Several instances may do it at a time.
+/// Makes what the search path lacks; changes nothing that is there. If nothing is missing, it only reads. Several
+/// instances may do it at a time.
 Result<void> create_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline);
 
-/// Clock set, writable, table, columns, key and indexes as schema.sql makes them, no newer version (B106).
-Result<void> verify_schema(Connection& connection, const std::string& table, Deadline deadline);
+/// Checks the clock, that the server is writable, the role's rights, that the tables are logged, that columns, key and
+/// indexes are as schema.sql makes them, and the schema's version.
+Result<void> verify_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline);
 
 }  // namespace nebis::postgres

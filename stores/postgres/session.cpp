@@ -59,7 +59,10 @@ Result<std::vector<Rows>> Session::run(std::initializer_list<Step> steps, Deadli
         if (auto ready = (*opened)->prepare(table_, deadline, use_); !ready) return std::move(ready).error();
         connection_ = *std::move(opened);
     }
-    return connection_->run(steps, deadline);
+    if (auto passed = barrier_->pass(*connection_, deadline); !passed) return std::move(passed).error();
+    auto rows = connection_->run(steps, deadline);
+    if (!rows) barrier_->note(rows.error());
+    return rows;
 }
 
 Result<std::vector<Rows>> Session::read(std::initializer_list<Step> steps, Deadline deadline) {
@@ -125,7 +128,7 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
             out[i] = held_by_somebody(now);
         } else if (auto head = read_head(seen, row, record_column); !head) {
             out[i] = std::move(head).error();
-        } else if (const auto verdict = runtime::judge_begin(*head, in[i], now);
+        } else if (const auto verdict = judge_row(seen, row, *head, in[i], now);
                    runtime::acquires(verdict) || verdict == BeginVerdict::lapse) {
             existing.push_back(i);
         } else {
@@ -165,7 +168,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
             out[i] = late_at(now);
             continue;
         }
-        const auto verdict = runtime::judge_begin(*head, in[i], now);
+        const auto verdict = judge_row(locked, row, *head, in[i], now);
         if (runtime::acquires(verdict)) {
             const RowHead made = runtime::begun_row(&*head, verdict, in[i], 0, time);
             taking.add(in[i], *head, made);
@@ -196,6 +199,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     if (!connection_->usable()) return before_commit(lost("the connection ended"), connection_.get());
     auto written = connection_->run({{Sql::take, &take}, {Sql::lapse, &lapse}, {Sql::commit}}, deadline);
     if (!written) {
+        barrier_->note(written.error());
         connection_->spend();
         return std::move(written).error();
     }

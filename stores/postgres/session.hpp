@@ -5,6 +5,7 @@
 #include "nebis/backlog.hpp"
 #include "nebis/lease_census.hpp"
 #include "nebis/rewrite.hpp"
+#include "standby_barrier.hpp"
 
 #include <initializer_list>
 #include <span>
@@ -17,8 +18,13 @@ namespace nebis::postgres {
 class Session final : public StoreSession, public RowRewriter, public LeaseCensus, public BacklogCensus {
 public:
     /// The connection is prepared for that use.
-    Session(Options options, std::string table, Use use, std::unique_ptr<Connection> connection)
-        : options_(std::move(options)), table_(std::move(table)), use_(use), connection_(std::move(connection)) {}
+    Session(Options options, std::string table, Use use, std::unique_ptr<Connection> connection,
+            std::shared_ptr<StandbyBarrier> barrier)
+        : options_(std::move(options)),
+          table_(std::move(table)),
+          use_(use),
+          connection_(std::move(connection)),
+          barrier_(std::move(barrier)) {}
 
     void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override;
     void finish(std::span<const FinishRequest> in, std::span<Result<FinishOutcome>> out, Deadline deadline) override;
@@ -66,6 +72,7 @@ private:
     std::string table_;
     Use use_;
     std::unique_ptr<Connection> connection_;
+    std::shared_ptr<StandbyBarrier> barrier_;
 };
 
 }  // namespace nebis::postgres

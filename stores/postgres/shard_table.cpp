@@ -19,8 +19,7 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 /// Whoever waits for a table lock makes everybody behind it wait, too: so long, and not longer, before it steps back.
-/// No row is looked for by reading a table.
-constexpr const char* settings = "SET lock_timeout = 100; SET nebis.split = 'on'; SET enable_seqscan = off";
+constexpr const char* brief_lock_wait = "lock_timeout = 100";
 constexpr milliseconds step_back{100};
 
 std::string bytea(std::string_view bytes) {
@@ -66,7 +65,7 @@ public:
           table_(table),
           quoted_("\"" + table + "\""),
           notes_("\"" + table + "-changes\""),
-          lock_("(hashtext('nebis split'), hashtext('" + table + "'))") {}
+          lock_(options_, "(hashtext('nebis split'), hashtext('" + table + "'))") {}
 
     Result<bool> closed(Deadline deadline) override {
         auto found =
@@ -118,7 +117,7 @@ public:
     Result<void> forget_changes(Deadline deadline) override {
         auto gone = change(
             drop_trigger(noting_writes) + drop_trigger(noting_deletes) + "DROP TABLE IF EXISTS " + notes_, deadline);
-        if (gone && std::exchange(alone_, false)) gone = done(query("SELECT pg_advisory_unlock" + lock_, deadline));
+        if (gone && std::exchange(alone_, false)) gone = lock_.release(*connection_, deadline);
         return gone;
     }
     Result<std::vector<ChangeNote>> changes(std::size_t limit, Deadline deadline) override {
@@ -202,19 +201,27 @@ private:
     }
 
     Result<bool> lock(Deadline deadline) {
-        auto locked = query("SELECT pg_try_advisory_lock" + lock_ + "::int", deadline);
-        if (!locked) return std::move(locked).error();
-        return alone_ = number_in(locked->bytes(0, 0)) == 1;
+        if (auto up = connect(deadline); !up) return std::move(up).error();
+        auto locked = lock_.try_take(*connection_, deadline);
+        alone_ = locked && *locked;
+        return locked;
+    }
+
+    Result<void> connect(Deadline deadline) {
+        if (connection_ && connection_->usable() && !(alone_ && lock_.lost())) return {};
+        if (std::exchange(alone_, false)) {
+            lock_.abandon();
+            return driver::split_turn_lost(table_);
+        }
+        auto opened = Connection::open(options_, deadline);
+        if (!opened) return std::move(opened).error();
+        if (auto set = (*opened)->configure({brief_lock_wait, "nebis.split = 'on'"}, deadline); !set) return set;
+        connection_ = *std::move(opened);
+        return {};
     }
 
     Result<Rows> query(const std::string& sql, Deadline deadline) {
-        if (!connection_ || !connection_->usable()) {
-            if (std::exchange(alone_, false)) return driver::split_turn_lost(table_);
-            auto opened = Connection::open(options_, deadline);
-            if (!opened) return std::move(opened).error();
-            connection_ = *std::move(opened);
-            if (auto set = connection_->query(settings, deadline); !set) return std::move(set).error();
-        }
+        if (auto up = connect(deadline); !up) return std::move(up).error();
         return connection_->query(sql, deadline);
     }
     static Result<void> done(const Result<Rows>& rows) {
@@ -247,8 +254,9 @@ private:
     }
 
     Options options_;
-    const std::string table_, quoted_, notes_, lock_;
-    bool alone_ = false;  ///< no other split: the connection has the lock
+    const std::string table_, quoted_, notes_;
+    ExclusiveLock lock_;
+    bool alone_ = false;  ///< no other split: `lock_` is held
     std::unique_ptr<Connection> connection_;
 };
 

@@ -23,12 +23,19 @@ struct Text {
 // record, $told the same for whoever asks with g.request_hash, $names their names alone, $turn whether this table's
 // upkeep is ours until the transaction ends; $micros and $millis are the server's clock, not the transaction's.
 constexpr std::array texts{
-    Text{"open_transaction", "BEGIN"},
+    Text{"open_transaction", "BEGIN ISOLATION LEVEL READ COMMITTED"},
     Text{"commit", "COMMIT"},
     Text{"roll_back", "ROLLBACK"},
     Text{"timeouts",
          "SELECT set_config('statement_timeout', $1::int8::text, false), set_config('lock_timeout', $2::int8::text, "
          "false)"},
+    // Behind a pooler, one of these two follows every BEGIN.
+    Text{"pin_batch",
+         "SELECT set_config('statement_timeout', $1::int8::text, true), set_config('lock_timeout', $2::int8::text, "
+         "true), $safety, $own_plans"},
+    Text{"pin_atomic", "SELECT $safety"},
+    // A row lock is written to the log, so its commit waits until the standby has every earlier commit.
+    Text{"await_standby", "SELECT FROM idempotent_meta LIMIT 1 FOR KEY SHARE"},
     Text{"now", "SELECT $millis"},
     // A key that got its row since the statement's start is inserted all the same, refused by the index, and at worst
     // waited for as long as one commit takes. The clock is read after the advisory lock is had. The floor is that of
@@ -197,9 +204,9 @@ constexpr std::array texts{
     Text{"page_archive",
          "SELECT 0::int8, $millis, $columns FROM @ r WHERE (r.trace_id, r.version) > ($1::bytea, $2::int8) ORDER BY "
          "r.trace_id, r.version LIMIT $3::int8"},
-    Text{"open_atomic", "BEGIN READ WRITE"},
+    Text{"open_atomic", "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE"},
     // A commit has to read such a cursor to its end, and this one can't be read: a COMMIT of the body's own is refused
-    // by the server, which rolls back. What the body writes after that, or after a ROLLBACK, is refused too: the
+    // by the server, which rolls back. What the body writes after that, or after a ROLLBACK, is refused too: a direct
     // session is read-only outside of `open_atomic`. In any other transaction there is no cursor to close.
     Text{"guard",
          "DECLARE nebis_guard NO SCROLL CURSOR WITH HOLD FOR SELECT current_setting('nebis: the body must not end the "
@@ -208,7 +215,11 @@ constexpr std::array texts{
     // With the business's planner settings ours would be planned once, for a table that is still small, and read all of
     // it ever after. Those of batches need all of `own_plans`; those for one key join nothing.
     Text{"own_plans", "SELECT $own_plans"},
-    Text{"by_index", "SET LOCAL enable_seqscan = off"},
+    // The body may have changed its role and search path. `finish_mine` puts them back for deferred triggers.
+    Text{"own_identity",
+         "SELECT set_config('nebis.role', current_setting('role'), true), set_config('nebis.search_path', "
+         "current_setting('search_path'), true), set_config('role', $1::text, true), set_config('search_path', "
+         "$2::text, true), set_config('enable_seqscan', 'off', true)"},
     Text{"own_settings", "SELECT $own_settings"},
     Text{"body_settings", "SELECT $body_timeouts, $business_plans"},
     // The lock that `insert_new` tries: who has it may insert without waiting, and whose transaction had it has ended.
@@ -229,9 +240,13 @@ constexpr std::array texts{
     Text{"lock_mine", "SELECT $body_timeouts, $business_scans FROM (SELECT FROM @ r WHERE $mine FOR UPDATE) locked"},
     // Without its row it divides by zero, and the COMMIT that travels behind it isn't run.
     Text{"finish_mine",
-         "WITH done AS (UPDATE @ r SET status = $1::int8, response_body = $5::bytea, (lease_expire_time, update_time, "
+         "WITH done AS (UPDATE @ r SET outcome_ref = CASE $1::int8 WHEN 4 THEN '$escaped' ELSE r.outcome_ref END, "
+         "status = $1::int8, response_body = nullif($5::bytea, ''), (lease_expire_time, "
+         "update_time, "
          "expire_time) = (SELECT now, now, now + $6::int8 FROM (SELECT $millis AS now) clock) WHERE $mine RETURNING 1) "
-         "SELECT 1 / (EXISTS (SELECT FROM done))::int4, $business_scans"},
+         "SELECT 1 / (EXISTS (SELECT FROM done))::int4, $business_scans, set_config('role', "
+         "current_setting('nebis.role'), "
+         "true), set_config('search_path', current_setting('nebis.search_path'), true)"},
     Text{"save_body", "SAVEPOINT nebis_body"},
     Text{"undo_body", "ROLLBACK TO SAVEPOINT nebis_body"},
     Text{"release_body", "RELEASE SAVEPOINT nebis_body"},
@@ -241,15 +256,31 @@ constexpr std::array texts{
 constexpr std::array<const char*, 5> planner_settings{"enable_hashjoin", "enable_mergejoin", "enable_seqscan", "jit",
                                                       "plan_cache_mode"};
 
-/// Calls that change over until the transaction ends.
-std::string set_plans(bool own) {
+std::string set_config(const std::string& name, const std::string& value, Scope scope) {
+    return "set_config('" + name + "', " + value + (scope == Scope::transaction ? ", true)" : ", false)");
+}
+
+/// Calls that change to our planner settings, or back to the defaults (NULL).
+std::string set_plans(bool own, Scope scope = Scope::transaction) {
     std::string calls;
     for (const std::string name : planner_settings) {
         if (!calls.empty()) calls += ", ";
         const std::string pinned = name == "plan_cache_mode" ? "'force_generic_plan'" : "'off'";
-        calls += "set_config('" + name + "', " + (own ? pinned : "current_setting('nebis." + name + "')") + ", true)";
+        calls += set_config(name, own ? pinned : "NULL", scope);
     }
     return calls;
+}
+
+/// A commit is durable, the warning that it may not be reaches us, and a frozen client releases its locks.
+std::string set_safety(Scope scope) {
+    return set_config(
+               "synchronous_commit",
+               "CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END",
+               scope) +
+           ", " +
+           set_config("client_min_messages", "replace(current_setting('client_min_messages'), 'error', 'warning')",
+                      scope) +
+           ", " + set_config("idle_in_transaction_session_timeout", "'10000'", scope);
 }
 
 void replace(std::string& text, std::string_view what, std::string_view with) {
@@ -265,11 +296,12 @@ std::string told_columns() {
     return columns;
 }
 
-bool is_for(Sql sql, Use use) noexcept {
+bool is_for(Sql sql, Use use, bool pooled) noexcept {
+    if (sql == Sql::pin_batch || sql == Sql::pin_atomic) return pooled;
     switch (use) {
         case Use::session: return sql < Sql::archive;
         case Use::archiving_session: return sql < Sql::page_archive;
-        case Use::archive_rows: return sql == Sql::timeouts || sql == Sql::page_archive || sql == Sql::rewrite;
+        case Use::archive_rows: return sql < Sql::now || sql == Sql::page_archive || sql == Sql::rewrite;
         case Use::atomic: return sql < Sql::archive || sql >= Sql::open_atomic;
     }
     return false;
@@ -288,6 +320,8 @@ std::string text_of(Sql sql, const std::string& table) {
     replace(text, "$told", told_columns());
     replace(text, "$columns", record_columns);
     replace(text, "$names", record_names);
+    replace(text, "$escaped", escaped_mark);
+    replace(text, "$safety", set_safety(Scope::transaction));
     replace(text, "$own_plans", set_plans(true));
     replace(text, "$business_plans", set_plans(false));
     replace(text, "$own_settings",
@@ -295,7 +329,7 @@ std::string text_of(Sql sql, const std::string& table) {
             "set_config('enable_seqscan', 'off', true)");
     replace(text, "$body_timeouts",
             "set_config('statement_timeout', $1::int8::text, true), set_config('lock_timeout', '0', true)");
-    replace(text, "$business_scans", "set_config('enable_seqscan', current_setting('nebis.enable_seqscan'), true)");
+    replace(text, "$business_scans", "set_config('enable_seqscan', NULL, true)");
     // The sum hides the status from the planner, to whom the index of leases looks like a short way while it is empty.
     replace(text, "$mine",
             "r.trace_id = $2::bytea AND r.version = $3::int8 AND r.owner = $4::bytea AND r.status + 0 IN (0, 4)");
@@ -305,21 +339,21 @@ std::string text_of(Sql sql, const std::string& table) {
     return text;
 }
 
-std::vector<std::pair<const char*, std::string>> statements_of(const std::string& table, Use use) {
-    std::vector<std::pair<const char*, std::string>> all;
+std::vector<std::pair<Sql, std::string>> statements_of(const std::string& table, Use use, bool pooled) {
+    std::vector<std::pair<Sql, std::string>> all;
     for (std::size_t i = 0; i < texts.size(); ++i) {
         const auto sql = static_cast<Sql>(i);
-        if (is_for(sql, use)) all.emplace_back(texts.at(i).name, text_of(sql, table));
+        if (is_for(sql, use, pooled)) all.emplace_back(sql, text_of(sql, table));
     }
     return all;
 }
 
-// The plans that keep batches from deadlocks are not for the business's own statements, whose settings are noted down
-// under names that nobody else uses.
+std::string pinned_settings(Scope scope) { return set_safety(scope) + ", " + set_plans(true, scope); }
+
+// The plans that keep batches from deadlocks are not for the business's own statements.
 std::string atomic_settings() {
     std::string all;
-    for (const std::string name : planner_settings)
-        all += "RESET " + name + "; SELECT set_config('nebis." + name + "', current_setting('" + name + "'), false); ";
+    for (const std::string name : planner_settings) all += "RESET " + name + "; ";
     return all + "RESET TimeZone; SET default_transaction_read_only = on";
 }
 

@@ -3,17 +3,21 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 namespace nebis::postgres {
 
-/// Every statement, prepared once per connection.
+/// Every statement, prepared once per direct connection.
 enum class Sql : std::uint8_t {
     open_transaction,
     commit,
     roll_back,
     timeouts,
+    pin_batch,
+    pin_atomic,
+    await_standby,
     now,
     insert_new,
     lock,
@@ -44,7 +48,7 @@ enum class Sql : std::uint8_t {
     guard,
     unguard,
     own_plans,
-    by_index,
+    own_identity,
     own_settings,
     body_settings,
     wait_for_key,
@@ -56,17 +60,24 @@ enum class Sql : std::uint8_t {
     release_body,
 };
 
+/// In `outcome_ref` of an UNKNOWN record whose `atomic` body may have committed writes outside of its transaction.
+inline constexpr std::string_view escaped_mark = "nebis:transaction-ended";
+
 /// What a connection is for.
 enum class Use : std::uint8_t { session, archiving_session, archive_rows, atomic };
 inline Use session_use(bool archive) noexcept { return archive ? Use::archiving_session : Use::session; }
 
 const char* name_of(Sql sql) noexcept;
-/// Name and text of each, for a table whose name `good_table_name` has passed; for `archive_rows` its archive's name.
-std::vector<std::pair<const char*, std::string>> statements_of(const std::string& table, Use use);
+/// The text of each, for a table whose name `good_table_name` has passed; for `archive_rows` its archive's name.
+std::vector<std::pair<Sql, std::string>> statements_of(const std::string& table, Use use, bool pooled);
 /// The text of one.
 std::string text_of(Sql sql, const std::string& table);
 
-/// What prepares a connection for `atomic`, before its statements can be: see `guard` and `own_plans`.
+enum class Scope : std::uint8_t { session, transaction };
+/// Calls of `set_config`, separated by commas, for the settings that batches rely on.
+std::string pinned_settings(Scope scope);
+
+/// What prepares a direct connection for `atomic`, before its statements can be: see `guard` and `own_plans`.
 std::string atomic_settings();
 
 }  // namespace nebis::postgres

@@ -238,12 +238,12 @@ void Takeover::make_indexes(std::vector<PlannedStep>& steps) const {
             else
                 steps.push_back({{"drop the index " + name + ", which was interrupted",
                                   "DROP INDEX CONCURRENTLY " + quoted_name + ";"},
-                                 StepKind::long_});
+                                 StepKind::concurrent});
         }
         steps.push_back(
             {{"make the index " + name, std::string("CREATE ") + (unique ? "UNIQUE " : "") + "INDEX CONCURRENTLY " +
                                             quoted_name + " ON " + quoted() + " (\"" + on + "\"" + rest + ";"},
-             StepKind::long_});
+             StepKind::concurrent});
     };
     const std::string status = "\"" + live("status") + "\"";
     make(table_ + "_trace", "trace_id", true, ")");

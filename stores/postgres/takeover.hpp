@@ -18,9 +18,10 @@ namespace nebis::postgres {
 
 struct PlannedStep {
     enum class Kind : std::uint8_t {
-        quick,   ///< holds the table for a moment; tried again until it gets it
-        long_,   ///< lets others read and write; no transaction may be around it
-        batches  ///< once for each run of pages: $from, $to
+        quick,       ///< holds the table for a moment; tried again until it gets it
+        long_,       ///< lets others read and write
+        concurrent,  ///< likewise, and no transaction may be around it
+        batches      ///< once for each run of pages: $from, $to
     };
     SchemaStep step;
     Kind kind = Kind::quick;

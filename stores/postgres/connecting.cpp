@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "connection.hpp"
+#include "errors.hpp"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <utility>
+
+// libpq can try several addresses itself, but without blocking it never leaves one that doesn't answer.
+namespace nebis::postgres {
+namespace {
+
+/// When the first of `count` candidates has used up its part of the time until `deadline`.
+Deadline end_of_share(Deadline deadline, std::size_t count) {
+    const auto now = std::chrono::steady_clock::now();
+    return count == 1 || deadline <= now ? deadline : now + (deadline - now) / static_cast<std::int64_t>(count);
+}
+
+/// The most telling of the errors of all addresses, with the details of all.
+Error combine_faults(const std::vector<Error>& faults, bool timed_out) {
+    // That a standby is read-only isn't the fault while the primary may just be slow.
+    const auto telling = std::ranges::find_if(faults, [&](const Error& fault) {
+        return fault.kind() != ErrorKind::unavailable && !(timed_out && fault.code() == "postgres-readonly");
+    });
+    std::string details;
+    for (const Error& fault : faults) details.append(details.empty() ? "" : "; ").append(fault.detail());
+    if (telling == faults.end()) return faults.size() == 1 ? faults.front() : unreachable(std::move(details));
+    return Error(telling->kind(), telling->message(), std::move(details), telling->hint()).with_code(telling->code());
+}
+
+std::string server_of(const PGconn* connection) { return std::string(PQhost(connection)) + ":" + PQport(connection); }
+
+}  // namespace
+
+Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline) {
+    const auto places = places_of(options);
+    if (!places) return places.error();
+    const auto parameters = parameters_of(options);
+    if (!parameters) return parameters.error();
+
+    std::vector<Error> faults;
+    bool timed_out = false;
+    // Attempts that used up their share, and when their `connect_timeout` ends: they get what the others leave.
+    std::vector<std::pair<std::unique_ptr<Connection>, Deadline>> unfinished;
+    const auto logs_in = [&](std::unique_ptr<Connection>& connection, Deadline until, Deadline limit) {
+        auto up = connection->log_in(places->size() > 1, until);
+        if (up) return true;
+        if (connection->connecting() && until < limit) {
+            unfinished.emplace_back(std::move(connection), limit);
+        } else {
+            timed_out |= std::chrono::steady_clock::now() >= until;
+            faults.push_back(std::move(up).error());
+        }
+        return false;
+    };
+    for (std::size_t i = 0; i < places->size(); ++i) {
+        const Deadline place_end = end_of_share(deadline, places->size() - i);
+        const auto hosts = resolve((*places)[i]);
+        if (!hosts) {
+            faults.push_back(hosts.error());
+            continue;
+        }
+        for (std::size_t j = 0; j < hosts->size(); ++j) {
+            auto made = start(options, *parameters, (*hosts)[j]);
+            if (!made) return made;
+            const Deadline limit = std::min(deadline, std::chrono::steady_clock::now() + options.connect_timeout);
+            if (logs_in(*made, std::min(limit, end_of_share(place_end, hosts->size() - j)), limit)) return made;
+        }
+    }
+    for (auto& [connection, limit] : unfinished)
+        if (logs_in(connection, limit, limit)) return std::move(connection);
+    return combine_faults(faults, timed_out);
+}
+
+Result<std::unique_ptr<Connection>> Connection::start(const Options& options, Parameters parameters,
+                                                      const Place& place) {
+    parameters.emplace_back("host", place.host);
+    parameters.emplace_back("hostaddr", place.number);
+    parameters.emplace_back("port", place.port);
+    std::vector<const char*> names, values;
+    for (const auto& [name, value] : parameters) {
+        names.push_back(name.c_str());
+        values.push_back(value.c_str());
+    }
+    names.push_back(nullptr);
+    values.push_back(nullptr);
+    PGconn* const raw = PQconnectStartParams(names.data(), values.data(), 0);
+    if (!raw) return Error(ErrorKind::unavailable, "out of memory").with_code("postgres-memory");
+    return std::unique_ptr<Connection>(new Connection(raw, options.statement_timeout));
+}
+
+Result<void> Connection::connect(Deadline deadline) {
+    if (PQstatus(connection_) == CONNECTION_BAD) polling_ = PGRES_POLLING_FAILED;
+    while (connecting()) {
+        if (!wait(polling_ == PGRES_POLLING_READING ? POLLIN : POLLOUT, deadline))
+            return unreachable(server_of(connection_) + " timed out");
+        polling_ = PQconnectPoll(connection_);
+    }
+    if (polling_ != PGRES_POLLING_OK || PQsetnonblocking(connection_, 1) != 0)
+        return connect_error(PQerrorMessage(connection_));
+    return {};
+}
+
+Result<void> Connection::log_in(bool must_be_writable, Deadline deadline) {
+    if (auto up = connect(deadline); !up) return up;
+    if (PQserverVersion(connection_) < 140000)
+        return Error(ErrorKind::misconfigured, "PostgreSQL is too old", {}, "version 14 or newer is needed")
+            .with_code("postgres-version");
+    auto session = query_alone(
+        "SELECT pg_backend_pid(), current_setting('transaction_read_only'), current_setting('role'), "
+        "current_setting('search_path')",
+        deadline);
+    if (!session) return surely_not_applied(std::move(session).error());
+    if (must_be_writable && session->bytes(0, 1) != "off")
+        return error_of("25006", server_of(connection_) + " is read-only");
+    // A pooler answers the login itself and makes up a process id, because the client has no backend of its own.
+    pooled_ = number_in(session->bytes(0, 0)) != PQbackendPID(connection_);
+    identity_.add(std::string(session->bytes(0, 2)));
+    identity_.add(std::string(session->bytes(0, 3)));
+    return pin_settings(deadline);
+}
+
+}  // namespace nebis::postgres
