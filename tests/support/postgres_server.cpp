@@ -7,10 +7,10 @@
 
 namespace nebis::test {
 
-ForeignSession::ForeignSession(const std::string& address) {
+ForeignSession::ForeignSession(const std::string& address, const std::string& user, const std::string& database) {
     const auto colon = address.rfind(':');
     const std::string words = "host=" + address.substr(0, colon) + " port=" + address.substr(colon + 1) +
-                              " user=app dbname=postgres sslmode=disable connect_timeout=10";
+                              " user=" + user + " dbname=" + database + " sslmode=disable connect_timeout=10";
     connection_ = PQconnectdb(words.c_str());
     if (PQstatus(connection_) == CONNECTION_OK) return;
     const std::string why = PQerrorMessage(connection_);
@@ -36,6 +36,18 @@ postgres::Options PostgresServer::options() const {
     options.connect_timeout = std::chrono::seconds(10);
     options.create_schema = true;
     return options;
+}
+
+postgres::Options PostgresServer::worker_options(const std::string& table) const {
+    postgres::Options worker = options();
+    postgres::store(worker, table)->create_schema(std::chrono::steady_clock::now() + std::chrono::seconds(20)).value();
+    ForeignSession admin(address());
+    if (admin.run("SELECT to_regrole('worker')").empty()) admin.run("CREATE ROLE worker LOGIN");
+    admin.run("GRANT SELECT, INSERT, UPDATE, DELETE ON " + table +
+              " TO worker; GRANT SELECT, INSERT, UPDATE ON idempotent_meta, idempotent_key_rule TO worker");
+    worker.username = "worker";
+    worker.create_schema = false;
+    return worker;
 }
 
 }  // namespace nebis::test

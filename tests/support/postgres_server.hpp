@@ -13,10 +13,11 @@ struct pg_conn;
 /// Real PostgreSQL servers for tests.
 namespace nebis::test {
 
-/// A connection of somebody else: blocking, and every error throws.
+/// A connection of somebody else, by default of the superuser: blocking, and every error throws.
 class ForeignSession {
 public:
-    explicit ForeignSession(const std::string& address);
+    explicit ForeignSession(const std::string& address, const std::string& user = "admin",
+                            const std::string& database = "postgres");
     ~ForeignSession();
     ForeignSession(const ForeignSession&) = delete;
     ForeignSession& operator=(const ForeignSession&) = delete;
@@ -36,6 +37,9 @@ public:
 
     /// With the schema made on request, and patience for a busy machine.
     postgres::Options options() const;
+    /// Makes the record table `table` as `app`, and returns options of the role `worker`, which has only the rights on
+    /// rows that stores/postgres/README.md lists.
+    postgres::Options worker_options(const std::string& table) const;
 };
 
 }  // namespace nebis::test

@@ -1,10 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
-"""PostgreSQL: alone, with TLS and with a synchronous standby."""
+"""PostgreSQL: alone, with TLS and with a synchronous standby. NEBIS_POSTGRES_BIN names another version's bin folder.
+
+The role `app` has the rights that stores/postgres/README.md lists for a role that also makes the tables. The superuser
+`admin` is for the tests' own set-up and fault injection; `app` may read and write the tables that it makes."""
 import os
 import signal
 import subprocess
 
 from .base import Failure, HOST, IPC_RMID, STOP_SECONDS, Server, libc, need, wait_until
+
+ROLES = """CREATE ROLE app LOGIN
+REVOKE TEMPORARY ON DATABASE postgres FROM PUBLIC
+REVOKE CREATE ON SCHEMA public FROM PUBLIC
+GRANT CREATE ON SCHEMA public TO app
+ALTER DEFAULT PRIVILEGES FOR ROLE admin IN SCHEMA public GRANT SELECT, INSERT, UPDATE, DELETE ON TABLES TO app
+ALTER DEFAULT PRIVILEGES FOR ROLE admin IN SCHEMA public GRANT USAGE ON SEQUENCES TO app"""
+INITIALIZE = ('"$1" -D "$3" -A trust -U admin --no-sync -E UTF8 --locale=C.UTF-8 && '
+              'echo "$4" | "$2" --single -F -D "$3" -c exit_on_error=on postgres')
 
 
 class Postgres(Server):
@@ -13,17 +25,16 @@ class Postgres(Server):
     stop_signal = signal.SIGINT          # "fast": doesn't wait for clients
 
     def __init__(self, *arguments):
-        self.bin = "/usr/lib/postgresql/15/bin"
+        self.bin = os.environ.get("NEBIS_POSTGRES_BIN", "/usr/lib/postgresql/15/bin")
         if not os.path.exists(f"{self.bin}/postgres"):
-            raise Failure("PostgreSQL 15 is missing: package postgresql-15; `make deps` installs it", 3)
+            raise Failure(f"{self.bin}/postgres is missing: package postgresql-15; `make deps` installs it", 3)
         super().__init__(*arguments)
         self.data = os.path.join(self.dir, "data")
         self.fill()
 
     def fill(self):
         self.make_once("postgres", self.data, [
-            f"{self.bin}/initdb", "-D", self.data, "-A", "trust", "-U", "app", "--no-sync", "-E", "UTF8",
-            "--locale=C.UTF-8"])
+            "sh", "-c", INITIALIZE, "sh", f"{self.bin}/initdb", f"{self.bin}/postgres", self.data, ROLES])
         with open(os.path.join(self.data, "pg_hba.conf"), "a") as file:
             file.write("host all all 127.0.0.0/8 trust\n")  # networks of their own have other loopback addresses
 
@@ -75,7 +86,7 @@ class PostgresPrimary(Postgres):
 
     def streams(self):
         psql = need("psql", "postgresql-client-15")
-        asked = subprocess.run([psql, "-X", "-h", HOST, "-p", str(self.port), "-U", "app", "-d", "postgres", "-Atc",
+        asked = subprocess.run([psql, "-X", "-h", HOST, "-p", str(self.port), "-U", "admin", "-d", "postgres", "-Atc",
                                 "SELECT count(*) FROM pg_stat_replication WHERE sync_state = 'sync'"],
                                stdin=subprocess.DEVNULL, capture_output=True, timeout=10)
         return asked.stdout.strip() == b"1"
@@ -87,8 +98,8 @@ class PostgresReplica(Postgres):
         super().__init__(name, base, quick)
 
     def fill(self):
-        self.tool([f"{self.bin}/pg_basebackup", "-h", HOST, "-p", str(self.primary.port), "-U", "app", "-D", self.data,
-                   "-R", "-X", "stream", "-c", "fast", "--no-sync"])
+        self.tool([f"{self.bin}/pg_basebackup", "-h", HOST, "-p", str(self.primary.port), "-U", "admin", "-D",
+                   self.data, "-R", "-X", "stream", "-c", "fast", "--no-sync"])
 
     def command(self):
         # Its primary's setting came with the copy; when it is promoted there is nobody to wait for.

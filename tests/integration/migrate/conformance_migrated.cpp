@@ -28,7 +28,7 @@ class Tables {
 public:
     std::shared_ptr<Store> make() {
         const std::string table = "hand_made_" + std::to_string(++made_);
-        ForeignSession foreign(server().address());
+        ForeignSession foreign(server().address(), "app");  // only its owner can migrate a table
         foreign.run(article_table(table));
         foreign.run(article_rows(table));
         const DriverSettings settings{"primary", table, {{"address", server().address()}, {"username", "app"}}};

@@ -353,7 +353,8 @@ TEST_F(PostgresMigrate, two_at_once_do_it_once_and_the_wait_is_bounded) {
     // An instance that makes its tables itself waits as long as its caller does, and hears the same reason.
     auto asked = options();
     asked.create_schema = true;
-    const auto made = postgres::store(asked)->verify(steady_clock::now() + std::chrono::seconds(4));
+    EXPECT_TRUE(postgres::store(asked)->verify(steady_clock::now() + std::chrono::seconds(20))) << "nothing to make";
+    const auto made = postgres::store(asked, "missing")->verify(steady_clock::now() + std::chrono::seconds(4));
     ASSERT_FALSE(made);
     EXPECT_EQ(made.error().code(), "schema-lock") << made.error().message();
     sql("SELECT pg_advisory_unlock(hashtextextended('nebis schema', 0))");

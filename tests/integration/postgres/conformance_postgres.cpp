@@ -2,9 +2,11 @@
 #include "nebis/conformance.hpp"
 #include "support/postgres_server.hpp"
 
+#include <cstdlib>
 #include <map>
 
-// The store's contract, on a real PostgreSQL. A table for each case makes it a new, empty store.
+// The store's contract, on a real PostgreSQL, as a role with rights on rows only. A table for each case makes it a new,
+// empty store. With NEBIS_TEST_POOLED it runs through PgBouncer.
 namespace {
 
 using nebis::Store;
@@ -12,7 +14,7 @@ using nebis::test::PostgresServer;
 
 /// One server for the whole program, started by the first case that runs, not when cases are listed.
 PostgresServer& server() {
-    static PostgresServer one;
+    static PostgresServer one(std::getenv("NEBIS_TEST_POOLED") ? "postgres-pgbouncer" : "postgres");
     return one;
 }
 
@@ -20,17 +22,19 @@ class Tables {
 public:
     std::shared_ptr<Store> make() {
         const std::string table = "case_" + std::to_string(++made_);
-        auto store = nebis::postgres::store(server().options(), table);
+        options_ = server().worker_options(table);
+        auto store = nebis::postgres::store(options_, table);
         tables_[store.get()] = table;
         store->verify(std::chrono::steady_clock::now() + std::chrono::seconds(20)).value();
         return store;
     }
     std::shared_ptr<Store> another(const std::shared_ptr<Store>& store) {
-        return nebis::postgres::store(server().options(), tables_.at(store.get()));
+        return nebis::postgres::store(options_, tables_.at(store.get()));
     }
 
 private:
     std::map<Store*, std::string> tables_;
+    nebis::postgres::Options options_;
     int made_ = 0;
 };
 

@@ -32,7 +32,7 @@ class SqlFailover : public testing::TestWithParam<const char*> {
 protected:
     const std::string kind = std::string(GetParam()) + "-replicated";
     const std::string primary = kind + "-primary", replica = kind + "-replica";
-    Server servers{kind, true};
+    Server servers{kind, !postgres()};  // a quick PostgreSQL has `fsync=off`, which is a warning
 
     static bool postgres() { return std::string(GetParam()) == "postgres"; }
 
