@@ -49,9 +49,12 @@ Error body_left_it_unusable() {
 }
 
 Result<Response> kept(const Execution& execution, std::uint64_t version, const Response& response, std::size_t max_body,
-                      std::chrono::milliseconds retention) {
+                      std::chrono::milliseconds retention, std::size_t store_limit) {
     runtime::ExecutionState* const state = execution.state().get();
-    const bool whole = max_body == 0 || response.body.size() <= max_body;
+    constexpr std::size_t header_framing = 8;  // the two lengths
+    std::size_t size = response.body.size();
+    for (const Header& header : response.headers) size += header.name.size() + header.value.size() + header_framing;
+    const bool whole = (max_body == 0 || response.body.size() <= max_body) && (store_limit == 0 || size <= store_limit);
     return runtime::sealed_for(state, whole ? response : runtime::in_place_of(state, response, retention),
                                execution.trace_id(), version);
 }

@@ -25,10 +25,10 @@ Error body_left_it_unusable();
 
 /// What is written into that attempt's record, whose version it will be: larger bodies go to a file or leave a
 /// tombstone (0: keep whatever it is), and what is kept is sealed where there are keys. The first caller gets the whole
-/// answer.
+/// answer. `store_limit` bounds body and headers together in the same way, for a server that has such a limit.
 /// **Errors**: as sealing's; then nothing may be committed.
 Result<Response> kept(const Execution& execution, std::uint64_t version, const Response& response, std::size_t max_body,
-                      std::chrono::milliseconds retention);
+                      std::chrono::milliseconds retention, std::size_t store_limit = 0);
 
 /// How a body ended: `report` holds its response and status, or what it threw.
 struct BodyEnd {

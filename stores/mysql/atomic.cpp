@@ -5,6 +5,7 @@
 #include "driver/begin_outcomes.hpp"
 #include "errors.hpp"
 #include "holding.hpp"
+#include "incomplete_rollback.hpp"
 #include "mysql_store.hpp"
 #include "pool.hpp"
 #include "requests.hpp"
@@ -23,6 +24,15 @@ using runtime::BeginVerdict;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 using Kind = AtomicReport::Kind;
+
+/// The time that a rollback gets when the attempt's deadline has passed.
+constexpr std::chrono::seconds rollback_grace{2};
+
+Error ran_past_the_lease() {
+    return Error(ErrorKind::unavailable, "the `atomic` handler ran longer than the maximum lease and was rolled back",
+                 {}, "raise `lock-renew.max-expire-millis`, or make the handler shorter")
+        .with_code("mysql-slow");
+}
 
 /// One attempt in one transaction. The order of the steps is the protocol's, "Rules of every atomic transaction". Until
 /// COMMIT is sent, whatever goes wrong is surely rolled back: the server refuses every other commit (`Transaction`).
@@ -45,8 +55,9 @@ public:
         Transaction transaction(*connection_, pool_.options(), claim_.owner);
         transaction_ = &transaction;
         AtomicReport report = in_transaction(body);
-        if (report.kind != Kind::committed && report.kind != Kind::ambiguous && !rolled_back_)
-            transaction.roll_back(bounded());
+        if (report.kind == Kind::committed || report.kind == Kind::ambiguous) return report;
+        if (body_ran_) report = undo(std::move(report));
+        if (!rolled_back_) transaction.roll_back(bounded());
         return report;
     }
 
@@ -61,10 +72,23 @@ private:
 
     AtomicReport in_transaction(const TransactionRunner::Body& body) {
         if (auto refused = claim()) return std::move(*refused);
+        body_ran_ = true;
         auto [report, threw] = driver::run_body(body, connection_->lend());
         const bool whole = connection_->take_back();
-        if (threw) return report;  // rolled back
+        const bool too_late = steady_clock::now() >= deadline_;
+        if (too_late) allow_for_rollback();
+        transaction_->check_last_statement(bounded());
+        if (threw) {
+            if (too_late) report.error = ran_past_the_lease();  // the likely cause of what it threw
+            return report;
+        }
+        if (too_late) return not_committed(std::move(report), ran_past_the_lease());
         if (!whole) return not_committed(std::move(report), driver::body_left_it_unusable());
+        // A refusal is recorded only if the body's work is gone.
+        if (report.status == RecordStatus::rejected) {
+            if (!transaction_->undo_body(bounded())) return not_committed(std::move(report), why_not_undone());
+            if (find_remains()) return not_committed(std::move(report), *remains_);
+        }
         return finish(std::move(report));
     }
 
@@ -97,6 +121,8 @@ private:
     // ---- claim inside
 
     Refused claim_inside() {
+        if (claim_.begin.request_snapshot.size() > largest_body(connection_->max_packet()))
+            claim_.begin.request_snapshot = {};
         const BeginRequest& wanted = claim_.begin;
         Script script;
         // Who has the key's lock may insert without waiting, and whose transaction had it has ended.
@@ -137,7 +163,7 @@ private:
     Refused judge(const Answer& locked, const runtime::StoreTime& now) {
         auto head = read_head(locked, 0);
         if (!head) return failed(std::move(head).error());
-        const auto verdict = runtime::judge_begin(*head, claim_.begin, now.millis);
+        const auto verdict = judge_row(locked, 0, *head, claim_.begin, now.millis);
         if (runtime::acquires(verdict)) return take(*head, verdict, now);
         auto begun = refused(locked, 0, *head, verdict, now.millis);
         if (!begun) return failed(std::move(begun).error());
@@ -173,8 +199,9 @@ private:
         transaction_->write_ours(script);
         transaction_->write_end(script);
         if (auto written = connection_->run(script, bounded()); !written) return std::move(written).error();
-        rolled_back_ = true;
-        return transaction_->commit(bounded());
+        auto committed = transaction_->commit(bounded());
+        rolled_back_ = committed.has_value();
+        return committed;
     }
 
     /// The insert waited in vain, or met a row that came meanwhile.
@@ -203,7 +230,7 @@ private:
         if (seen.size() == 0) return found(driver::held_by_somebody(now));
         auto head = read_head(seen, 0);
         if (!head) return failed(std::move(head).error());
-        const auto verdict = runtime::judge_begin(*head, claim_.begin, now);
+        const auto verdict = judge_row(seen, 0, *head, claim_.begin, now);
         // It might be had, but somebody is about to.
         if (runtime::acquires(verdict) || verdict == BeginVerdict::lapse) return found(driver::held_by_somebody(now));
         auto begun = refused(seen, 0, *head, verdict, now);
@@ -233,12 +260,13 @@ private:
     // ---- after the body
 
     AtomicReport finish(AtomicReport report) {
-        const auto response = driver::kept(execution_, version_, report.response, claim_.max_response_bytes,
-                                           std::chrono::milliseconds(claim_.retention_millis));
+        const auto response =
+            driver::kept(execution_, version_, report.response, claim_.max_response_bytes,
+                         milliseconds(claim_.retention_millis), largest_body(connection_->max_packet()));
         if (!response) return not_committed(std::move(report), response.error());
         const FinishRequest request = driver::end_of(claim_, version_, report.status, *response);
         Script script;
-        transaction_->write_after_body(script, report.status == RecordStatus::rejected);
+        transaction_->write_after_body(script);
         std::optional<std::size_t> update;
         CommitLocks locks;
         if (!claim_.unprotected) {
@@ -258,25 +286,75 @@ private:
 
     AtomicReport commit(AtomicReport report) {
         auto committed = transaction_->commit(bounded());
-        if (!committed && committed.error().kind() != ErrorKind::maybe_applied) {
-            rolled_back_ = true;  // with its connection
+        if (!committed && committed.error().kind() != ErrorKind::maybe_applied)
             return not_committed(std::move(report), std::move(committed).error());
-        }
         report.kind = committed ? Kind::committed : Kind::ambiguous;
         report.failure = nullptr;
         if (!committed) report.error = std::move(committed).error();
         return report;
     }
 
+    // ---- after a body whose work must not count
+
+    void allow_for_rollback() { deadline_ = std::max(deadline_, steady_clock::now() + rollback_grace); }
+
+    Error why_not_undone() {
+        if (!connection_->usable()) return driver::body_left_it_unusable();
+        return transaction_->abandon(bounded()) ? driver::body_ignored_an_error() : driver::body_ended_it();
+    }
+
+    /// True if a rollback has left some of the body's work behind; `remains_` then describes it.
+    bool find_remains() {
+        if (!remains_ && transaction_->rollback_was_incomplete())
+            remains_ = explain_incomplete_rollback(*connection_, bounded());
+        return remains_.has_value();
+    }
+
+    /// Undoes the body's work. If some of it remains, the outcome is unknown.
+    AtomicReport undo(AtomicReport report) {
+        allow_for_rollback();
+        const bool claimed = transaction_->undo_body(bounded());
+        if (!claimed) transaction_->abandon(bounded());
+        if (!find_remains()) return report;
+        allow_for_rollback();
+        if (!claim_.unprotected && connection_->usable() && (claimed || claim_again())) record_unknown();
+        connection_->spend();
+        report = ended(Kind::rolled_back, remains_);
+        report.failure = std::make_exception_ptr(OutcomeUnknown(remains_->text()));
+        return report;
+    }
+
+    bool claim_again() {
+        transaction_->restart();
+        claim_.begin.not_after = 0;
+        return !claim();
+    }
+
+    /// If this fails, the caller still learns that the outcome is unknown.
+    void record_unknown() {
+        const Response none;
+        FinishRequest request = driver::end_of(claim_, version_, RecordStatus::unknown, none);
+        request.response = nullptr;
+        request.outcome_ref = incomplete_rollback_mark;
+        Script script;
+        transaction_->write_ours(script);
+        write_finished(script.open("UPDATE ").sql(quoted_), {&request, 1});
+        write_finishable(script, request);
+        script.close();
+        transaction_->write_end(script, CommitLocks().add(std::span(&request, 1)));
+        if (connection_->run(script, bounded())) (void)transaction_->commit(bounded());
+    }
+
     detail::Pool& pool_;
-    const AtomicClaim& claim_;
+    AtomicClaim claim_;
     const std::string table_, quoted_;
     const Execution& execution_;
-    const Deadline deadline_;
+    Deadline deadline_;
     Connection* connection_ = nullptr;
     Transaction* transaction_ = nullptr;
     std::uint64_t version_;
-    bool rolled_back_ = false;
+    std::optional<Error> remains_;
+    bool body_ran_ = false, rolled_back_ = false;
 };
 
 class Runner final : public TransactionRunner {

@@ -72,6 +72,17 @@ void Session::settle_new(std::span<const BeginRequest> in, const Answer& clock, 
 
 void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
     if (in.empty()) return;
+    begin_batch(in, out, deadline);
+    for (std::size_t i = 0; i < in.size(); ++i) {
+        if (out[i] || !is_too_big(out[i].error()) || in[i].request_snapshot.empty()) continue;
+        // The hash identifies the request, so the record works without a snapshot that the server can't take.
+        BeginRequest bare = in[i];
+        bare.request_snapshot = {};
+        begin_batch(std::span(&bare, 1), out.subspan(i, 1), deadline);
+    }
+}
+
+void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
     Script script;
     write_open(script);
     write_clock(script);
@@ -181,7 +192,7 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
         if (runtime::late(in[i], now)) continue;
         if (auto head = read_head(rows, row); !head) {
             out[i] = std::move(head).error();
-        } else if (const auto verdict = runtime::judge_begin(*head, in[i], now);
+        } else if (const auto verdict = judge_row(rows, row, *head, in[i], now);
                    runtime::acquires(verdict) || verdict == BeginVerdict::lapse) {
             existing.push_back(i);
         } else {
@@ -225,7 +236,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
             out[i] = late_at(time.millis);
             continue;
         }
-        const auto verdict = runtime::judge_begin(*head, in[i], time.millis);
+        const auto verdict = judge_row(rows, row, *head, in[i], time.millis);
         if (runtime::acquires(verdict)) {
             const RowHead made = runtime::begun_row(&*head, verdict, in[i], 0, time);
             write_taken(writing, quoted_, in[i], *head, made);

@@ -31,6 +31,7 @@ public:
 
     std::uint64_t affected() const noexcept { return affected_; }
     std::size_t size() const noexcept { return rows_.size(); }
+    unsigned columns() const noexcept { return columns_; }
     bool is_null(std::size_t row, unsigned column) const noexcept { return rows_[row][column] == nullptr; }
     std::string_view bytes(std::size_t row, unsigned column) const noexcept;
     std::int64_t number(std::size_t row, unsigned column) const noexcept;  ///< 0 when it is none

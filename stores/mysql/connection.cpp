@@ -3,6 +3,8 @@
 
 #include "errors.hpp"
 #include "holding.hpp"
+#include "primary.hpp"
+#include "tls.hpp"
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -105,6 +107,7 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     const auto text_or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
     constexpr unsigned long flags = CLIENT_MULTI_STATEMENTS | CLIENT_FOUND_ROWS | CLIENT_REMEMBER_OPTIONS;
     MYSQL* opened = nullptr;
+    const TlsHandshake handshake(raw, options.tls);
     const int status =
         mysql_real_connect_start(&opened, raw, text_or_null(place.host), options.username.c_str(), password.c_str(),
                                  options.database.c_str(), place.port, text_or_null(place.socket), flags);
@@ -112,7 +115,8 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
         made->finish(status, deadline, [&](int came) { return mysql_real_connect_cont(&opened, raw, came); });
     if (!in_time) return connect_error(0, "timed out");
     if (!opened) return connect_error(mysql_errno(raw), mysql_error(raw));
-    if (options.tls.enabled && !mysql_get_ssl_cipher(raw)) return connect_error(2026, "the server speaks no TLS");
+    if (ssl_mode_of(options.tls) >= SslMode::required && !mysql_get_ssl_cipher(raw))
+        return connect_error(2026, "the server speaks no TLS");
     const bool mariadb = mariadb_connection(raw) != 0;
     if (mysql_get_server_version(raw) < (mariadb ? oldest_mariadb : oldest_mysql))
         return Error(ErrorKind::misconfigured, "MySQL is too old", {}, "MariaDB 10.6 or MySQL 8.0 is needed")
@@ -137,12 +141,14 @@ Result<void> Connection::pin(const Options& options, Deadline deadline) {
         .sql("*/")
         .close();
     script.statement("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED");
-    const auto limits = script.statement("SELECT @@max_allowed_packet,@@global.read_only");
+    const auto limits = script.statement("SELECT @@max_allowed_packet");
     auto answers = run(script, deadline);
     if (!answers) return std::move(answers).error();
-    const Answer& told = (*answers)[limits];
-    longest_ = static_cast<std::size_t>(told.number(0, 0));
-    if (options.addresses.size() > 1 && told.number(0, 1) != 0) return error_of(1290, {});
+    longest_ = static_cast<std::size_t>((*answers)[limits].number(0, 0));
+    if (auto primary = verify_primary(*this, options, deadline); !primary) return primary;
+    if (!galera_) return {};
+    // Reads wait until this node has applied what the others have committed, so that a retry finds its record.
+    if (auto set = query("SET wsrep_sync_wait=@@wsrep_sync_wait|1", deadline); !set) return std::move(set).error();
     return {};
 }
 
@@ -159,22 +165,31 @@ Error Connection::fault() {
 
 Result<Answers> Connection::run(const Script& script, Deadline deadline) {
     if (millis_until(deadline) <= 0) return too_late();
-    const std::string_view sql = script.sql();
-    if (sql.size() + packet_header > longest_) return too_big();
+    if (script.sql().size() + packet_header > longest_) return too_big();
     Answers answers;
     answers.reserve(script.statements());
+    Result<void> sent;
+    if (galera_) {
+        // Inside a multi-statement, Galera can acknowledge a COMMIT that lost certification.
+        for (std::size_t i = 0; sent && i < script.statements(); ++i)
+            sent = exchange(script.sql_of(i), answers, deadline);
+    } else {
+        sent = exchange(script.sql(), answers, deadline);
+    }
+    if (sent) return answers;
+    if (answers.size() < script.decisive()) return std::move(sent).error();
+    spent_ = true;
+    return answers;
+}
+
+Result<void> Connection::exchange(std::string_view sql, Answers& answers, Deadline deadline) {
     const auto timed_out = [] { return lost("timed out while waiting for the answer"); };
     int failed = 0;
     int status = mysql_real_query_start(&failed, handle_, sql.data(), sql.size());
     if (!finish(status, deadline, [&](int came) { return mysql_real_query_cont(&failed, handle_, came); }))
         return timed_out();
     for (;;) {
-        if (failed != 0) {
-            Error error = fault();
-            if (answers.size() < script.decisive()) return error;
-            spent_ = true;
-            return answers;
-        }
+        if (failed != 0) return fault();
         MYSQL_RES* rows = nullptr;
         status = mysql_store_result_start(&rows, handle_);
         const bool in_time =
@@ -190,14 +205,11 @@ Result<Answers> Connection::run(const Script& script, Deadline deadline) {
             answers.emplace_back(mysql_affected_rows(handle_));
         else
             return fault();
-        if (!mysql_more_results(handle_)) break;
+        if (!mysql_more_results(handle_)) return {};
         status = mysql_next_result_start(&failed, handle_);
-        if (!finish(status, deadline, [&](int came) { return mysql_next_result_cont(&failed, handle_, came); })) {
-            if (answers.size() >= script.decisive()) return answers;
+        if (!finish(status, deadline, [&](int came) { return mysql_next_result_cont(&failed, handle_, came); }))
             return timed_out();
-        }
     }
-    return answers;
 }
 
 Result<Answer> Connection::query(std::string_view sql, Deadline deadline) {

@@ -8,6 +8,9 @@
 #include "script.hpp"
 
 #include <span>
+#include <string>
+#include <utility>
+#include <vector>
 
 namespace nebis::mysql {
 
@@ -20,10 +23,10 @@ public:
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
-    /// The statements in one round trip, an answer for each of the decisive ones. The server runs none after one that
-    /// failed. **Errors**: what the server answered to the first that failed; whatever transaction it was in is still
-    /// open, so `tidy` next. `unavailable` when nothing was sent. `maybe_applied` when an answer was lost; then the
-    /// connection is spent.
+    /// The statements in one round trip (on Galera one by one), an answer for each of the decisive ones. The server
+    /// runs none after one that failed. **Errors**: what the server answered to the first that failed; whatever
+    /// transaction it was in is still open, so `tidy` next. `unavailable` when nothing was sent. `maybe_applied` when
+    /// an answer was lost; then the connection is spent.
     Result<Answers> run(const Script& script, Deadline deadline);
 
     /// The same for one statement.
@@ -41,6 +44,17 @@ public:
     bool take_back() noexcept;
     /// Of the body that had it last: it has sent nothing but reads and writes of rows.
     bool lent_for_rows_only() const noexcept { return watch_.rows_only(); }
+    /// True if the last statement failed.
+    bool last_statement_failed() const noexcept { return mysql_errno(handle_) != 0; }
+    /// Statements that restore the database and the role that a body may have changed.
+    const std::vector<std::string>& resets() const noexcept { return resets_; }
+    void set_resets(std::vector<std::string> statements) { resets_ = std::move(statements); }
+
+    bool is_mariadb() const noexcept { return mariadb_connection(handle_) != 0; }
+    bool is_galera() const noexcept { return galera_; }
+    void mark_as_galera() noexcept { galera_ = true; }
+    /// The server's `max_allowed_packet` when this connection was opened.
+    std::size_t max_packet() const noexcept { return longest_; }
     /// As the server said last.
     bool in_transaction() const noexcept { return (handle_->server_status & SERVER_STATUS_IN_TRANS) != 0; }
     /// Its number on the server.
@@ -62,11 +76,15 @@ private:
     /// Goes on with a call of the library until it is done. False: the deadline came, the call was cut off.
     template <class Go>
     bool finish(int status, Deadline deadline, Go go);
+    /// Sends one packet and appends the answers to its statements.
+    Result<void> exchange(std::string_view sql, Answers& answers, Deadline deadline);
     Error fault();
 
     MYSQL* handle_;
     BodyWatch watch_;
     std::size_t longest_ = 0;  ///< packet that the server takes
+    std::vector<std::string> resets_;
+    bool galera_ = false;
     bool spent_ = false;
 };
 

@@ -46,6 +46,11 @@ const Rule numbered[] = {
      "it deadlocked with another transaction, or a cluster's other "
      "node came first",
      "let other programs lock records in the order of their keys, or not at all"},
+    {{3101},
+     ErrorKind::overloaded,
+     "mysql-certification",
+     "a transaction on another member of the group came first",
+     "try again; conflicts are rarer when all instances use the same member"},
     {{1020},
      ErrorKind::overloaded,
      "mysql-serialization",
@@ -123,7 +128,8 @@ const Rule numbered[] = {
      ErrorKind::misconfigured,
      "mysql-permission",
      "a right is missing",
-     "grant SELECT, INSERT, UPDATE and DELETE on the three tables, or let the same user make them",
+     "grant SELECT, INSERT, UPDATE and DELETE on the record table and its archive, and SELECT, INSERT and UPDATE on "
+     "idempotent_key_rule and idempotent_meta; `create-schema` needs CREATE while a table is missing",
      true},
     {{1146}, ErrorKind::misconfigured, "mysql-no-table", "a table is missing", schema_hint, true},
     {{1054}, ErrorKind::misconfigured, "mysql-column", "a column is missing", schema_hint, true},
@@ -165,11 +171,16 @@ bool has_code(const Error& error, std::initializer_list<std::string_view> codes)
     return std::find(codes.begin(), codes.end(), error.code()) != codes.end();
 }
 
-constexpr unsigned tls_failed = 2026;
+constexpr unsigned tls_failed = 2026, wrong_value_for_variable = 1231, error_during_commit = 1180, deadlock = 1213;
 
 }  // namespace
 
 Error error_of(unsigned number, std::string_view message) {
+    const auto mentions = [&](std::string_view text) { return message.find(text) != std::string_view::npos; };
+    // See `only_if_writable`.
+    if (number == wrong_value_for_variable && mentions("'unique_checks'")) return read_only("read_only is ON");
+    // A cluster's applier has rolled the transaction back during its COMMIT; 149 is the storage engine's deadlock.
+    if (number == error_during_commit && mentions(" 149 ")) number = deadlock;
     if (const Rule* const rule = rule_of(number)) return made(*rule, number, message);
     return Error(ErrorKind::internal, "MySQL answered something unexpected", "error " + std::to_string(number))
         .with_code("mysql-" + std::to_string(number));
@@ -178,8 +189,9 @@ Error error_of(unsigned number, std::string_view message) {
 Error connect_error(unsigned number, std::string message) {
     if (number == tls_failed)
         return Error(ErrorKind::misconfigured, "TLS with MySQL failed", std::move(message),
-                     "the certificate must name the host of `address`, and `tls-ca-file` hold its authority; check "
-                     "`tls-cert-file` and `tls-key-file`, too")
+                     "the server must offer TLS, `tls-ca-file` must hold the authority of its certificate, and the "
+                     "certificate must name the host of `address` or `tls-server-name`; `ssl-mode: verify-ca` skips "
+                     "the name; check `tls-cert-file` and `tls-key-file`, too")
             .with_code("mysql-tls");
     if (const Rule* const rule = rule_of(number)) return made(*rule, number, message);
     return Error(ErrorKind::unavailable, "MySQL can't be reached", std::move(message),
@@ -202,12 +214,21 @@ Error too_late() {
 
 Error too_big() { return made(*rule_of(1153), 1153, {}); }
 
+Error read_only(std::string reason) {
+    const Error refusal = error_of(1290, {});
+    return Error(refusal.kind(), refusal.message(), std::move(reason), refusal.hint()).with_code(refusal.code());
+}
+
+Error node_not_ready() { return error_of(1047, {}); }
+
+bool is_too_big(const Error& error) noexcept { return has_code(error, {"mysql-toobig"}); }
+
 bool is_farewell(unsigned number) noexcept { return number == 1053 || number == 1927 || number == 4031; }
 
 bool is_guard(const Error& error) noexcept { return has_code(error, {"mysql-guard"}); }
 
 bool is_lock_fault(const Error& error) noexcept {
-    return has_code(error, {"mysql-lock-timeout", "mysql-deadlock", "mysql-serialization"});
+    return has_code(error, {"mysql-lock-timeout", "mysql-deadlock", "mysql-serialization", "mysql-certification"});
 }
 
 bool is_duplicate(const Error& error) noexcept { return has_code(error, {"mysql-duplicate"}); }

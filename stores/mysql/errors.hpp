@@ -22,6 +22,9 @@ Error lost(std::string message);
 Error surely_not_applied(Error error);
 Error too_late();
 Error too_big();
+/// `reason` names the server variable that makes the server read-only.
+Error read_only(std::string reason);
+Error node_not_ready();
 
 /// The number is the client library's own: the connection is gone.
 constexpr bool is_clients(unsigned number) noexcept { return number >= 2000 && number < 3000; }
@@ -34,6 +37,7 @@ bool is_guard(const Error& error) noexcept;
 bool perhaps_one_row(const Error& error) noexcept;
 /// Somebody else's transaction holds what we wanted.
 bool is_lock_fault(const Error& error) noexcept;
+bool is_too_big(const Error& error) noexcept;
 bool is_duplicate(const Error& error) noexcept;
 /// Open another connection: the server was demoted under this one.
 bool connection_is_spent(const Error& error) noexcept;

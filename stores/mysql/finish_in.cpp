@@ -43,19 +43,25 @@ Result<void> finish_in(const Execution& execution, st_mysql* transaction, const 
     Script looking;
     looking.statement(
         "SHOW SESSION VARIABLES WHERE Variable_name IN ('tx_isolation','transaction_isolation',"
-        "'innodb_lock_wait_timeout')");
+        "'innodb_lock_wait_timeout','max_allowed_packet','read_only')");
     auto settings = ask(transaction, looking);
     if (!settings) return std::move(settings).error();
     std::string before;
+    std::size_t max_packet = 0;
     for (std::size_t row = 0; row < settings->size(); ++row) {
-        if (settings->bytes(row, 0) == "innodb_lock_wait_timeout")
-            before = settings->bytes(row, 1);
-        else if (settings->bytes(row, 1) != "READ-COMMITTED")
+        const std::string_view name = settings->bytes(row, 0), value = settings->bytes(row, 1);
+        if (name == "innodb_lock_wait_timeout")
+            before = value;
+        else if (name == "max_allowed_packet")
+            max_packet = static_cast<std::size_t>(settings->number(row, 1));
+        else if (name == "read_only" && value != "OFF")
+            return read_only("read_only is " + std::string(value));
+        else if (name.ends_with("_isolation") && value != "READ-COMMITTED")
             return driver::not_read_committed();
     }
 
-    const auto stored =
-        driver::kept(execution, execution.fencing_token(), response, how.max_response_bytes, how.retention);
+    const auto stored = driver::kept(execution, execution.fencing_token(), response, how.max_response_bytes,
+                                     how.retention, largest_body(max_packet));
     if (!stored) return stored.error();
     const FinishRequest request = driver::end_of(execution, how, *stored);
     Script clock, update;

@@ -5,6 +5,7 @@
 #include "held_rows.hpp"
 #include "holding.hpp"
 #include "requests.hpp"
+#include "runtime/snapshot.hpp"
 #include "session.hpp"
 
 #include <utility>
@@ -37,9 +38,22 @@ Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished o
     const auto held = write_finishes(script, in);
     CommitLocks().add(in).write_commit(script);
     auto answers = run(script, deadline);
-    if (!answers) return std::move(answers).error();
+    if (!answers) {
+        const Response* const alone = in.size() == 1 ? in.front().response : nullptr;
+        if (alone && !alone->tombstone && is_too_big(answers.error()))
+            return finish_with_tombstone(in.front(), out, deadline);
+        return std::move(answers).error();
+    }
     settle_finishes(in, (*answers)[held], out, deadline);
     return {};
+}
+
+/// The outcome must be recorded even if the server can't take the response.
+Result<void> Session::finish_with_tombstone(FinishRequest request, Finished out, Deadline deadline) {
+    const int status = request.response->status;
+    const Response tombstone{status == runtime::sealed_status ? 0 : status, {}, {}, true};
+    request.response = &tombstone;
+    return finish_batch(std::span(&request, 1), out, deadline);
 }
 
 void Session::settle_finishes(std::span<const FinishRequest> in, const Answer& told, Finished out, Deadline deadline) {

@@ -12,7 +12,17 @@ namespace nebis::mysql {
 /// An assignment for SET, before anything is locked. Seconds.
 inline constexpr std::string_view while_holding = "wait_timeout=10";
 
-inline void write_holding(Script& script) { script.open("SET ").sql(while_holding).close(); }
+/// An assignment for SET that changes nothing on a primary and fails on a read-only server, where `error_of` reports it
+/// as "mysql-readonly". It stops open connections of users whom `read_only` does not bind, without a statement of its
+/// own.
+inline constexpr std::string_view only_if_writable =
+    "unique_checks=IF(CONCAT(@@global.read_only) IN ('0','OFF'),@@unique_checks,2)";
+
+inline void write_writable_check(Script& script) { script.open("SET ").sql(only_if_writable).close(); }
+
+inline void write_holding(Script& script) {
+    script.open("SET ").sql(while_holding).sql(",").sql(only_if_writable).close();
+}
 
 inline void write_open(Script& script) {
     write_holding(script);

@@ -19,6 +19,7 @@ public:
     StoreTraits traits() const noexcept override;
     Result<void> verify(Deadline deadline) override;
     std::vector<std::string> cautions() const override;
+    std::optional<ResponseLimit> response_limit() const override;
     Result<void> create_schema(Deadline deadline) override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
     Result<KeyReport> check_key(Deadline deadline) override;
@@ -34,6 +35,7 @@ private:
     Options options_;
     std::string table_;
     std::atomic<bool> schema_made_{false};
+    std::atomic<std::size_t> max_packet_{0};  ///< of the connection that was opened last; 0 before the first
     mutable std::mutex mutex_;
     std::string caution_;  ///< as `verify` found it; under `mutex_`
 };

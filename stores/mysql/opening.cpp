@@ -2,6 +2,7 @@
 #include "opening.hpp"
 
 #include "driver/password_file.hpp"
+#include "tls.hpp"
 
 #include <charconv>
 
@@ -75,20 +76,7 @@ Result<void> prepare_handle(MYSQL* handle, const Options& options) {
     const my_bool never = 0;
     mysql_options(handle, MYSQL_OPT_RECONNECT, &never);
     mysql_options4(handle, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", "nebis");
-    if (!options.tls.enabled) return {};
-    if (options.tls.ca_file.empty())
-        return Error(ErrorKind::misconfigured, "TLS with MySQL needs `tls-ca-file`", {},
-                     "name the PEM file of the authorities to trust; /etc/ssl/certs/ca-certificates.crt are the "
-                     "system's")
-            .with_code("mysql-tls");
-    const my_bool yes = 1;
-    mysql_options(handle, MYSQL_OPT_SSL_ENFORCE, &yes);
-    mysql_options(handle, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &yes);
-    mysql_options(handle, MYSQL_OPT_SSL_CA, options.tls.ca_file.c_str());
-    mysql_options(handle, MARIADB_OPT_TLS_VERSION, "TLSv1.2,TLSv1.3");
-    if (!options.tls.cert_file.empty()) mysql_options(handle, MYSQL_OPT_SSL_CERT, options.tls.cert_file.c_str());
-    if (!options.tls.key_file.empty()) mysql_options(handle, MYSQL_OPT_SSL_KEY, options.tls.key_file.c_str());
-    return {};
+    return prepare_tls(handle, options.tls);
 }
 
 }  // namespace nebis::mysql

@@ -7,14 +7,43 @@ namespace nebis::mysql {
 namespace detail {
 namespace {
 
+std::string quoted_name(std::string_view name) {
+    std::string quoted = "`";
+    for (const char c : name) quoted.append(c == '`' ? 2 : 1, c);
+    return quoted + "`";
+}
+
+Result<void> prepare_for_bodies(Connection& connection, const Options& options, Deadline deadline) {
+    if (connection.is_galera())
+        return Error(ErrorKind::unsupported, "`atomic` needs XA transactions, which a Galera cluster does not support",
+                     {}, "use `mode: execute`, or `finish_in` in a transaction of your own")
+            .with_code("mysql-galera-atomic");
+    Script script;
+    // Without autocommit, what a body wrote outside of its transaction is never committed.
+    script.statement("SET autocommit=0,time_zone=@@global.time_zone");
+    const auto current_role = script.statement("SELECT CURRENT_ROLE()");
+    auto answers = connection.run(script, deadline);
+    if (!answers) return std::move(answers).error();
+    // MySQL returns a quoted list or NONE, MariaDB a bare name or NULL.
+    std::string role((*answers)[current_role].bytes(0, 0));
+    if (role.empty())
+        role = "NONE";
+    else if (connection.is_mariadb())
+        role = quoted_name(role);
+    connection.set_resets({"SET ROLE " + role, "USE " + quoted_name(options.database)});
+    if (connection.is_mariadb()) return {};
+    // With this setting on, MySQL refuses temporary tables in XA transactions. Nothing else depends on it, so it stays
+    // on for a user without SESSION_VARIABLES_ADMIN.
+    auto set = connection.query("SET @nebis=0/*!80029 ,xa_detach_on_prepare=OFF*/", deadline);
+    if (!set && set.error().code() != "mysql-permission") return std::move(set).error();
+    return {};
+}
+
 Result<std::unique_ptr<Connection>> open_for_bodies(const Options& options, Deadline deadline) {
     auto opened = Connection::open(options, deadline);
     if (!opened) return opened;
-    // Without autocommit, what a body wrote outside of its transaction is never committed.
-    // MySQL refuses temporary tables in an XA transaction that it might have to detach; ours are never prepared.
-    Script script;
-    script.statement("SET autocommit=0,time_zone=@@global.time_zone/*!80029 ,xa_detach_on_prepare=OFF*/");
-    if (auto set = (*opened)->run(script, deadline); !set) return surely_not_applied(std::move(set).error());
+    if (auto ready = prepare_for_bodies(**opened, options, deadline); !ready)
+        return surely_not_applied(std::move(ready).error());
     return opened;
 }
 

@@ -2,36 +2,15 @@
 #include "replication.hpp"
 
 #include "errors.hpp"
+#include "facts.hpp"
 
-#include <charconv>
 #include <cstdint>
-#include <map>
 
 namespace nebis::mysql {
 namespace {
 
 /// After its time-out the server goes on alone. In a day somebody has looked after a replica that is away.
 constexpr std::uint64_t day_millis = 86'400'000;
-
-/// Settings and counters by their names. Which there are depends on the server, and on MySQL on its plugins.
-class Facts {
-public:
-    explicit Facts(const Answers& answers) {
-        for (const Answer& rows : answers)
-            for (std::size_t row = 0; row < rows.size(); ++row) all_.emplace(rows.bytes(row, 0), rows.bytes(row, 1));
-    }
-    bool has(const std::string& name) const { return all_.contains(name); }
-    std::string text(const std::string& name) const { return has(name) ? all_.at(name) : std::string(); }
-    std::uint64_t number(const std::string& name) const {
-        const std::string digits = text(name);
-        std::uint64_t value = 0;
-        std::from_chars(digits.data(), digits.data() + digits.size(), value);
-        return value;
-    }
-
-private:
-    std::map<std::string, std::string> all_;
-};
 
 Result<bool> has_replicas(const Facts& facts, Connection& connection, Deadline deadline) {
     if (facts.has("Slaves_connected")) return facts.number("Slaves_connected") > 0;

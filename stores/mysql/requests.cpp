@@ -87,6 +87,14 @@ void open_look(Script& script, std::span<const BeginRequest> in, std::span<const
     script.sql(" FROM ");
 }
 
+BeginVerdict judge_row(const Answer& rows, std::size_t row, const RowHead& head, const BeginRequest& request,
+                       StoreMillis now) {
+    constexpr unsigned outcome_ref_column = 12;
+    BeginRequest allowed = request;
+    if (rows.bytes(row, outcome_ref_column) == incomplete_rollback_mark) allowed.take_over_unknown = false;
+    return runtime::judge_begin(head, allowed, now);
+}
+
 Result<BeginOutcome> refused(const Answer& rows, std::size_t row, const RowHead& head, BeginVerdict verdict,
                              StoreMillis now) {
     BeginOutcome out = runtime::refused_begin(head, verdict, now);

@@ -5,6 +5,7 @@
 #include "runtime/row_rules.hpp"
 #include "script.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <span>
@@ -16,6 +17,16 @@ namespace nebis::mysql {
 inline constexpr std::string_view server_micros = "TIMESTAMPDIFF(MICROSECOND,'1970-01-01',UTC_TIMESTAMP(6))";
 /// @us and @ms become the server's clock.
 void write_clock(Script& script);
+
+/// The largest response or request snapshot that surely fits into one packet. Bytes travel as two hexadecimal digits
+/// each, and the rest of the packet is reserved for the statements around them.
+constexpr std::size_t largest_body(std::size_t max_packet) noexcept {
+    constexpr std::size_t reserved = 16384;
+    return std::max(max_packet, reserved + 2) / 2 - reserved / 2;
+}
+
+/// In `outcome_ref` of an UNKNOWN record whose `atomic` body was rolled back incompletely.
+inline constexpr std::string_view incomplete_rollback_mark = "nebis:incomplete-rollback";
 
 // ---- begins
 
@@ -36,6 +47,10 @@ void write_insert_if_free(Script& script, const std::string& quoted, const Begin
 /// `SELECT … FROM `, what records are judged by and what is told of them. Another request than the recorded one is told
 /// nothing of it, and must not wait longer for a longer one.
 void open_look(Script& script, std::span<const BeginRequest> in, std::span<const std::size_t> which);
+/// `runtime::judge_begin` for a row of `open_look`. `atomic` takes UNKNOWN records over, because an attempt that did
+/// not commit had no effect. That is not true after an incomplete rollback, so such a record is held.
+runtime::BeginVerdict judge_row(const Answer& rows, std::size_t row, const runtime::RowHead& head,
+                                const BeginRequest& request, StoreMillis now);
 /// The row stays whose it is. With its record where the verdict needs one.
 Result<BeginOutcome> refused(const Answer& rows, std::size_t row, const runtime::RowHead& head,
                              runtime::BeginVerdict verdict, StoreMillis now);

@@ -78,6 +78,16 @@ Result<RowPage> Session::page(std::string_view after, std::size_t limit, Deadlin
 
 void Session::rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline) {
     if (in.empty()) return;
+    driver::in_one_or_each(
+        in, out,
+        [&](std::span<const RewriteRequest> some, std::span<Result<bool>> outcomes) {
+            return rewrite_batch(some, outcomes, deadline);
+        },
+        is_too_big, [](const RewriteRequest&, Result<bool>&) {});
+}
+
+Result<void> Session::rewrite_batch(std::span<const RewriteRequest> in, std::span<Result<bool>> out,
+                                    Deadline deadline) {
     Script script;
     write_open(script);
     // As held_rows.hpp has it, but by key and version: in an archive a key has several rows.
@@ -103,8 +113,9 @@ void Session::rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>
     }
     write_commit(script);
     auto answers = run(script, deadline);
-    if (!answers) return driver::fill(out, answers.error());
+    if (!answers) return std::move(answers).error();
     for (std::size_t i = 0; i < in.size(); ++i) out[i] = (*answers)[updates[i]].affected() == 1;
+    return {};
 }
 
 Result<std::unique_ptr<RowRewriter>> Session::archive(Deadline deadline) {

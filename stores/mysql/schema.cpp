@@ -5,6 +5,7 @@
 #include "driver/archive.hpp"
 #include "errors.hpp"
 #include "nebis/migrate.hpp"
+#include "rights.hpp"
 #include "runtime/schema_text.hpp"
 
 #include <algorithm>
@@ -36,19 +37,18 @@ Error not_durable(const std::string& setting, std::string_view value) {
 
 Result<void> verify_server(Connection& connection, const Options& options, Deadline deadline) {
     auto state = connection.query(
-        "SELECT @@global.read_only,@@innodb_flush_log_at_trx_commit,@@log_bin AND "
+        "SELECT @@innodb_flush_log_at_trx_commit,@@log_bin AND "
         "@@binlog_format='STATEMENT',UNIX_TIMESTAMP(),IF(@@log_bin,@@sync_binlog,1)",
         deadline);
     if (!state) return std::move(state).error();
-    if (state->number(0, 0) != 0) return error_of(1290, {});
     if (options.require_durable_commits) {
-        if (state->number(0, 1) != 1) return not_durable("innodb_flush_log_at_trx_commit", state->bytes(0, 1));
+        if (state->number(0, 0) != 1) return not_durable("innodb_flush_log_at_trx_commit", state->bytes(0, 0));
         // With a binary log InnoDB flushes a transaction as prepared, and after a crash rolls back what that log lacks.
-        if (state->number(0, 4) != 1) return not_durable("sync_binlog", state->bytes(0, 4));
+        if (state->number(0, 3) != 1) return not_durable("sync_binlog", state->bytes(0, 3));
     }
-    if (state->number(0, 2) != 0) return error_of(1665, {});
+    if (state->number(0, 1) != 0) return error_of(1665, {});
     // Leases and retentions are told by it.
-    if (state->number(0, 3) < year_2020)
+    if (state->number(0, 2) < year_2020)
         return Error(ErrorKind::misconfigured, "the clock of the MySQL server stands before 2020", {},
                      "set it; let NTP keep it")
             .with_code("mysql-clock");
@@ -98,16 +98,47 @@ std::vector<std::string> for_table(const char* text, std::string_view table) {
     return statements;
 }
 
+/// Removes the statements whose table or rows exist.
+Result<void> drop_what_exists(Connection& connection, const std::string& table, std::vector<std::string>& statements,
+                              Deadline deadline) {
+    constexpr std::int64_t version_rows = 3;  // that schema.sql inserts
+    auto tables = connection.query(
+        "SELECT table_name FROM information_schema.tables WHERE table_schema=DATABASE() AND table_name IN ('" + table +
+            "','" + driver::archive_of(table) + "','idempotent_key_rule','idempotent_meta')",
+        deadline);
+    if (!tables) return std::move(tables).error();
+    const auto drop = [&](const std::string& start) {
+        std::erase_if(statements, [&](const std::string& statement) { return statement.starts_with(start); });
+    };
+    for (std::size_t row = 0; row < tables->size(); ++row) {
+        const std::string name(tables->bytes(row, 0));
+        drop("CREATE TABLE IF NOT EXISTS `" + name + "`");
+        drop("CREATE TABLE IF NOT EXISTS " + name + " ");
+        if (name != "idempotent_meta") continue;
+        auto versions = connection.query("SELECT COUNT(*) FROM idempotent_meta WHERE name IN ('schema','" + table +
+                                             "/schema','" + table + "/schema/1')",
+                                         deadline);
+        if (!versions) return std::move(versions).error();
+        if (versions->number(0, 0) == version_rows) drop("INSERT IGNORE INTO idempotent_meta");
+    }
+    return {};
+}
+
 }  // namespace
 
 std::vector<std::string> schema_statements(std::string_view table) { return for_table(schema_text, table); }
 std::vector<std::string> archive_statements(std::string_view table) { return for_table(archive_text, table); }
 
 Result<void> create_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline) {
-    Script script;
-    for (const auto& statement : schema_statements(table)) script.statement(statement);
+    // Look first: CREATE TABLE IF NOT EXISTS needs the right CREATE and a metadata lock even if the table exists.
+    auto statements = schema_statements(table);
     if (archive)
-        for (const auto& statement : archive_statements(table)) script.statement(statement);
+        for (auto& statement : archive_statements(table)) statements.push_back(std::move(statement));
+    if (auto looked = drop_what_exists(connection, table, statements, deadline); !looked)
+        return surely_not_applied(std::move(looked).error());
+    if (statements.empty()) return {};
+    Script script;
+    for (const auto& statement : statements) script.statement(statement);
     auto made = connection.run(script, deadline);
     if (!made) return surely_not_applied(std::move(made).error());
     return {};
@@ -133,7 +164,7 @@ Result<void> verify_schema(Connection& connection, const Options& options, const
     }
     auto rule = connection.query("SELECT operation,digest,update_time FROM idempotent_key_rule LIMIT 0", deadline);
     if (!rule) return std::move(rule).error();
-    return {};
+    return verify_rights(connection, table, options.archive.enabled, deadline);
 }
 
 }  // namespace nebis::mysql

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace nebis::mysql {
 
@@ -21,18 +22,28 @@ public:
     Script& text(std::string_view value);  ///< bytes that are UTF-8
     Script& number(std::int64_t value);
     Script& seconds(std::chrono::milliseconds span);  ///< with three digits behind the point
-    std::size_t close() { return sql_.push_back(';'), statements_++; }
+    std::size_t close() {
+        ends_.push_back(sql_.size());
+        sql_.push_back(';');
+        return ends_.size() - 1;
+    }
 
     /// Everything is decided when what stands here so far has been answered: a fault after it changes nothing.
-    void decided() noexcept { decisive_ = statements_; }
+    void decided() noexcept { decisive_ = statements(); }
 
     std::string_view sql() const noexcept { return sql_; }
-    std::size_t statements() const noexcept { return statements_; }
-    std::size_t decisive() const noexcept { return decisive_ == 0 ? statements_ : decisive_; }
+    /// The text of one statement, without its semicolon.
+    std::string_view sql_of(std::size_t statement) const noexcept {
+        const std::size_t start = statement == 0 ? 0 : ends_[statement - 1] + 1;
+        return sql().substr(start, ends_[statement] - start);
+    }
+    std::size_t statements() const noexcept { return ends_.size(); }
+    std::size_t decisive() const noexcept { return decisive_ == 0 ? statements() : decisive_; }
 
 private:
     std::string sql_;
-    std::size_t statements_ = 0, decisive_ = 0;
+    std::vector<std::size_t> ends_;  ///< where each statement ends in `sql_`
+    std::size_t decisive_ = 0;
 };
 
 /// Writes `items` with commas between them.

@@ -59,6 +59,7 @@ private:
     // Begins (begins.cpp).
     /// All of them, if every key is free: else nothing, and `is_guard`.
     void write_new(Script& script, std::span<const BeginRequest> in) const;
+    void begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     static void settle_new(std::span<const BeginRequest> in, const Answer& clock, Begun out);
     Result<void> begin_free_ones(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     void look_at(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out, Deadline deadline);
@@ -70,8 +71,12 @@ private:
     std::size_t write_finishes(Script& script, std::span<const FinishRequest> in) const;
     void settle_finishes(std::span<const FinishRequest> in, const Answer& told, Finished out, Deadline deadline);
     Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline);
+    Result<void> finish_with_tombstone(FinishRequest request, Finished out, Deadline deadline);
     Result<FindOutcome> read_back(std::string_view trace_id, Deadline deadline);
     Result<void> renew_batch(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline);
+
+    // Re-sealing (rewrites.cpp).
+    Result<void> rewrite_batch(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline);
 
     /// `column IN (x'…',…)` for the keys of a batch.
     template <class Requests>

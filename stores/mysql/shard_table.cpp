@@ -154,7 +154,10 @@ public:
                 .sql(column.name)
                 .sql(")");
         }
-        return done(query(script, deadline));
+        auto written = done(query(script, deadline));
+        if (written || rows.size() == 1 || !is_too_big(written.error())) return written;
+        if (auto half = put(rows.first(rows.size() / 2), deadline); !half) return half;
+        return put(rows.subspan(rows.size() / 2), deadline);
     }
     Result<void> drop(std::span<const std::string> keys, Deadline deadline) override {
         Script script;

@@ -3,6 +3,7 @@
 #include "errors.hpp"
 #include "mysql_store.hpp"
 #include "replication.hpp"
+#include "requests.hpp"
 #include "schema.hpp"
 #include "session.hpp"
 
@@ -32,6 +33,12 @@ std::vector<std::string> MysqlStore::cautions() const {
     return {caution_};
 }
 
+std::optional<ResponseLimit> MysqlStore::response_limit() const {
+    const std::size_t packet = max_packet_.load();
+    if (packet == 0) return std::nullopt;
+    return ResponseLimit{largest_body(packet), "max_allowed_packet"};
+}
+
 Result<void> MysqlStore::create_schema(Deadline deadline) {
     auto connection = connect(deadline);
     if (!connection) return std::move(connection).error();
@@ -57,6 +64,7 @@ Result<std::unique_ptr<Connection>> MysqlStore::connect(Deadline deadline) const
 
 Result<std::unique_ptr<Connection>> MysqlStore::ready(Deadline deadline) {
     auto connection = connect(deadline);
+    if (connection) max_packet_ = (*connection)->max_packet();
     if (!connection || !options_.create_schema || schema_made_.load()) return connection;
     if (auto made = mysql::create_schema(**connection, table_, options_.archive.enabled, deadline); !made)
         return std::move(made).error();

@@ -31,8 +31,8 @@ bool has_code(const Error& error, std::string_view code) { return error.code() =
 
 /// The server's word that a COMMIT has come to nothing.
 bool surely_failed(const Error& error) {
-    constexpr std::array<std::string_view, 5> codes{"mysql-deadlock", "mysql-rolled-back", "mysql-lock-timeout",
-                                                    "mysql-1399", "mysql-1397"};
+    constexpr std::array<std::string_view, 6> codes{"mysql-certification", "mysql-deadlock", "mysql-rolled-back",
+                                                    "mysql-lock-timeout",  "mysql-1399",     "mysql-1397"};
     return std::find(codes.begin(), codes.end(), error.code()) != codes.end();
 }
 
@@ -50,11 +50,15 @@ void Transaction::write_named(Script& script, std::string_view verb, std::string
     script.open(verb).sql(name_).sql(rest).close();
 }
 
-void Transaction::write_ours(Script& script) const {
+void Transaction::write_ours(Script& script, bool for_writing) const {
+    if (!connection_.lent_for_rows_only())
+        for (const std::string& reset : connection_.resets()) script.statement(reset);
     script.open(
         "SET sql_mode='STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',innodb_lock_wait_timeout=1,lock_wait_timeout=1"
         "/*!80000 ,max_execution_time=0*//*M!,max_statement_time=");
-    script.seconds(options_.statement_timeout).sql("*/,@ms=").sql(server_micros).sql(" DIV 1000").close();
+    script.seconds(options_.statement_timeout).sql("*/,@ms=").sql(server_micros).sql(" DIV 1000");
+    if (for_writing) script.sql(",").sql(only_if_writable);
+    script.close();
 }
 
 void Transaction::write_start(Script& script) const { write_named(script, "XA START "); }
@@ -63,15 +67,15 @@ void Transaction::write_body(Script& script, milliseconds left) const {
     const milliseconds longest = std::max(left, milliseconds(1));
     const auto whole = std::chrono::ceil<seconds>(longest).count();
     script.open("SET sql_mode=@@global.sql_mode,innodb_lock_wait_timeout=").number(whole);
-    script.sql(",lock_wait_timeout=").number(whole).sql(",").sql(while_holding);
+    script.sql(",lock_wait_timeout=").number(whole).sql(",").sql(while_holding).sql(",").sql(only_if_writable);
     // Each server reads its own comment. MySQL bounds SELECT alone.
     script.sql("/*!80000 ,max_execution_time=").number(longest.count());
     script.sql("*//*M!,max_statement_time=").seconds(longest).sql("*/").close();
     script.open("SAVEPOINT ").sql(savepoint_).close();
 }
 
-void Transaction::write_after_body(Script& script, bool undo) const {
-    script.open(undo ? "ROLLBACK TO SAVEPOINT " : "RELEASE SAVEPOINT ").sql(savepoint_).close();
+void Transaction::write_after_body(Script& script) const {
+    script.open("RELEASE SAVEPOINT ").sql(savepoint_).close();
     write_ours(script);
 }
 
@@ -98,12 +102,8 @@ std::optional<Error> Transaction::fault_in(const Result<Answers>& answers, const
     if (!answers) {
         // The savepoint is gone: with everything else, or with the transaction.
         if (!has_code(answers.error(), "mysql-1305")) return surely_not_applied(answers.error());
-        Script ending;
-        write_named(ending, "XA ROLLBACK ");
-        const bool rolled_back = connection_.run(ending, deadline).has_value();
-        if (!rolled_back) connection_.spend();
-        state_ = State::over;
-        return rolled_back ? driver::body_ignored_an_error() : driver::body_ended_it();
+        state_ = State::idle;
+        return abandon(deadline) ? driver::body_ignored_an_error() : driver::body_ended_it();
     }
     // An answer that the body hadn't read stands before ours.
     constexpr std::size_t proof = 2;  // from the end
@@ -126,9 +126,15 @@ Result<void> Transaction::commit(Deadline deadline) {
     auto done = connection_.run(script, deadline);
     if (done) return {};
     Error error = std::move(done).error();
-    // Too late to be sent at all, or refused: the end of the connection is the end of the transaction.
+    if (has_code(error, "mysql-slow") || surely_failed(error)) {
+        // Too late to be sent at all, or refused. The caller rolls back.
+        state_ = State::idle;
+        reusable_ = false;
+        check_last_statement(deadline);
+        return error;
+    }
     connection_.spend();
-    if (error.kind() == ErrorKind::maybe_applied || has_code(error, "mysql-slow") || surely_failed(error)) return error;
+    if (error.kind() == ErrorKind::maybe_applied) return error;
     return Error(ErrorKind::maybe_applied, error.message(), error.detail(), error.hint()).with_code(error.code());
 }
 
@@ -138,7 +144,7 @@ void Transaction::roll_back(Deadline deadline) {
     if (state_ == State::active) write_named(script, "XA END ");
     if (state_ != State::over) write_named(script, "XA ROLLBACK ");
     write_release(script);
-    write_ours(script);
+    write_ours(script, false);
     write_question(script);
     auto done = connection_.run(script, deadline);
     if (!done && state_ == State::active) {
@@ -146,7 +152,51 @@ void Transaction::roll_back(Deadline deadline) {
         state_ = State::idle;
         return roll_back(deadline);
     }
-    if (!done || done->size() != script.statements() || body_tried_to_end_it(*done)) connection_.spend();
+    if (!reusable_ || !done || done->size() != script.statements() || body_tried_to_end_it(*done)) connection_.spend();
+}
+
+void Transaction::note_warnings(const Answer& warnings) noexcept {
+    constexpr std::int64_t not_complete_rollback = 1196;
+    for (std::size_t row = 0; row < warnings.size(); ++row)
+        if (warnings.columns() > 1 && warnings.number(row, 1) == not_complete_rollback) incomplete_ = true;
+}
+
+void Transaction::check_last_statement(Deadline deadline) {
+    if (!connection_.last_statement_failed() || !connection_.usable()) return;
+    if (const auto warnings = connection_.query("SHOW WARNINGS", deadline)) note_warnings(*warnings);
+}
+
+bool Transaction::run_rollback(Script& script, Deadline deadline) {
+    if (!connection_.usable()) return false;
+    const auto warnings = script.statement("SHOW WARNINGS");
+    write_ours(script, false);
+    const auto answers = connection_.run(script, deadline);
+    if (!answers) return false;
+    if (answers->size() != script.statements()) {  // the body left an answer unread
+        connection_.spend();
+        return false;
+    }
+    note_warnings((*answers)[warnings]);
+    return true;
+}
+
+bool Transaction::undo_body(Deadline deadline) {
+    if (state_ != State::active) return false;
+    Script script;
+    script.open("ROLLBACK TO SAVEPOINT ").sql(savepoint_).close();
+    return run_rollback(script, deadline);
+}
+
+bool Transaction::abandon(Deadline deadline) {
+    if (state_ == State::over) return true;
+    // This fails after a deadlock, which has ended the transaction already.
+    if (state_ == State::active && connection_.usable()) (void)connection_.query("XA END " + name_, deadline);
+    state_ = State::over;
+    Script script;
+    write_named(script, "XA ROLLBACK ");
+    if (run_rollback(script, deadline)) return true;
+    reusable_ = false;
+    return false;
 }
 
 }  // namespace nebis::mysql

@@ -318,6 +318,7 @@ Result<bool> Session::purge(std::string_view trace_id, std::uint64_t version, De
 
 Result<StoreMillis> Session::now(Deadline deadline) {
     Script script;
+    write_writable_check(script);  // health checks use this call
     write_clock(script);
     const auto clock = script.statement("SELECT @ms");
     auto answers = read(script, deadline);
@@ -338,6 +339,7 @@ Result<std::string> Session::key_rule(std::string_view operation, std::string_vi
     if (const Answer& rule = (*known)[looked]; rule.size() == 1 && (!accept || rule.bytes(0, 0) == digest))
         return std::string(rule.bytes(0, 0));
     Script keeping;
+    write_writable_check(keeping);
     write_clock(keeping);
     keeping.open("INSERT INTO idempotent_key_rule (operation,digest,update_time) VALUES (").text(operation).sql(",");
     keeping.bytes(digest).sql(",@ms) ON DUPLICATE KEY UPDATE ");

@@ -10,7 +10,7 @@ namespace nebis::test {
 
 ForeignMysql::ForeignMysql(const std::string& address, unsigned long flags) : connection_(mysql_init(nullptr)) {
     const auto colon = address.rfind(':');
-    if (mysql_real_connect(connection_, address.substr(0, colon).c_str(), "app", "app-secret", "app",
+    if (mysql_real_connect(connection_, address.substr(0, colon).c_str(), "admin", "admin-secret", "app",
                            static_cast<unsigned>(std::stoul(address.substr(colon + 1))), nullptr, flags))
         return;
     const std::string why = mysql_error(connection_);
@@ -44,7 +44,7 @@ mysql::Options MariadbServer::options() const {
     mysql::Options options;
     options.addresses = {address()};
     options.database = "app";
-    options.username = "app";
+    options.username = "nebis";
     options.password = "app-secret";
     options.connect_timeout = std::chrono::seconds(10);
     options.require_durable_commits = false;

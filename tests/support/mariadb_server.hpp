@@ -14,7 +14,7 @@ struct st_mysql;
 /// Real MariaDB servers for tests.
 namespace nebis::test {
 
-/// A connection of somebody else: blocking, and every error throws.
+/// A connection of the administrator, who has all rights: blocking, and every error throws.
 class ForeignMysql {
 public:
     /// `flags` as mysql_real_connect takes them.
@@ -41,7 +41,8 @@ public:
     explicit MariadbServer(const std::string& kind = "mariadb", bool quick = true, bool clocks = false)
         : Server(kind, quick, clocks) {}
 
-    /// With the schema made on request, and patience for a busy machine. A quick server isn't durable.
+    /// As a user with the documented rights only, with the schema made on request, and patience for a busy machine. A
+    /// quick server isn't durable.
     mysql::Options options() const;
     bool is_mysql() const { return ForeignMysql(address()).is_mysql(); }
 };

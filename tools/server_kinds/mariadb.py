@@ -7,6 +7,11 @@ import subprocess
 
 from .base import Failure, HOST, Server, need, wait_until
 
+# The rights that stores/mysql/README.md lists. The user `nebis` has those of a store with `create-schema`, and `app` also those
+# of `nebis migrate`. The user `admin` has all rights, for tests that inject faults.
+STORE_RIGHTS = "SELECT, INSERT, UPDATE, DELETE, CREATE"
+APP_RIGHTS = STORE_RIGHTS + ", ALTER, DROP, INDEX, TRIGGER, LOCK TABLES"
+
 
 class Mariadb(Server):
     account = "mysql"                    # as root it warns, and its files would be root's
@@ -34,7 +39,11 @@ class Mariadb(Server):
     # Run at every start, so it says what is wanted, not what is to be made.
     FIRST = ("CREATE DATABASE IF NOT EXISTS app CHARACTER SET utf8mb4;\n"
              "CREATE USER IF NOT EXISTS 'app'@'%' IDENTIFIED BY 'app-secret';\n"
-             "GRANT ALL ON *.* TO 'app'@'%' WITH GRANT OPTION;\n")
+             f"GRANT {APP_RIGHTS} ON app.* TO 'app'@'%';\n"
+             "CREATE USER IF NOT EXISTS 'nebis'@'%' IDENTIFIED BY 'app-secret';\n"
+             f"GRANT {STORE_RIGHTS} ON app.* TO 'nebis'@'%';\n"
+             "CREATE USER IF NOT EXISTS 'admin'@'%' IDENTIFIED BY 'admin-secret';\n"
+             "GRANT ALL ON *.* TO 'admin'@'%' WITH GRANT OPTION;\n")
 
     def command(self):
         words = [self.program, "--no-defaults", f"--datadir={self.data}", f"--port={self.port}",
@@ -72,7 +81,7 @@ class Mysql(Mariadb):
     def command(self):
         # A binary log is its default, and is flushed like InnoDB's.
         return super().command() + ["--mysqlx=OFF", "--performance-schema=OFF", f"--sync-binlog={int(not self.quick)}",
-                                    "--cte-max-recursion-depth=1000000"]
+                                    "--cte-max-recursion-depth=1000000", "--log-bin-trust-function-creators=ON"]
 
 
 class MariadbTls(Mariadb):
@@ -122,19 +131,20 @@ def mariadb_replicated(name, base, quick, keep):
     client = need("mariadb", "mariadb-client")
 
     def ask(server, sql):
-        return subprocess.run([client, "--no-defaults", f"-h{HOST}", f"-P{server.port}", "-uapp", "-papp-secret", "-Ne", sql],
+        return subprocess.run([client, "--no-defaults", f"-h{HOST}", f"-P{server.port}", "-uadmin", "-padmin-secret",
+                               "-Ne", sql],
                               stdin=subprocess.DEVNULL, capture_output=True, check=True, timeout=30).stdout
 
     if KINDS["mariadb"] is Mysql:
         primary = keep(MysqlPrimary(f"{name}-primary", base, quick))
         ask(keep(MysqlReplica(f"{name}-replica", base, quick)),
-            f"CHANGE REPLICATION SOURCE TO SOURCE_HOST='{HOST}', SOURCE_PORT={primary.port}, SOURCE_USER='app', "
-            "SOURCE_PASSWORD='app-secret', SOURCE_CONNECT_RETRY=1, SOURCE_AUTO_POSITION=1, SOURCE_SSL=1; START REPLICA")
+            f"CHANGE REPLICATION SOURCE TO SOURCE_HOST='{HOST}', SOURCE_PORT={primary.port}, SOURCE_USER='admin', "
+            "SOURCE_PASSWORD='admin-secret', SOURCE_CONNECT_RETRY=1, SOURCE_AUTO_POSITION=1, SOURCE_SSL=1; START REPLICA")
     else:
         primary = keep(MariadbPrimary(f"{name}-primary", base, quick))
         ask(keep(MariadbReplica(f"{name}-replica", base, quick)),
-            f"CHANGE MASTER TO MASTER_HOST='{HOST}', MASTER_PORT={primary.port}, MASTER_USER='app', "
-            "MASTER_PASSWORD='app-secret', MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos; START SLAVE")
+            f"CHANGE MASTER TO MASTER_HOST='{HOST}', MASTER_PORT={primary.port}, MASTER_USER='admin', "
+            "MASTER_PASSWORD='admin-secret', MASTER_CONNECT_RETRY=1, MASTER_USE_GTID=slave_pos; START SLAVE")
     wait_until(lambda: ask(primary, "SHOW STATUS LIKE 'Rpl_semi_sync_%_clients'").split()[-1] == b"1",
                f"{name}: a replica that is waited for")
 

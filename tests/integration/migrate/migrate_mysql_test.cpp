@@ -41,6 +41,9 @@ protected:
         database_ = "world_" + std::to_string(++number);
         foreign_.run("CREATE DATABASE " + database_ + " CHARACTER SET utf8mb4");
         foreign_.run("USE " + database_);
+        foreign_.run("GRANT SELECT, INSERT, UPDATE, DELETE ON " + database_ + ".* TO nebis");
+        foreign_.run("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, ALTER, DROP, INDEX, TRIGGER, LOCK TABLES ON " +
+                     database_ + ".* TO app");
         std::ofstream(folder_.file("nebis.yaml"))
             << "nebis:\n  idempotent:\n    datasources: {primary: {driver: mysql, address: '" << server().address()
             << "', username: app, password: app-secret, database: " << database_
@@ -377,6 +380,7 @@ TEST_F(MysqlMigrate, a_user_without_rights_is_told_what_it_lacks) {
     EXPECT_EQ(sql("SELECT COUNT(*) FROM idempotent_record"), "0") << "it stands as before";
     sql("GRANT ALTER, DROP, INDEX, TRIGGER, LOCK TABLES ON " + database_ + ".* TO " + clerk);
     if (sql("SELECT @@log_bin") == "1") {
+        sql("SET GLOBAL log_bin_trust_function_creators = 0");
         refused("up", 5, "log_bin_trust_function_creators", as);
         sql("SET GLOBAL log_bin_trust_function_creators = 1");
     }

@@ -152,6 +152,7 @@ TEST_P(MysqlAtomic, autocommit_cannot_be_switched_on_and_no_procedure_can_commit
     const AtomicBench bench(server());
     const std::string procedure = bench.orders() + "_p";
     ForeignMysql(bench.address()).run("CREATE PROCEDURE " + procedure + "() BEGIN COMMIT; END");
+    ForeignMysql(bench.address()).run("GRANT EXECUTE ON PROCEDURE " + procedure + " TO nebis");
     for (const std::string& what : {std::string("SET autocommit=1"), "CALL " + procedure + "()"}) {
         const std::string key = "k" + std::to_string(what.size());
         const auto mine = claim(bench, key);
@@ -200,6 +201,7 @@ TEST_P(MysqlAtomic, a_commit_in_disguise_is_told_and_a_body_that_only_writes_row
     const std::string procedure = bench.orders() + "_p";
     watcher.run("CREATE PROCEDURE " + procedure +
                 "() BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN END; COMMIT; END");
+    watcher.run("GRANT EXECUTE ON PROCEDURE " + procedure + " TO nebis");
     const long earlier = watcher.status("Com_show_status");
     auto questions = [&, own = 0L]() mutable { return watcher.status("Com_show_status") - earlier - ++own; };
     const auto prepared = [](void* tx, const std::string& sql) {
@@ -256,7 +258,14 @@ TEST_P(MysqlAtomic, a_commit_in_disguise_is_told_and_a_body_that_only_writes_row
 }
 
 TEST_P(MysqlAtomic, an_SQL_error_undoes_its_statement_alone_and_savepoints_are_the_bodys) {
-    const AtomicBench bench(server());
+    // The rights that the body's temporary table needs.
+    ForeignMysql admin(server().address());
+    admin.run("CREATE USER IF NOT EXISTS temporaries IDENTIFIED BY 'app-secret'");
+    admin.run("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, CREATE TEMPORARY TABLES ON app.* TO temporaries");
+    if (admin.is_mysql()) admin.run("GRANT SESSION_VARIABLES_ADMIN ON *.* TO temporaries");
+    auto options = server().options();
+    options.username = "temporaries";
+    const AtomicBench bench(options, server().address());
     const auto report = bench.run(claim(bench, "k"), [&](void* tx) {
         bench.place(tx);
         EXPECT_EQ(sql_error(tx, bench.insert("o1")), 1062U);

@@ -275,11 +275,11 @@ TEST(MysqlFaults, a_read_only_server_is_named_and_left_for_a_writable_one) {
     ForeignMysql foreign(own.address());
     foreign.run("CREATE USER clerk IDENTIFIED BY 'app-secret'");
     foreign.run("GRANT ALL ON app.* TO clerk");
-    foreign.run("SET GLOBAL read_only=1");
     auto options = own.options();
     options.create_schema = false;
     options.username = "clerk";
     const Table clerk(options, table.name());
+    foreign.run("SET GLOBAL read_only=1");
     const auto begun = clerk.begin("k");
     ASSERT_FALSE(begun);
     EXPECT_EQ(begun.error().kind(), ErrorKind::misconfigured);
@@ -329,16 +329,15 @@ TEST(MysqlFaults, a_damaged_row_runs_nothing_and_harms_no_other) {
     EXPECT_EQ(begun.size(), 3U);
 }
 
-TEST(MysqlFaults, a_row_larger_than_the_servers_packet_is_refused_alone) {
+TEST(MysqlFaults, a_request_snapshot_larger_than_the_servers_packet_is_left_out) {
     const Table table(server().options());
     const std::string body(server().is_mysql() ? 40 << 20 : 20 << 20, 'x');
     auto large = begin_of("b");
     large.request_snapshot = body;
     const auto out = table.begin({begin_of("a"), large, begin_of("c")});
     EXPECT_TRUE(acquired(out[0]));
-    ASSERT_FALSE(out[1]);
-    EXPECT_EQ(out[1].error().code(), "mysql-toobig");
-    EXPECT_EQ(out[1].error().kind(), ErrorKind::rejected_input);
+    ASSERT_TRUE(acquired(out[1]));
+    EXPECT_EQ(table.find("b")->record->request_body, "");
     EXPECT_TRUE(acquired(out[2]));
 }
 
@@ -425,6 +424,7 @@ TEST(MysqlLogin, passwords_rights_and_limits_of_a_user) {
     EXPECT_EQ(full.error().code(), "mysql-connections");
     std::filesystem::remove(file);
 
+    foreign.run("GRANT SELECT ON not_there.* TO nebis");  // else the server doesn't say that it is missing
     auto nowhere = server().options();
     nowhere.database = "not_there";
     EXPECT_EQ(mysql::store(nowhere)->verify(soon()).error().code(), "mysql-database");

@@ -3,27 +3,41 @@
 
 #include "nebis/archive.hpp"
 #include "nebis/extend.hpp"
+#include "nebis/fwd.hpp"
 #include "nebis/store.hpp"
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
 
 struct st_mysql;  // the client library's MYSQL
 
-/// Records in MariaDB (10.6 or newer) or MySQL (8.0 or newer), shared by every instance that reaches the server; tested
-/// with MariaDB 10.11.
+/// Records in MariaDB (10.6 or newer) or MySQL (8.0 or newer), shared by every instance that reaches the server.
 namespace nebis::mysql {
 
+/// The values of MySQL's `--ssl-mode`, from the weakest to the strictest.
+enum class SslMode : std::uint8_t {
+    disabled,         ///< no TLS
+    preferred,        ///< TLS if the server offers it; the certificate is not checked
+    required,         ///< TLS; the certificate is checked against `ca_file` only if that is set
+    verify_ca,        ///< TLS with a certificate that an authority in `ca_file` has signed
+    verify_identity,  ///< as `verify_ca`, and the certificate must name the server
+};
+
 struct Tls {
-    bool enabled = false;        ///< the certificate is always verified, and the name in it
-    std::string ca_file = {};    ///< PEM of the authorities to trust; required when enabled
+    bool enabled = false;        ///< without `mode`: true means `verify_identity`, false means `disabled`
+    std::string ca_file = {};    ///< PEM of the authorities to trust; required to verify a certificate
     std::string cert_file = {};  ///< PEM with our own certificate, where the server asks for one
     std::string key_file = {};   ///< PEM with its key
+    std::optional<SslMode> mode = {};
+    std::string server_name = {};  ///< the name that `verify_identity` expects; empty: the host of the address
 };
 
 struct Options {
@@ -46,6 +60,8 @@ struct Options {
     std::chrono::milliseconds connection_wait{800};
     ArchiveOptions archive = {};
     bool create_schema = false;  ///< make the tables when they are missing, whenever a store is verified or opened
+    /// Accept a server that replicates from another one, if it is not read-only.
+    bool allow_writable_replica = false;
 };
 
 namespace detail {
@@ -57,6 +73,12 @@ class Pool;
 class Database {
 public:
     explicit Database(Options options);
+    /// The database of one of the engine's data sources; an empty name means the default data source. Tries one
+    /// connection, for at most `connect_timeout`; a server that is unavailable is no error.
+    /// **Errors**: `misconfigured` if there is no such data source or it uses another driver; `unsupported`
+    /// "mysql-galera-atomic" for a Galera node.
+    static Result<Database> open(const Engine& engine, std::string_view data_source = {});
+
     const Options& options() const noexcept;
     const std::shared_ptr<detail::Pool>& pool() const noexcept { return pool_; }  ///< for this driver
 
@@ -68,10 +90,11 @@ private:
 ///
 /// **Errors**: `misconfigured` from `verify` and `open` for a name other than [a-z0-9_]{1,55} or one that ends in
 /// "_archive", a refused login, a
-/// missing table or right, a server that is read-only, forgets commits or replicates statements. From its sessions:
-/// `unavailable` or `overloaded` when surely nothing was applied, `maybe_applied` when the answer to a commit was lost.
-/// Passwords and raw keys are in none of them. **Time**: every call keeps its deadline, except that the client library
-/// may wait for the resolver when an address is a host name: write numbers where that counts. **Threads**: safe.
+/// missing table or right, a server that is read-only or a replica, forgets commits or replicates statements. From its
+/// sessions: `unavailable` or `overloaded` when surely nothing was applied, `maybe_applied` when the answer to a commit
+/// was lost. Passwords and raw keys are in none of them. **Time**: every call keeps its deadline, except that the
+/// client library may wait for the resolver when an address is a host name: write numbers where that counts.
+/// **Threads**: safe.
 std::shared_ptr<Store> store(Options options, std::string table = "idempotent_record");
 
 inline std::shared_ptr<Store> store(const Database& database, std::string table = "idempotent_record") {
@@ -87,7 +110,9 @@ void add_to(Drivers& drivers);
 /// **Errors**, all with nothing applied unless said otherwise: `overloaded` "mysql-pool" when no connection came free
 /// within `connection_wait`; `misconfigured` "transaction-ended" when the body asked for a COMMIT, a ROLLBACK, a BEGIN
 /// or a statement that commits by itself, all of which the server refuses, "transaction-aborted" when it returned
-/// although a deadlock had rolled everything back. Only a COMMIT whose answer was lost is `maybe_applied`.
+/// although a deadlock had rolled everything back. Only a COMMIT whose answer was lost is `maybe_applied`, and
+/// "mysql-incomplete-rollback": the body wrote a table without transactions and failed. The caller then gets
+/// `OutcomeUnknown`, and the record stays UNKNOWN until it is settled.
 /// **Time**: with `claim: inside` a duplicate waits for the transaction that holds its key, at most for the claim's
 /// `lock_wait` and `statement_timeout`; then it is told what is committed, or that the key is in progress.
 std::shared_ptr<TransactionRunner> runner(const Database& database);
@@ -99,9 +124,9 @@ std::shared_ptr<TransactionRunner> runner(const Database& database);
 /// The transaction is an XA transaction with one phase: no COMMIT, ROLLBACK, BEGIN, SET autocommit, DDL or LOCK TABLES
 /// can end it, and a body that tried one of them is rolled back and told. A statement that fails is undone alone; a
 /// deadlock undoes everything. The body must neither reset the connection nor change its user. Session settings that it
-/// changes stay. **Time**: MariaDB ends statements at the deadline of the attempt (MySQL only its lock waits), and a
-/// transaction that lies idle for 10 s.
-/// `body(request or arguments …, st_mysql*, Execution&)`, as engine.hpp and the HTTP server describe it.
+/// changes stay, except its current database and its role. **Time**: MariaDB ends statements at the deadline of the
+/// attempt (MySQL only its lock waits), and a transaction that lies idle for 10 s. `body(request or arguments …,
+/// st_mysql*, Execution&)`, as engine.hpp and the HTTP server describe it.
 template <class Body>
 Atomic<st_mysql*, std::decay_t<Body>> atomic(const Database& database, Body&& body) {
     return {runner(database), std::forward<Body>(body)};

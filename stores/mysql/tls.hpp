@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/mysql.hpp"
+
+#include <mysql.h>
+
+namespace nebis::mysql {
+
+/// The mode in effect: `Tls::mode` if it is set, otherwise what `Tls::enabled` means.
+SslMode ssl_mode_of(const Tls& tls) noexcept;
+
+/// Sets the TLS options of a handle that is not connected yet. **Errors**: `misconfigured` for settings that are
+/// incomplete or contradict each other.
+Result<void> prepare_tls(MYSQL* handle, const Tls& tls);
+
+/// Applies `ssl-mode` and `tls-server-name` to the handshake that this thread performs while the object lives.
+///
+/// libmariadb has a single switch that demands TLS and also compares the certificate with the host it connected to.
+/// Without that switch it logs in unencrypted if the server offers no TLS. So every mode that demands TLS starts with
+/// the switch on, and the name check is adjusted once the library has asked the server for TLS. If the adjustment does
+/// not happen, the strictest check applies.
+class TlsHandshake {
+public:
+    TlsHandshake(MYSQL* handle, const Tls& tls);
+    ~TlsHandshake();
+    TlsHandshake(const TlsHandshake&) = delete;
+    TlsHandshake& operator=(const TlsHandshake&) = delete;
+
+private:
+    static void on_transfer(int is_write, MYSQL* handle, const unsigned char* bytes, std::size_t size);
+    void adjust_name_check() const;
+
+    MYSQL* handle_;
+    const Tls& tls_;
+};
+
+}  // namespace nebis::mysql

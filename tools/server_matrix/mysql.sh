@@ -1,0 +1,13 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+# Sourced by tools/test-servers: MySQL 8.4 from conda-forge, alone and with Group Replication, and Debian's Galera.
+
+mysql_bin=$(conda_server mysql-8.4 'mysql-server=8.4')
+mysql_server="NEBIS_MYSQLD=$mysql_bin/mysqld"
+
+# The two cases left out hold back a commit with BACKUP STAGE, which only MariaDB has.
+run_tests "MySQL 8.4" "$mysql_server" \
+    'GTEST_FILTER=-*server_killed_while_it_commits*:*a_commit_that_the_server_gives_up*' \
+    -- -R '^(mysql_(conformance|setups|atomic)_test|Mysql(Login|Replication|Schema)\..*)$'
+run_tests "MySQL 8.4, Group Replication with two primaries" "$mysql_server" -- -R '^mysql_cluster_test$'
+run_tests "MariaDB, Galera with two nodes" NEBIS_MYSQLD= -- -R '^mysql_cluster_test$'
