@@ -300,7 +300,7 @@ private:
 
     Error why_not_undone() {
         if (!connection_->usable()) return driver::body_left_it_unusable();
-        return transaction_->abandon(bounded()) ? driver::body_ignored_an_error() : driver::body_ended_it();
+        return transaction_->why_it_ended(bounded());
     }
 
     /// True if a rollback has left some of the body's work behind; `remains_` then describes it.
@@ -325,6 +325,8 @@ private:
     }
 
     bool claim_again() {
+        // On MySQL, reading the catalogue has opened a transaction.
+        if (!connection_->query("ROLLBACK", bounded())) return false;
         transaction_->restart();
         claim_.begin.not_after = 0;
         return !claim();

@@ -58,7 +58,11 @@ void BodyWatch::hear(enum_server_command command, std::string_view text) noexcep
     works_ = true;
     if (!listening_) return;
     switch (command) {
-        case COM_QUERY: rows_only_ = rows_only_ && reads_or_writes_rows(text); break;
+        case COM_QUERY:
+            if (reads_or_writes_rows(text)) break;
+            rows_only_ = false;
+            named_ = named_ || text.find("'nebis-") != std::string_view::npos;
+            break;
         case COM_STMT_PREPARE: prepared_rows_only_ = prepared_rows_only_ && reads_or_writes_rows(text); break;
         case COM_STMT_EXECUTE:
         case COM_STMT_SEND_LONG_DATA:

@@ -44,6 +44,7 @@ public:
     bool take_back() noexcept;
     /// Of the body that had it last: it has sent nothing but reads and writes of rows.
     bool lent_for_rows_only() const noexcept { return watch_.rows_only(); }
+    bool body_may_have_named_transaction() const noexcept { return watch_.may_have_named_transaction(); }
     /// True if the last statement failed.
     bool last_statement_failed() const noexcept { return mysql_errno(handle_) != 0; }
     /// Statements that restore the database and the role that a body may have changed.

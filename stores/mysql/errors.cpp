@@ -62,7 +62,7 @@ const Rule numbered[] = {
      "it took too long",
      "look for a slow disk or a lock; `statement-timeout-millis` bounds it"},
     {{1317}, ErrorKind::unavailable, "mysql-killed", "somebody killed the statement", ""},
-    {{1402, 1613},
+    {{1397, 1402, 1613},
      ErrorKind::overloaded,
      "mysql-rolled-back",
      "the server rolled the transaction back",
@@ -220,6 +220,8 @@ Error read_only(std::string reason) {
 }
 
 Error node_not_ready() { return error_of(1047, {}); }
+
+Error rolled_back_by_server() { return error_of(1402, {}); }
 
 bool is_too_big(const Error& error) noexcept { return has_code(error, {"mysql-toobig"}); }
 

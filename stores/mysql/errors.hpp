@@ -25,6 +25,7 @@ Error too_big();
 /// `reason` names the server variable that makes the server read-only.
 Error read_only(std::string reason);
 Error node_not_ready();
+Error rolled_back_by_server();
 
 /// The number is the client library's own: the connection is gone.
 constexpr bool is_clients(unsigned number) noexcept { return number >= 2000 && number < 3000; }

@@ -31,8 +31,8 @@ bool has_code(const Error& error, std::string_view code) { return error.code() =
 
 /// The server's word that a COMMIT has come to nothing.
 bool surely_failed(const Error& error) {
-    constexpr std::array<std::string_view, 6> codes{"mysql-certification", "mysql-deadlock", "mysql-rolled-back",
-                                                    "mysql-lock-timeout",  "mysql-1399",     "mysql-1397"};
+    constexpr std::array<std::string_view, 5> codes{"mysql-certification", "mysql-deadlock", "mysql-rolled-back",
+                                                    "mysql-lock-timeout", "mysql-1399"};
     return std::find(codes.begin(), codes.end(), error.code()) != codes.end();
 }
 
@@ -103,7 +103,7 @@ std::optional<Error> Transaction::fault_in(const Result<Answers>& answers, const
         // The savepoint is gone: with everything else, or with the transaction.
         if (!has_code(answers.error(), "mysql-1305")) return surely_not_applied(answers.error());
         state_ = State::idle;
-        return abandon(deadline) ? driver::body_ignored_an_error() : driver::body_ended_it();
+        return why_it_ended(deadline);
     }
     // An answer that the body hadn't read stands before ours.
     constexpr std::size_t proof = 2;  // from the end
@@ -185,6 +185,13 @@ bool Transaction::undo_body(Deadline deadline) {
     Script script;
     script.open("ROLLBACK TO SAVEPOINT ").sql(savepoint_).close();
     return run_rollback(script, deadline);
+}
+
+Error Transaction::why_it_ended(Deadline deadline) {
+    if (abandon(deadline)) return driver::body_ignored_an_error();
+    if (connection_.body_may_have_named_transaction()) return driver::body_ended_it();
+    // Group Replication removes a transaction that is in the way of another member's.
+    return rolled_back_by_server();
 }
 
 bool Transaction::abandon(Deadline deadline) {

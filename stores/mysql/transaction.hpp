@@ -45,6 +45,8 @@ public:
     bool undo_body(Deadline deadline);
     /// Ends the transaction but keeps the named locks, which `roll_back` releases. False if the server refused.
     bool abandon(Deadline deadline);
+    /// Call this when the savepoint is gone: abandons the transaction and returns who ended it.
+    Error why_it_ended(Deadline deadline);
     /// After `abandon`, before the next `write_start`.
     void restart() noexcept { state_ = State::active; }
     /// True if the server has warned that it could not undo everything.

@@ -91,7 +91,8 @@ TEST(MysqlCluster, a_key_sent_to_both_nodes_runs_once_and_is_recorded) {
         EXPECT_TRUE(eventually([&] {
             const Answer answer = services[side].run("key-" + std::to_string(key), handler);
             if (answer.error) {
-                EXPECT_NE(answer.error->kind(), ErrorKind::internal) << answer.error->text();
+                EXPECT_THAT(answer.error->kind(), testing::AnyOf(ErrorKind::overloaded, ErrorKind::unavailable))
+                    << answer.error->text();
             }
             return answer.response.body == std::to_string(key);
         })) << key;
@@ -147,7 +148,8 @@ TEST(MysqlCluster, atomic_commits_once_in_a_group_and_is_refused_on_galera) {
         EXPECT_TRUE(eventually([&] {
             const Answer answer = services[side].run("key-" + std::to_string(key), handler);
             if (answer.error) {
-                EXPECT_NE(answer.error->kind(), ErrorKind::internal) << answer.error->text();
+                EXPECT_THAT(answer.error->kind(), testing::AnyOf(ErrorKind::overloaded, ErrorKind::unavailable))
+                    << answer.error->text();
             }
             return answer.response.body == "done";
         }));

@@ -60,6 +60,7 @@ TEST(MysqlReplication, a_start_warns_where_a_failover_may_forget) {
     ASSERT_TRUE(attached("0"));
     if (mysql) {
         EXPECT_THAT(cautions(), ElementsAre(HasSubstr("in a replica"))) << "its plugin tells that there are some";
+        primary.run("GRANT PROCESS ON *.* TO nebis");  // without the plugin, only such a user sees replicas
         primary.run("UNINSTALL PLUGIN rpl_semi_sync_source");
     }
     EXPECT_THAT(cautions(), IsEmpty()) << "without a replica there is no failover";

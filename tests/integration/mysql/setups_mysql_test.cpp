@@ -235,10 +235,10 @@ TEST_F(MysqlPacket, a_large_request_with_a_large_answer_runs_once_in_every_mode)
                 mode == "execute"
                     ? Handler(answer)
                     : Handler::atomic(mysql::runner(mysql::Database::open(service.engine()).value()), answer);
-            const Answer first = service.run("k", handler, request);
+            const Answer first = service.run("key", handler, request);
             EXPECT_TRUE(first.response == too_large_) << (first.error ? first.error->text() : "");
             EXPECT_TRUE(first.recorded);
-            const Answer second = service.run("k", handler, request);
+            const Answer second = service.run("key", handler, request);
             EXPECT_EQ(second.outcome, Outcome::replayed);
             EXPECT_TRUE(second.response.tombstone);
             EXPECT_EQ(runs, 1);
