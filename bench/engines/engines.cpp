@@ -29,7 +29,7 @@ Engine open(std::shared_ptr<Store> store, const std::string& configuration, cons
 /// times as long until all of it was written once, as in any server that has been up for a day.
 void write_whole_log(const test::Server& server) {
     const std::unique_ptr<MYSQL, void (*)(MYSQL*)> link(mysql_init(nullptr), mysql_close);
-    if (!mysql_real_connect(link.get(), "127.0.0.1", "app", "app-secret", "app", server.port(), nullptr, 0))
+    if (!mysql_real_connect(link.get(), "127.0.0.1", "admin", "admin-secret", "app", server.port(), nullptr, 0))
         give_up(mysql_error(link.get()));
     const auto run = [&](const char* sql) { run_on_mariadb(link.get(), sql); };
     run("SET GLOBAL innodb_flush_log_at_trx_commit = 0");

@@ -15,8 +15,8 @@ namespace {
 class PostgresLink final : public Link {
 public:
     PostgresLink() {
-        const std::string words =
-            "host=127.0.0.1 user=app dbname=postgres sslmode=disable port=" + std::to_string(postgres_server().port());
+        const std::string words = "host=127.0.0.1 user=admin dbname=postgres sslmode=disable port=" +
+                                  std::to_string(postgres_server().port());
         connection_.reset(PQconnectdb(words.c_str()));
     }
     void run(const char* sql) override { run_on_postgres(connection_.get(), sql); }
@@ -31,7 +31,7 @@ private:
 class MariadbLink final : public Link {
 public:
     MariadbLink() : connection_(mysql_init(nullptr)) {
-        if (!mysql_real_connect(connection_.get(), "127.0.0.1", "app", "app-secret", "app", mariadb_server().port(),
+        if (!mysql_real_connect(connection_.get(), "127.0.0.1", "admin", "admin-secret", "app", mariadb_server().port(),
                                 nullptr, CLIENT_MULTI_STATEMENTS))
             give_up(mysql_error(connection_.get()));
     }
