@@ -135,6 +135,7 @@ public:
         return inner_->verify(deadline);
     }
     std::vector<std::string> cautions() const override { return inner_->cautions(); }
+    std::optional<ResponseLimit> response_limit() const override { return inner_->response_limit(); }
     Result<void> create_schema(Deadline deadline) override { return inner_->create_schema(deadline); }
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override {
         if (auto fault = plan_->enter(StoreCall::open, deadline)) return error_of(*fault);

@@ -107,10 +107,11 @@ std::string json_line(const Event& event, std::chrono::system_clock::time_point 
     line.millis("store_ms", event.store_time);
     line.number("status", event.status);
     line.number("count", event.count);
+    line.number("suppressed", event.suppressed);
     line.text("store", event.store, name);
-    line.text("request_id", event.request_id, name);
+    line.text("request_id", event.request_id, 2 * name);
     line.text("instance", instance, name);
-    line.text("error.type", event.error_kind, name);
+    line.text("error.type", event.error_kind, 2 * name);
     line.text("detail", event.detail, 1200);
     line.text("hint", event.hint, 400);
     auto text = std::move(line).close();
@@ -119,7 +120,7 @@ std::string json_line(const Event& event, std::chrono::system_clock::time_point 
     Event shorter = event;
     shorter.detail = {};
     shorter.hint = "details left out: they held too many control characters";
-    shorter.request_id = {};
+    if (event.detail.empty()) shorter.request_id = {};
     return json_line(shorter, time, instance);
 }
 

@@ -37,6 +37,7 @@ struct Event {
     std::string_view error_kind = {};  ///< of to_string(ErrorKind), or an exception's type
     std::string_view detail = {};
     std::string_view hint = {};
+    std::optional<std::uint64_t> suppressed = {};  ///< lines of this kind that a rate limit left out before this one
 };
 
 /// Where events go. **Threads**: any. **Time**: never waits for the receiver. **Errors**: none; what can't be written

@@ -86,6 +86,7 @@ protocol::Event Call::failed(Event::Kind kind, Error error) {
     // A note that was lost isn't read back: the transaction is taken back instead.
     if (event.ambiguous && write && action_.kind != Action::Kind::note) ambiguous_ = observe::Resolved::unresolved;
     error_ = std::move(error);
+    store_failed_ = store_failed_ || write || kind == Event::Kind::find_failed || kind == Event::Kind::reserved;
     // Surely not written: its attempt goes on, and those who don't wait for it may know.
     const bool own_end = action_.kind == Action::Kind::finish && action_.what == Action::Finish::own;
     if (kind == Event::Kind::finish_failed && own_end && !ambiguous_) {
@@ -255,12 +256,14 @@ std::optional<protocol::Event> Call::from_store(StoreJob& job) {
         case StoreJob::begins: return begun(std::move(std::get<Result<BeginOutcome>>(job.out)));
         case StoreJob::finishes: return finished(std::move(std::get<Result<FinishOutcome>>(job.out)));
         case StoreJob::renews: return reserved(std::move(std::get<Result<RenewOutcome>>(job.out)));
-        default: return found(std::move(std::get<Result<FindOutcome>>(job.out)));
+        case StoreJob::finds: return found(std::move(std::get<Result<FindOutcome>>(job.out)));
+        default: return corrected();
     }
 }
 
 /// No result: refused at once, never reached, or no reply in time.
 protocol::Event Call::lost_job(Error error) {
+    if (correction_) return correction_failed(std::move(error));
     // The driver may hold views of our parts for as long as it is stuck: from now on they are copied, never moved from.
     if (error.kind() == ErrorKind::maybe_applied) lent_ = true;
     switch (action_.kind) {
@@ -279,7 +282,8 @@ protocol::Event Call::lost_job(Error error) {
 /// answers with damage, because others were before him in our own queue, or because this process slept.
 protocol::Event Call::not_begun(Error error, bool store_is_away) {
     Event event = failed(Event::Kind::begin_failed, std::move(error));
-    event.answered = !store_is_away || overslept(now_, deadline_of(action_.until));
+    // After a mismatch the key is known to be taken.
+    event.answered = !store_is_away || corrections_ > 0 || overslept(now_, deadline_of(action_.until));
     return event;
 }
 
@@ -322,6 +326,7 @@ std::optional<protocol::Event> Call::begun(Result<BeginOutcome> outcome) {
                 home_ = now;
                 return begin(action_);
             }
+        home_->store->begin_failed(outcome.error());
         return not_begun(std::move(outcome).error(),
                          kind == ErrorKind::unavailable || kind == ErrorKind::maybe_applied);
     }
@@ -330,6 +335,9 @@ std::optional<protocol::Event> Call::begun(Result<BeginOutcome> outcome) {
         return begin(action_);
     }
     if (in_time_after_all(*outcome)) return begin(action_);
+    // With `claim: inside` a begin only finds out what became of an ambiguous commit.
+    if (!operation_->rules.claim_inside && may_correct(*outcome)) return correct();
+    if (outcome->kind == BeginOutcome::Kind::acquired) home_->store->begin_worked();
     Event event = this->event(Event::Kind::begun, !home_->store->direct());
     event.begin = outcome->kind;
     event.version = outcome->version;
@@ -458,6 +466,7 @@ protocol::RowView Call::view(const std::optional<Record>& record, StoreMillis no
     row.expired = is_final(record->status) && retention_over(head, now);
     // Once a blocking caller has left, only our own row matters, and it was written with our hash.
     row.fits = record->request_hash == hash_ || (!request_ && record->request_hash.scheme != hash_.scheme);
+    if (!row.fits && record->status == RecordStatus::fail) row.fits = allows_correction();
     row.remaining = std::max<std::int64_t>(0, record->lease_expire_time - now);
     return row;
 }
@@ -584,6 +593,7 @@ std::optional<protocol::Event> Call::wait(const Action& action) {
     // Only a waiting duplicate is interested in the store's changes; the pauses between tries just pass.
     const bool for_change = machine_.state_name() == "waiting";
     waits_for_change_.store(for_change, std::memory_order_release);
+    if (for_change) end_turn();
     const std::uint32_t ticket = open_wait();
     const bool blocks = blocking();
     {

@@ -59,16 +59,21 @@ Answer Call::refused(Error error, Outcome outcome) const {
     return answer;
 }
 
-/// A record that can't be trusted needs a person: counted, and named in the log (B105).
-void Call::met_damage(const Error& error) {
-    NEBIS_MARK("met a damaged record");
+/// A store whose clock was set back reports leases longer than any that was given.
+milliseconds Call::retry_after(std::int64_t millis) const {
+    return std::min(milliseconds(millis > 0 ? millis : busy_retry_millis), operation_->settings.lease);
+}
+
+/// Even an empty result is stored as a response, so a finished record without one was altered from outside.
+Response Call::missing_response() const {
+    NEBIS_MARK("met a finished record without a response");
     operation_->metrics.damaged.add();
-    services_->watch->log->write({.level = observe::Level::error,
-                                  .message = "a record is damaged; the request was refused",
-                                  .operation = *operation_->name,
-                                  .key_hash = observe::key_hash(execution_.trace_id),
-                                  .store = home_->store->data_source(),
-                                  .detail = error.text()});
+    log_error(operation_->store_lines,
+              {.level = observe::Level::error,
+               .message = "a finished record has no response; the request was answered as done, not stored",
+               .version = record_->version},
+              nullptr, execution_.request_id);
+    return {record_->status == RecordStatus::rejected ? 422 : 200, {}, {}, true};
 }
 
 /// Nobody has proved that the earlier attempt's effect can't happen any more, so this run is an operator's business.
@@ -128,14 +133,18 @@ Answer Call::make_answer(const Action& action) {
             // A record still being written, or a driver that is stuck, goes on using ours.
             answer.response = action.recorded && !lent_ ? std::move(response_) : response_;
             if (failure_ && !answer.rejected) answer.response = {};
+            // Transports must not take such an exception at its word either.
+            if (inner_failure_ && action.status == RecordStatus::unknown)
+                answer.error = Error(ErrorKind::maybe_applied, "a protected call inside the handler failed")
+                                   .with_code("outcome-unknown");
             if (!action.unprotected && action.version == 0)
                 answer.fencing_token = execution_.version.load(std::memory_order_relaxed);
             break;
         case Verdict::row:
             if (record_ && is_terminal(record_->status)) {
                 become(Outcome::replayed);
-                replay(answer, record_->status, record_->response.value_or(Response{}), record_->version,
-                       record_->attempts);
+                replay(answer, record_->status, record_->response ? *record_->response : missing_response(),
+                       record_->version, record_->attempts);
             } else {
                 // An operator settled this very attempt as not executed: its word stands, and the key may run again.
                 answer.error = Error(ErrorKind::unavailable, "an operator has settled this request as not executed");
@@ -153,7 +162,7 @@ Answer Call::make_answer(const Action& action) {
         case Verdict::in_progress:
         case Verdict::abandoned:
             become(Outcome::in_progress);
-            answer.retry_after = milliseconds(action.retry_after > 0 ? action.retry_after : busy_retry_millis);
+            answer.retry_after = retry_after(action.retry_after);
             break;
         case Verdict::mismatch: become(Outcome::mismatch); break;
         case Verdict::unknown:
@@ -161,7 +170,7 @@ Answer Call::make_answer(const Action& action) {
             if (handler_ran_) answer.failure = failure_;
             // Somebody is asked, and may know by then; what is held waits for a person.
             if (operation_->rules.on_unknown == OnUnknown::ask && operation_->rules.resolver)
-                answer.retry_after = milliseconds(busy_retry_millis);
+                answer.retry_after = retry_after();
             break;
         case Verdict::duplicate: become(Outcome::duplicate); break;
         case Verdict::fenced_off:
@@ -186,7 +195,10 @@ Answer Call::make_answer(const Action& action) {
             answer.retry_after = services_->settings.breaker.open;
             if (answer.error->kind() == ErrorKind::overloaded)
                 answer.message = services_->watch->messages.text(Message::overloaded);
-            if (answer.error->kind() == ErrorKind::corrupt) met_damage(*answer.error);
+            if (answer.error->kind() == ErrorKind::corrupt) {
+                NEBIS_MARK("met a damaged record");
+                operation_->metrics.damaged.add();
+            }
             break;
     }
     if (record_ && answer.outcome != Outcome::fresh && answer.outcome != Outcome::unavailable &&

@@ -19,6 +19,7 @@ constexpr std::uint8_t most_naps = 5;
 /// Inside the handler of that exception.
 Call::Next Call::broken_off(const std::exception& fault) {
     NEBIS_MARK("an action broke off");
+    if (correction_) return correction_failed(exhausted(fault, ErrorKind::overloaded));
     switch (action_.kind) {
         case Action::Kind::enter:
         case Action::Kind::begin:

@@ -81,7 +81,12 @@ Call::Admission Call::admit(Services& services, OperationState& operation, const
         refuse(*std::move(wrong));
         return admission;
     }
-    if (operation.settings.enforcement == Enforcement::off) return admission;
+    if (operation.settings.enforcement == Enforcement::off) {
+        admission.identity.keyed = false;
+        return admission;
+    }
+    if (request.principal.empty() && operation.watches_credentials.load(std::memory_order_relaxed))
+        warn_of_credentials(services, operation, request);
     if (request.body.size() > operation.settings.max_request_bytes) {
         refuse(
             Error(ErrorKind::rejected_input, "the request is larger than this operation takes", {}, "max-request-bytes")
@@ -162,8 +167,24 @@ std::optional<Answer> Call::from_cache(Services& services, OperationState& opera
     return answer;
 }
 
+Answer Call::forked_answer() {
+    Answer answer;
+    answer.error = forked_error();
+    answer.message = answer.error->text();
+    return answer;
+}
+
+/// The handler called fork() and returned in the child. The attempt and its record are the parent's.
+Call::Next Call::leave_to_parent() {
+    never_destroy(shared_from_this());
+    answer_ = forked_answer();
+    answer_->handler_ran = true;
+    return std::nullopt;
+}
+
 Answer Call::run(const std::shared_ptr<Services>& services, const std::shared_ptr<OperationState>& operation,
                  const Request& request, const Handler& handler) {
+    if (services->inherited()) return forked_answer();
     std::shared_ptr<Call> call;
     try {
         Admission admission = admit(*services, *operation, request, handler);
@@ -186,6 +207,7 @@ Answer Call::run(const std::shared_ptr<Services>& services, const std::shared_pt
 
 void Call::start(const std::shared_ptr<Services>& services, const std::shared_ptr<OperationState>& operation,
                  Request request, Handler handler, CallOptions options) {
+    if (services->inherited()) return options.done(forked_answer());  // the executor may have no threads here
     std::shared_ptr<Call> call;
     std::optional<Answer> answer;
     try {
@@ -270,6 +292,7 @@ void Call::drive(Event first) {
 }
 
 Call::Next Call::step(Event& event) {
+    if (services_->inherited()) return leave_to_parent();
     try {
         note_time(event);
         if (gone_.load(std::memory_order_acquire) && !told_gone_) {
@@ -352,6 +375,7 @@ void Call::end_with(Answer answer) {
 }
 
 void Call::deliver(Answer answer) {
+    report(answer);
     if (options_.executor) return hand_over(services_, options_, std::move(answer));
     make_whole(*services_, answer);
     answer_ = std::move(answer);

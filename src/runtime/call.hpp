@@ -31,6 +31,8 @@ struct CallOptions {
     std::function<void(Answer)> done;
     std::stop_token caller_gone;
     bool patient = false;  ///< joins a running attempt whatever the policy says (batches)
+    /// Batches: called when the handler starts or the call waits for another attempt; perhaps more than once.
+    std::function<void()> end_turn;
 };
 
 /// One protected request: feeds its RequestMachine with what happens and does what it says. The blocking, callback and
@@ -97,6 +99,11 @@ private:
     void finish_call();
     Answer take_answer();
     void caller_left();
+    static Answer forked_answer();
+    Next leave_to_parent();
+    void end_turn() const {
+        if (options_.end_turn) options_.end_turn();
+    }
     TraceKey key() const noexcept { return {execution_.trace_id, trace_hash_}; }
     /// For the thread that drives: it changes when a blocking caller leaves.
     bool blocking() const noexcept { return !options_.executor && !left_; }
@@ -211,6 +218,21 @@ private:
     void drop_timer();
     void woken(std::uint32_t ticket);
 
+    // ---- correction.cpp: a different request takes over a FAIL record
+    bool allows_correction() const;
+    bool may_correct(const BeginOutcome& outcome) const;
+    Next correct();
+    Next corrected();
+    Event correction_failed(Error error);
+
+    // ---- reporting.cpp: log lines
+    static void warn_of_credentials(Services& services, OperationState& operation, const Request& request);
+    void report(Answer& answer) const noexcept;
+    void log_exception(const std::exception_ptr& failure, std::string_view request_id) const;
+    void log_error(observe::LogLimit& limit, observe::Event event, const Error* error,
+                   std::string_view request_id) const;
+    void log_request(observe::Event event, std::string_view request_id) const;
+
     // ---- relay.cpp: a blocking caller's way from enter to begin
     class ToBegin;
     Next enter_blocking(const std::shared_ptr<GateJob>& job);
@@ -232,6 +254,8 @@ private:
     Event atomic_ended(AtomicReport report);
     Event atomic_unprotected();
     void ending(std::exception_ptr failure, Event& event);
+    void committed(AtomicReport& report);
+    Response run_body(void* transaction, Execution& execution);
     void count_handler(RecordStatus result);
     /// What is kept of the answer, by what its record may hold in place of one too large.
     enum class InPlace : std::uint8_t { nothing, a_file, what_the_runner_wrote };
@@ -246,7 +270,8 @@ private:
     Answer make_answer(const Action& action);
     Answer bare(Outcome outcome) const;
     std::string words(Outcome outcome) const;
-    void met_damage(const Error& error);
+    Response missing_response() const;
+    std::chrono::milliseconds retry_after(std::int64_t millis = 0) const;
     void met_forgotten(const BeginOutcome& taken);
     Answer refused(Error error, Outcome outcome = Outcome::refused) const;
     void refused_duplicate(Answer& answer) const;
@@ -293,7 +318,10 @@ private:
     std::string snapshot_;
     std::string transaction_;  ///< `hooked`: the coordinator's id
     std::exception_ptr failure_;
+    std::exception_ptr thrown_;  ///< what the handler threw, even if a classifier says that it is done
+    RecordStatus thrown_as_ = RecordStatus::fail;  ///< a joiner shares only the exception of a failed attempt
     std::optional<Error> error_;
+    std::shared_ptr<Result<bool>> correction_;  ///< while the store is asked: whether the key is free
     std::optional<Renewer::Slot> lease_;
     std::uint64_t other_version_ = 0;  ///< of the attempt that is waited for
     RecordStatus ended_as_ = RecordStatus::processing;
@@ -314,6 +342,9 @@ private:
     bool lent_ = false;     ///< a stuck driver may hold views of our parts
     bool too_large_ = false;
     bool told_gone_ = false;
+    bool inner_failure_ = false;  ///< `thrown_` came from a protected call inside the handler
+    bool store_failed_ = false;   ///< `error_` came from the store
+    std::uint8_t corrections_ = 0;
     bool begun_late_ = false;  ///< see in_time_after_all
     std::uint8_t rehashed_ = 0;
     std::uint8_t naps_ = 0;  ///< of `wait_broke_off`

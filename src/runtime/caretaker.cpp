@@ -122,7 +122,10 @@ Result<std::size_t> Caretaker::recover(StoreLine& store, const RecoverRequest& r
         },
         observe::StoreOp::recover);
     if (lost) return *std::move(lost);
-    if (!*rows) return rows->error();
+    if (!*rows) {
+        store.watch().failed("a store failed during recovery", rows->error());
+        return rows->error();
+    }
     if (!(*rows)->empty()) probe("in-recovery");
     for (const Record& record : **rows) {
         const auto operation = find_(record.operation);
@@ -178,7 +181,11 @@ Result<Caretaker::Cleaned> Caretaker::clean(StoreLine& store) {
         },
         observe::StoreOp::clean);
     if (lost) return *std::move(lost);
-    if (!*cleaned) return *cleaned;
+    if (!*cleaned) {
+        if (cleaned->error().code() != "upkeep-elsewhere")
+            store.watch().failed("a store failed during clean-up", cleaned->error());
+        return *cleaned;
+    }
     if ((*cleaned)->rows > 0) probe("in-cleanup");
     store.watch().metrics().cleaned.add((*cleaned)->rows);
     return *cleaned;

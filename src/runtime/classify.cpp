@@ -3,6 +3,7 @@
 
 #include "nebis/error.hpp"
 #include "nebis/extend.hpp"
+#include "runtime/refusals.hpp"
 
 #include <cxxabi.h>
 
@@ -75,7 +76,9 @@ bool listed(const std::vector<std::string>& list, const std::vector<std::string>
 }
 
 Ending refused(const Seen& seen) {
-    return {RecordStatus::rejected, {seen.rejected ? seen.rejected->status() : 422, {}, seen.text, false}};
+    Ending ending{RecordStatus::rejected, {seen.rejected ? seen.rejected->status() : 422, {}, seen.text, false}};
+    if (!seen.types.empty()) add_refusal_type(ending.refusal, seen.types.front());
+    return ending;
 }
 
 Ending by_certainty(Certainty certainty, const Seen& seen, RecordStatus unlisted) {
@@ -90,6 +93,19 @@ Ending by_certainty(Certainty certainty, const Seen& seen, RecordStatus unlisted
 }
 
 }  // namespace
+
+std::string type_name(const std::type_info& type) { return demangled(type.name()); }
+
+Thrown describe(const std::exception_ptr& failure) {
+    try {
+        std::rethrow_exception(failure);
+    } catch (const std::exception& thrown) {
+        return {type_name(typeid(thrown)), thrown.what()};
+    } catch (...) {
+        const std::type_info* const type = abi::__cxa_current_exception_type();
+        return {type ? type_name(*type) : std::string(), {}};
+    }
+}
 
 Ending classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept {
     try {

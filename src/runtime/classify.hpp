@@ -7,6 +7,7 @@
 
 #include <exception>
 #include <string>
+#include <typeinfo>
 
 namespace nebis::runtime {
 
@@ -21,5 +22,14 @@ struct Ending {
 /// connections, then `unlisted`. In an `atomic` transaction, which surely rolled back, what isn't said to be rejected
 /// or unknown is FAIL. Never throws.
 Ending classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept;
+
+/// The demangled name.
+std::string type_name(const std::type_info& type);
+
+struct Thrown {
+    std::string type;
+    std::string text;  ///< empty unless it is a std::exception
+};
+Thrown describe(const std::exception_ptr& failure);
 
 }  // namespace nebis::runtime

@@ -3,7 +3,9 @@
 
 #include "config/load.hpp"
 #include "nebis/split.hpp"
+#include "runtime/advice.hpp"
 #include "runtime/extensions.hpp"
+#include "runtime/fork.hpp"
 #include "runtime/own_thread.hpp"
 #include "runtime/owner.hpp"
 #include "runtime/sealed_gate.hpp"
@@ -207,7 +209,13 @@ Result<Place> Core::place(const std::string& data_source, const std::string& tab
     });
     if (!ready) return std::move(ready).error();
 
+    services()->watch->log->write({.message = "data source opened",
+                                   .store = data_source,
+                                   .detail = by_hand ? describe_data_source(store->name(), {}, {})
+                                                     : describe_data_source(source.driver, table, source)});
     Place place;
+    if (auto warning = check_response_limit(*store, with.defaults.max_response_bytes))
+        place.cautions.push_back("data source '" + data_source + "': " + *warning);
     for (std::string& caution : store->cautions())
         place.cautions.push_back("data source '" + data_source + "': " + std::move(caution));
     for (const std::string& caution : place.cautions)
@@ -340,6 +348,26 @@ Result<void> Core::guard_key_rule(const config::OperationSettings& settings, con
         .with_code("key-rule-changed");
 }
 
+void Core::advise(const OperationState& operation) {
+    const config::Settings& with = services()->settings;
+    const auto warn = [&](const std::string& section, const std::string& warning) {
+        services()->watch->log->write({.level = observe::Level::warn,
+                                       .message = "configuration",
+                                       .operation = *operation.name,
+                                       .detail = warning});
+        const std::lock_guard lock(works_->mutex);
+        works_->advice.emplace_back(section, warning);
+    };
+    for (const auto& [section, overrides] : with.operations)
+        if (!works_->find(section))
+            if (auto warning = check_section_name(with, section, *operation.name)) warn(section, *warning);
+    // The limit for all operations was checked when the data source was opened.
+    if (operation.settings.max_response_bytes == with.defaults.max_response_bytes) return;
+    for (const Place& place : operation.shards.all())
+        if (auto warning = check_response_limit(*place.store->store(), operation.settings.max_response_bytes))
+            return warn({}, "operation '" + *operation.name + "': " + *warning);
+}
+
 Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const Callee* callee) {
     auto settings = config::resolve(services()->settings, policy);
     if (!settings) return std::move(settings).error();
@@ -373,6 +401,7 @@ Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const 
     auto& metrics = services()->watch->metrics.operation(settings->operation);
     auto state = std::make_shared<OperationState>(*std::move(settings), *std::move(who), *std::move(hides),
                                                   *std::move(where), *split, *gate, metrics);
+    advise(*state);
     state->policy = policy;
     for (const std::string& warning : state->warnings)
         services()->watch->log->write({.level = observe::Level::warn,
@@ -383,6 +412,7 @@ Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const 
 }
 
 Result<std::shared_ptr<OperationState>> Core::operation(Policy policy, const Callee* callee) {
+    if (inherited()) return forked_error();
     if (callee && callee->runner && !policy.mode) policy.mode = Mode::atomic;  // it can't be run in any other way
     const std::lock_guard one_at_a_time(building_);
     if (auto known = works_->find(policy.operation)) {
@@ -420,18 +450,22 @@ milliseconds Core::Works::longest_lease(const StoreLine& store) const {
 }
 
 std::vector<std::string> Core::warnings() const {
+    if (inherited()) return {forked_error().text()};
     std::vector<std::string> all = services()->settings.warnings;
     const std::lock_guard lock(works_->mutex);
     for (const auto& [name, place] : works_->places)
         all.insert(all.end(), place.cautions.begin(), place.cautions.end());
     for (const auto& [name, operation] : works_->operations)
         for (const std::string& warning : operation->warnings) all.push_back("operation '" + name + "': " + warning);
+    for (const auto& [section, warning] : works_->advice)
+        if (!works_->operations.contains(section)) all.push_back(warning);
     return all;
 }
 
 // ---- close
 
 bool Core::drain(milliseconds timeout) {
+    if (inherited()) return false;
     Services& services = *works_->services;
     services.closed.store(true, std::memory_order_release);
     std::unique_lock lock(services.drain_mutex);
@@ -453,6 +487,11 @@ void Core::Works::stop() {
 
 Core::~Core() {
     if (!works_) return;
+    if (inherited()) {
+        never_destroy(std::move(works_));
+        never_destroy(std::make_shared<const Engine::Parts>(std::move(parts_)));
+        return;
+    }
     auto stop = [works = works_, timeout = works_->services->settings.limits.drain_timeout] {
         Services& services = *works->services;
         services.closed.store(true, std::memory_order_release);

@@ -38,6 +38,7 @@ public:
     /// Prometheus text.
     std::string metrics() const;
     Health health() const;
+    bool inherited() const noexcept { return services()->inherited(); }
     bool background() const noexcept { return parts_.options.background; }
 
     /// Stops admitting and waits for what is running.
@@ -54,6 +55,8 @@ private:
         std::unique_ptr<Caretaker> caretaker;
         mutable std::mutex mutex;
         std::map<std::string, std::shared_ptr<OperationState>, std::less<>> operations;
+        /// Warnings about operations. Each has the name of the `operations` section that it doubts, if any.
+        std::vector<std::pair<std::string, std::string>> advice;
         std::shared_ptr<Works> for_ever;  ///< itself, when nobody could be found to stop it
 
         std::shared_ptr<OperationState> find(std::string_view name) const;
@@ -72,6 +75,7 @@ private:
                                            const std::vector<Place>& places) const;
     Result<std::string> agree(StoreLine& store, std::string name, std::string digest, bool accept) const;
     Result<std::shared_ptr<OperationState>> build(const Policy& policy, const Callee* callee);
+    void advise(const OperationState& operation);
     Result<identify::Identifier> identifier(const config::OperationSettings& settings) const;
     Result<void> guard_key_rule(const config::OperationSettings& settings, const identify::Identifier& identifier,
                                 StoreLine& store) const;

@@ -92,6 +92,7 @@ void Engine::run_async(const Operation& operation, Request request, Handler hand
 
 Result<std::string> Engine::create_token(const Operation& operation, std::string_view principal,
                                          std::string_view tenant) const {
+    if (core_->inherited()) return runtime::forked_error();
     if (!core_->tokens())
         return Error(ErrorKind::misconfigured, "no token keys are set", {}, "token.keys.<id>.secret or secret-file");
     return core_->tokens()->create(operation.name(), principal, tenant);
@@ -102,6 +103,7 @@ Result<std::string> Engine::create_token(const Operation& operation, std::string
 std::chrono::milliseconds Engine::tick() const {
     using std::chrono::milliseconds;
     constexpr auto longest = milliseconds(60'000);
+    if (core_->inherited()) return longest;
     const auto renewals = core_->services()->renewer.tick();
     const auto upkeep = core_->caretaker().tick();
     const auto now = std::chrono::steady_clock::now();
@@ -109,10 +111,18 @@ std::chrono::milliseconds Engine::tick() const {
     return std::max(milliseconds(0), std::chrono::duration_cast<milliseconds>(next - now));
 }
 
-Result<std::size_t> Engine::recover_now() const { return core_->caretaker().recover_now(); }
-Result<std::size_t> Engine::clean_now() const { return core_->caretaker().clean_now(); }
+Result<std::size_t> Engine::recover_now() const {
+    if (core_->inherited()) return runtime::forked_error();
+    return core_->caretaker().recover_now();
+}
+Result<std::size_t> Engine::clean_now() const {
+    if (core_->inherited()) return runtime::forked_error();
+    return core_->caretaker().clean_now();
+}
 bool Engine::drain(std::chrono::milliseconds timeout) const { return core_->drain(timeout); }
-std::string Engine::metrics() const { return core_->metrics(); }
+std::string Engine::metrics() const {
+    return core_->inherited() ? "# " + runtime::forked_error().text() + "\n" : core_->metrics();
+}
 std::vector<std::string> Engine::warnings() const { return core_->warnings(); }
 std::string Engine::setting(std::string_view path) const {
     return config::setting_text(core_->services()->settings, path);

@@ -47,6 +47,9 @@ struct ExecutionState {
 
     bool keeps_no_answer = false;  ///< `atomic` with max-response-bytes 0: the record is a tombstone
 
+    std::size_t store_limit = std::numeric_limits<std::size_t>::max();  ///< see StoreLine::response_limit
+    std::string refusal_type;  ///< `atomic`: the type of the `Rejected` that the body threw
+
     std::uint32_t lease_slot = 0;  ///< the renewer's own
 
     bool holds_lease() noexcept {

@@ -1,15 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "nebis/refusals.hpp"
 #include "nebis/split.hpp"
 #include "observe/mark.hpp"
 #include "runtime/call.hpp"
 #include "runtime/caretaker.hpp"
 #include "runtime/completion_state.hpp"
 #include "runtime/futex.hpp"
+#include "runtime/inner_failures.hpp"
 #include "runtime/probe.hpp"
 #include "runtime/redaction.hpp"
+#include "runtime/refusals.hpp"
+#include "runtime/response_size.hpp"
 #include "runtime/sealed_store.hpp"
 #include "runtime/thread_end.hpp"
 
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
 #include <utility>
 
 namespace nebis::runtime {
@@ -28,6 +35,12 @@ std::exception_ptr failure_of(const AtomicReport& report) {
     return std::make_exception_ptr(Rejected(report.response.body, report.response.status));
 }
 
+/// The runner would commit or roll back on the parent's connection, and there is no way past it.
+[[noreturn]] void exit_forked_child() {
+    (void)std::fputs("nebis: the child of a fork() left an atomic handler; call exec or _exit in the child\n", stderr);
+    std::_Exit(EXIT_FAILURE);
+}
+
 }  // namespace
 
 Execution Call::execution() { return Execution(std::shared_ptr<ExecutionState>(shared_from_this(), &execution_)); }
@@ -38,6 +51,7 @@ void Call::start_attempt(const Action& action) {
     in_attempt_ = true;
     services_->attempts.fetch_add(1, std::memory_order_relaxed);
     operation_->metrics.in_flight.add();
+    execution_.store_limit = home_->store->response_limit();
     const bool leased =
         !action.unprotected && operation_->settings.mode != Mode::mark && !operation_->rules.claim_inside;
     if (!action.unprotected) execution_.version.store(action.version, std::memory_order_release);
@@ -85,6 +99,7 @@ protocol::Event Call::not_started(Event::Kind ended, const char* why) {
 protocol::Event Call::call_handler() {
     // `atomic` without a record (switched off, or the store is away and the policy allows it): a plain transaction.
     if (handler_->runner()) return atomic_unprotected();
+    end_turn();
     handler_ran_ = true;
     handler_started_ = now_;
     std::optional<Response> response;
@@ -120,12 +135,13 @@ void Call::thread_ends() {
 /// A handler that answers through its Completion. In the blocking shape its caller sleeps meanwhile.
 std::optional<protocol::Event> Call::run_later() {
     auto state = std::make_shared<CompletionState>(shared_from_this());
+    end_turn();
     handler_ran_ = true;
     handler_started_ = Clock::now();
     const bool blocks = blocking();
     const std::uint32_t ticket = blocks ? open_wait() : 0;
     const auto end = [&] {
-        while (signal_.load(std::memory_order_acquire) == ticket)
+        while (signal_.load(std::memory_order_acquire) == ticket && !services_->inherited())
             futex_wait(signal_, ticket, Clock::now() + std::chrono::hours(1));
         return handler_ended(std::move(later_response_), std::move(later_failure_));
     };
@@ -154,6 +170,7 @@ void Call::completed(std::optional<Response> response, std::exception_ptr failur
 
 protocol::Event Call::handler_ended(std::optional<Response> response, std::exception_ptr failure) {
     Event event = this->event(Event::Kind::handled);
+    if (services_->inherited()) return event;  // the next step ends the call
     if (failure) {
         ending(failure, event);
     } else {
@@ -169,7 +186,13 @@ protocol::Event Call::handler_ended(std::optional<Response> response, std::excep
 
 /// What the handler's exception means for the record.
 void Call::ending(std::exception_ptr failure, Event& event) {
-    Ending ending = classify(operation_->settings, failure);
+    inner_failure_ = came_from_inner_call(failure, *operation_->name, handler_started_);
+    // A transaction is rolled back, whatever was thrown.
+    const bool rolls_back = operation_->settings.mode == Mode::atomic || operation_->settings.mode == Mode::hooked;
+    const RecordStatus open = rolls_back ? RecordStatus::fail : RecordStatus::unknown;
+    Ending ending = inner_failure_ ? Ending{open, {}} : classify(operation_->settings, failure);
+    thrown_ = failure;
+    thrown_as_ = ending.status;
     failure_ = std::move(failure);
     response_ = std::move(ending.refusal);
     event.result = ending.status;
@@ -190,10 +213,9 @@ void Call::count_handler(RecordStatus result) {
 /// where it lies, or only that it is done.
 void Call::note_size(InPlace in_place) {
     const config::OperationSettings& settings = operation_->settings;
-    std::size_t size = response_.body.size();
-    for (const Header& header : response_.headers) size += header.name.size() + header.value.size();
-    too_large_ = response_.tombstone || size > settings.max_response_bytes;
-    answer_bytes_ = too_large_ ? 0 : size;
+    too_large_ = response_.tombstone || !fits_setting(response_, settings.max_response_bytes) ||
+                 !fits_store(response_, home_->store->response_limit());
+    answer_bytes_ = too_large_ ? 0 : response_bytes(response_);
     if (!too_large_) return;
     tombstone_.status = response_.status;
     tombstone_.tombstone = true;
@@ -256,6 +278,7 @@ std::optional<protocol::Event> Call::run_atomic(const Action& action) {
                 report = transact(action);
             }
         }
+        if (report.begun && may_correct(*report.begun)) return correct();
         return atomic_ended(std::move(report));
     });
 }
@@ -271,6 +294,29 @@ std::optional<Error> Call::seal_request(BeginRequest& begin, std::string& body) 
     if (!sealed) return std::move(sealed).error();
     begin.request_snapshot = body = *std::move(sealed);
     return std::nullopt;
+}
+
+/// A runner records a `Rejected` itself, and takes the type name from the execution (see `sealed_for`).
+Response Call::run_body(void* transaction, Execution& execution) {
+    execution_.refusal_type.clear();  // a body runs again after a deadlock
+    try {
+        return handler_->in_transaction()(*request_, transaction, execution);
+    } catch (const Rejected& refusal) {
+        execution_.refusal_type = refusal_type(refusal);
+        throw;
+    }
+}
+
+void Call::committed(AtomicReport& report) {
+    thrown_ = failure_ = failure_of(report);
+    thrown_as_ = report.status;
+    if (failure_) inner_failure_ = came_from_inner_call(failure_, *operation_->name, handler_started_);
+    response_ = std::move(report.response);
+    try {
+        add_refusal_type(response_, execution_.refusal_type);
+    } catch (const std::bad_alloc&) {
+        NEBIS_MARK("a refusal was answered without its type");
+    }
 }
 
 AtomicReport Call::transact(const Action& action) {
@@ -291,7 +337,8 @@ AtomicReport Call::transact(const Action& action) {
     claim.owner = execution_.owner;
     claim.trace_id = execution_.trace_id;
     claim.retention_millis = settings.retention.count();
-    claim.max_response_bytes = settings.max_response_bytes;
+    execution_.store_limit = home_->store->response_limit();
+    claim.max_response_bytes = std::min(settings.max_response_bytes, largest_body(execution_.store_limit));
     claim.lock_wait = operation_->rules.wait_for_answer ? std::max(settings.budget, settings.wait) : settings.budget;
     claim.store = &without_seals(*home_->store->store());
     execution_.keeps_no_answer = settings.max_response_bytes == 0;
@@ -304,6 +351,7 @@ AtomicReport Call::transact(const Action& action) {
         AtomicReport report = handler_->runner()->run(
             claim, execution,
             [&](void* transaction) {
+                end_turn();
                 handler_ran_ = true;
                 if (claim.inside) {
                     probe("after-begin");
@@ -312,12 +360,13 @@ AtomicReport Call::transact(const Action& action) {
                 // However the body ends, its transaction is about to.
                 const struct End {
                     ~End() {
+                        if (call.services_->inherited()) exit_forked_child();
                         call.sent_ = Clock::now();
                         call.ending_.store(true, std::memory_order_release);
                     }
                     Call& call;
                 } end{*this};
-                Response response = handler_->in_transaction()(*request_, transaction, execution);
+                Response response = run_body(transaction, execution);
                 probe("before-finish");
                 return response;
             },
@@ -345,12 +394,12 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
             probe("after-finish");
             event.result = report.status;
             event.version = execution_.version.load(std::memory_order_acquire);
-            failure_ = failure_of(report);
-            response_ = std::move(report.response);
+            committed(report);
             recorded_ = report.status;
             note_size(InPlace::what_the_runner_wrote);
             operation_->metrics.stored_bytes[observe::Part::response].add(answer_bytes_);
             if (operation_->rules.claim_inside) {
+                home_->store->begin_worked();
                 operation_->metrics.inserts.add();
                 operation_->metrics.stored_bytes[observe::Part::request].add(snapshot_.size());
                 key_is(execution_.attempt.load(std::memory_order_relaxed) == 1);
@@ -366,6 +415,7 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
                 count_handler(event.result);
             } else {
                 event.not_started = true;
+                if (operation_->rules.claim_inside && !handler_ran_ && error_) home_->store->begin_failed(*error_);
                 handler_ran_ = false;
                 if (pool_was_full(error_)) home_->store->watch().metrics().overloaded.add();
             }
@@ -388,7 +438,10 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
             }
             break;
         case AtomicReport::Kind::fenced_off: break;
-        case AtomicReport::Kind::ambiguous: ambiguous_ = observe::Resolved::unresolved; break;
+        case AtomicReport::Kind::ambiguous:
+            ambiguous_ = observe::Resolved::unresolved;
+            store_failed_ = true;
+            break;
     }
     return event;
 }
@@ -400,8 +453,7 @@ protocol::Event Call::atomic_unprotected() {
     Event event = this->event(Event::Kind::handled);
     switch (report.kind) {
         case AtomicReport::Kind::committed:
-            failure_ = failure_of(report);
-            response_ = std::move(report.response);
+            committed(report);
             event.result = report.status;
             break;
         case AtomicReport::Kind::rolled_back:

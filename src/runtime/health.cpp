@@ -17,13 +17,18 @@ bool serves(const OperationState& operation) {
     if (operation.settings.enforcement != Enforcement::enforce) return true;
     const protocol::Rules& rules = operation.rules;
     if (operation.gate && !rules.fail_open && is_away(operation.gate->state())) return false;
-    return rules.allow_unprotected ||
-           std::ranges::any_of(operation.shards.all(), [](const Place& one) { return !is_away(one.store->state()); });
+    return std::ranges::any_of(operation.shards.all(), [&](const Place& one) {
+        // `on-store-failure: allow` covers a store that is away, not one that refuses.
+        const StoreLine::NewKeys new_keys = one.store->new_keys();
+        if (rules.allow_unprotected) return new_keys != StoreLine::NewKeys::refused;
+        return new_keys == StoreLine::NewKeys::work && !is_away(one.store->state());
+    });
 }
 
 }  // namespace
 
 Health Core::health() const {
+    if (inherited()) return {.ready = false, .away = {forked_error().text()}};
     Health health;
     health.draining = services()->closed.load(std::memory_order_acquire);
     std::set<std::string> away;
@@ -44,7 +49,10 @@ Health Core::health() const {
         if (is_away(line.state())) away.insert(line.watch().name());
         line.knock(deadline);
     };
-    for (const auto& store : stores) look(*store);
+    for (const auto& store : stores) {
+        if (store->new_keys() != StoreLine::NewKeys::work) away.insert(store->watch().name());
+        look(*store);
+    }
     for (const auto& gate : gates) look(*gate);
     health.away.assign(away.begin(), away.end());
     return health;

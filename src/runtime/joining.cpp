@@ -55,6 +55,7 @@ bool Call::join_or_lead() {
             case Flights::Entry::joined: break;
         }
         NEBIS_MARK("joined a leader of this process");
+        end_turn();
         operation_->metrics.waiting.add();
         if (options_.executor) {
             watch_leader(ticket);
@@ -138,7 +139,7 @@ Answer Call::joiner_knows_nothing() const {
 Answer Call::joiner_late() const {
     Answer late = bare(Outcome::in_progress);
     late.joined = true;
-    late.retry_after = std::chrono::milliseconds(busy_retry_millis);
+    late.retry_after = retry_after();
     refused_duplicate(late);
     return late;
 }

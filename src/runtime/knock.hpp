@@ -15,7 +15,7 @@ namespace nebis::runtime {
 /// question at a time, and nobody waits for the answer. **Threads**: safe.
 class Knock {
 public:
-    static constexpr std::string_view key = "nebis";  ///< no record has such a one
+    static constexpr std::string_view key = "nebis";  ///< no request has such a one
 
     template <class Line, class LineJob>
     void send(Line& line, std::shared_ptr<LineJob> job) {

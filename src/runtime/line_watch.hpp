@@ -3,6 +3,7 @@
 
 #include "nebis/version.hpp"
 #include "observe/log.hpp"
+#include "observe/log_limit.hpp"
 #include "observe/messages.hpp"
 #include "observe/metrics.hpp"
 #include "runtime/breaker.hpp"
@@ -65,6 +66,17 @@ public:
         if (why) event.error_kind = to_string(why->kind()), event.detail = why->detail(), event.hint = why->hint();
         watch_->log->write(event);
     }
+    /// An error of work that no request waits for. `trace_id` is empty if it is not about one record.
+    void failed(std::string_view message, const Error& error, std::string_view trace_id = {}) {
+        observe::Event event{.level = observe::Level::warn, .message = message, .store = name_};
+        if (!failure_lines_->admit(event)) return;
+        const std::string key_hash = trace_id.empty() ? std::string() : observe::key_hash(trace_id);
+        const std::string detail = error.text();
+        event.key_hash = key_hash;
+        event.error_kind = to_string(error.kind());
+        event.detail = detail;
+        watch_->log->write(event);
+    }
     void back() noexcept {
         watch_->log->write({.level = observe::Level::warn, .message = "store or lock service is back", .store = name_});
     }
@@ -80,6 +92,7 @@ private:
     std::shared_ptr<Watch> watch_;
     std::string name_;
     observe::StoreMetrics& metrics_;
+    std::shared_ptr<observe::LogLimit> failure_lines_ = std::make_shared<observe::LogLimit>();
 };
 
 }  // namespace nebis::runtime

@@ -71,7 +71,9 @@ OperationState::OperationState(config::OperationSettings with, identify::Identif
       terms(terms_of(settings)),
       key_header(settings.key_generator ? std::string() : header_of(settings.key)),
       warnings(identifier.warnings()),
-      metrics(counted) {
+      metrics(counted),
+      watches_credentials(settings.scope == Scope::caller && settings.scope_header.empty() &&
+                          !settings.caller_required) {
     metrics.lease_millis.set(terms.lease);
 }
 

@@ -5,6 +5,7 @@
 #include "identify/identify.hpp"
 #include "identify/noise.hpp"
 #include "nebis/policy.hpp"
+#include "observe/log_limit.hpp"
 #include "observe/metrics.hpp"
 #include "protocol/lease_book.hpp"
 #include "protocol/request_machine.hpp"
@@ -12,6 +13,7 @@
 #include "runtime/observe_book.hpp"
 #include "runtime/shards.hpp"
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -39,6 +41,10 @@ public:
     observe::OperationMetrics& metrics;
     ObserveBook observed;  ///< S50
     Policy policy;         ///< as it was first registered
+
+    std::atomic<bool> watches_credentials;  ///< until the warning about credentials without a principal is written
+    /// One limit for each kind of log line, so that a flood of one kind does not hide the others.
+    observe::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines;
 };
 
 }  // namespace nebis::runtime

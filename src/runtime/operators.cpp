@@ -27,7 +27,8 @@ struct Target {
     StoreLine& store() const { return *operation.shards.of(trace_id).store; }
 };
 
-Result<Target> target_of(const Operation& operation, const Request& request) {
+Result<Target> target_of(const Core& core, const Operation& operation, const Request& request) {
+    if (core.inherited()) return runtime::forked_error();
     auto identity = operation.state()->identifier.identify(request);
     if (!identity) return std::move(identity).error();
     if (!identity->keyed)
@@ -121,7 +122,7 @@ Result<bool> remove(Core& core, const Target& target, std::string_view reason,
 }  // namespace
 
 Result<std::optional<Record>> Engine::inspect(const Operation& operation, const Request& request) const {
-    auto target = target_of(operation, request);
+    auto target = target_of(*core_, operation, request);
     if (!target) return std::move(target).error();
     return look(*target);
 }
@@ -129,7 +130,7 @@ Result<std::optional<Record>> Engine::inspect(const Operation& operation, const 
 Result<bool> Engine::settle(const Operation& operation, const Request& request, const Resolution& resolution,
                             std::string_view reason, std::optional<std::uint64_t> seen_version) const {
     if (reason.empty()) return Error(ErrorKind::rejected_input, "a settlement needs a reason that can be kept");
-    auto target = target_of(operation, request);
+    auto target = target_of(*core_, operation, request);
     if (!target) return std::move(target).error();
     auto seen = look(*target, seen_version);
     if (!seen) return std::move(seen).error();
@@ -169,7 +170,7 @@ Result<bool> Engine::settle(const Operation& operation, const Request& request, 
 Result<bool> Engine::purge(const Operation& operation, const Request& request, std::string_view reason,
                            std::optional<std::uint64_t> seen_version) const {
     if (reason.empty()) return Error(ErrorKind::rejected_input, "a purge needs a reason that can be kept");
-    auto target = target_of(operation, request);
+    auto target = target_of(*core_, operation, request);
     if (!target) return std::move(target).error();
     if (seen_version) {  // nobody is kept out for the sake of a record that went long ago
         const auto seen = look(*target, seen_version);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/owner.hpp"
 
-#include <pthread.h>
+#include "runtime/fork.hpp"
+
 #include <sys/random.h>
 
 #include <array>
-#include <atomic>
 #include <cerrno>
 #include <cstddef>
 #include <cstdio>
@@ -14,15 +14,6 @@
 
 namespace nebis::runtime {
 namespace {
-
-/// Counts forks: what a parent's thread had in store must not be used by its child too.
-std::atomic<unsigned> generation{1};
-
-void watch_forks() {
-    static const int once =
-        pthread_atfork(nullptr, nullptr, [] { generation.fetch_add(1, std::memory_order_relaxed); });
-    if (once != 0) std::abort();
-}
 
 void fill(unsigned char* out, std::size_t size) {
     while (size > 0) {
@@ -47,10 +38,9 @@ struct Reserve {
 
 Owner fresh_owner() {
     thread_local Reserve reserve;
-    const unsigned now = generation.load(std::memory_order_relaxed);
+    const unsigned now = process_generation();  // a child must not use the bytes that its parent has in reserve
     Owner owner;
     if (reserve.made_in != now || reserve.used + owner.bytes.size() > reserve.bytes.size()) {
-        watch_forks();
         fill(reserve.bytes.data(), reserve.bytes.size());
         reserve.used = 0;
         reserve.made_in = now;

@@ -158,6 +158,7 @@ public:
         if (!session) return session;
         return std::unique_ptr<StoreSession>(std::make_unique<SealedSession>(*std::move(session), sealing_));
     }
+    std::optional<ResponseLimit> response_limit() const override { return inner_->response_limit(); }
     bool wait_for_change(Deadline deadline) override { return inner_->wait_for_change(deadline); }
     bool waits_for_this_thread() const noexcept override { return inner_->waits_for_this_thread(); }
 

@@ -3,6 +3,8 @@
 
 #include "identify/digest.hpp"
 #include "runtime/execution_state.hpp"
+#include "runtime/refusals.hpp"
+#include "runtime/response_size.hpp"
 #include "runtime/snapshot.hpp"
 
 namespace nebis::runtime {
@@ -42,6 +44,10 @@ Result<Response> sealed_for(const ExecutionState* state, Response response, std:
                             std::uint64_t version) {
     if (state && state->keeps_no_answer && !(response.body.empty() && response.headers.empty()))
         response = Response{response.status, {}, {}, true};
+    if (state && !response.tombstone) {
+        if (!state->keeps_no_answer) add_refusal_type(response, state->refusal_type);
+        if (!fits_store(response, state->store_limit)) response = Response{response.status, {}, {}, true};
+    }
     if (!state || !state->sealing || !state->sealing->on()) return response;
     return state->sealing->seal(response, trace_id, version);
 }

@@ -6,6 +6,7 @@
 #include "runtime/answer_files.hpp"
 #include "runtime/caller_quota.hpp"
 #include "runtime/flights.hpp"
+#include "runtime/fork.hpp"
 #include "runtime/line_watch.hpp"
 #include "runtime/local_cache.hpp"
 #include "runtime/renewer.hpp"
@@ -42,6 +43,10 @@ struct Services {
           quota(settings.limits.quota_callers),
           renewer(watch->metrics.instance()) {}
 
+    /// This process is a child of the one that opened the engine: see fork.hpp.
+    bool inherited() const noexcept { return generation != process_generation(); }
+
+    const unsigned generation = process_generation();
     const config::Settings settings;
     const std::shared_ptr<Watch> watch;
     const std::string instance;

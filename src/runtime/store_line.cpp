@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/store_line.hpp"
 
+#include "nebis/split.hpp"
 #include "runtime/exhausted.hpp"
+#include "runtime/owner.hpp"
 #include "runtime/probe.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 namespace nebis::runtime {
@@ -139,6 +142,8 @@ StoreLine::StoreLine(std::shared_ptr<Store> store, Options options, LineWatch wa
           traits.batch_max = std::clamp<std::size_t>(std::min(traits.batch_max, options_.batch_max), 1, 4096);
           return traits;
       }()),
+      response_limit_(
+          store_->response_limit().value_or(ResponseLimit{std::numeric_limits<std::size_t>::max(), {}}).bytes),
       watch_(std::move(watch)),
       sessions_(store_),
       breaker_(options_.breaker_failures, options_.breaker_open) {}
@@ -159,7 +164,52 @@ LineState StoreLine::state() const {
 
 // ---- health
 
+StoreLine::NewKeys StoreLine::new_keys() const noexcept {
+    const std::size_t failed = failed_begins_.load(std::memory_order_relaxed);
+    return failed > 0 && failed >= options_.breaker_failures ? last_failure_.load(std::memory_order_relaxed)
+                                                             : NewKeys::work;
+}
+
+void StoreLine::begin_failed(const Error& error) noexcept {
+    // These are about one record or one moment.
+    const ErrorKind kind = error.kind();
+    if (kind == ErrorKind::corrupt || kind == ErrorKind::rejected_input || error.code() == shard_moved ||
+        (kind == ErrorKind::overloaded && !is_full(error)))
+        return;
+    last_failure_.store(ill(error) ? NewKeys::unavailable : NewKeys::refused, std::memory_order_relaxed);
+    failed_begins_.fetch_add(1, std::memory_order_relaxed);
+}
+
+/// Writes a record and removes it. An instance that is not ready gets no requests that could show a recovery.
+bool StoreLine::try_new_key(StoreSession& session, Deadline deadline) {
+    BeginRequest request;
+    request.trace_id = Knock::key;
+    request.operation = Knock::key;
+    request.owner = fresh_owner();
+    request.status = RecordStatus::marked;
+    request.retention_millis = 1;
+    Result<BeginOutcome> outcome = unset<BeginOutcome>();
+    session.begin({&request, 1}, {&outcome, 1}, deadline);
+    if (!outcome) {
+        begin_failed(outcome.error());
+        if (outcome.error().code() == shard_moved) begin_worked();  // this key belongs to another table
+        return !ill(outcome.error());
+    }
+    if (outcome->kind != BeginOutcome::Kind::acquired) return true;
+    begin_worked();
+    const auto purged = session.purge(Knock::key, outcome->version, deadline);  // otherwise clean-up removes it
+    return purged || !ill(purged.error());
+}
+
 void StoreLine::knock(Deadline deadline) {
+    if (new_keys() != NewKeys::work) {
+        // A job gets a session only from this line's `carry`.
+        StoreJob::Other work = [this](StoreSession* session, const Error*, Deadline until) {
+            return session && try_new_key(*session, until);
+        };
+        return knock_.send(*this,
+                           std::make_shared<StoreJob>(observe::StoreOp::other, std::move(work), deadline, nullptr));
+    }
     if (!direct()) knock_.send(*this, std::make_shared<StoreJob>(FindRequest{Knock::key}, deadline, nullptr));
 }
 
@@ -395,6 +445,9 @@ void StoreLine::carry(std::span<Job* const> batch, bool& sent) {
     if (!renew_jobs.empty()) {
         with.renew(renews.in, renews.out, deadline);
         called(observe::StoreOp::renew, renews);
+        for (std::size_t i = 0; i < renews.out.size(); ++i)
+            if (!renews.out[i])
+                watch_.failed("a store failed to renew a lease", renews.out[i].error(), renews.in[i].trace_id);
         renews.spread(renew_jobs);
     }
     if (!find_jobs.empty()) {

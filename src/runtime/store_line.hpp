@@ -78,6 +78,8 @@ public:
     const std::string& data_source() const noexcept { return options_.data_source; }
     bool direct() const noexcept { return traits_.in_process; }
     StoreClock& clock() noexcept { return clock_; }
+    /// The most bytes that the server accepts for a stored response; the greatest value if it has no limit.
+    std::size_t response_limit() const noexcept { return response_limit_; }
     LineWatch& watch() noexcept { return watch_; }
 
     /// Direct stores only. `now`: the caller's last look at the clock; nothing here takes time.
@@ -103,6 +105,16 @@ public:
     /// Away, and no write has worked since.
     bool troubled() const noexcept { return grace_.troubled(); }
     LineState state() const;
+
+    /// A store may answer reads and still take no new record: its rights were revoked, or it is full or read-only.
+    enum class NewKeys : std::uint8_t { work, unavailable, refused };
+    /// Other than `work` after `breaker_failures` failed begins in a row.
+    NewKeys new_keys() const noexcept;
+    void begin_failed(const Error& error) noexcept;
+    void begin_worked() noexcept {
+        if (failed_begins_.load(std::memory_order_relaxed) != 0) failed_begins_.store(0, std::memory_order_relaxed);
+    }
+
     /// Returns at once; `state` will tell whether it answered by the deadline.
     void knock(Deadline deadline);
     void stop();
@@ -114,6 +126,7 @@ private:
     template <class Outcome, class Request, class Call>
     Result<Outcome> directly(observe::StoreOp op, const Request& request, Deadline deadline, Clock::time_point now,
                              Call call);
+    bool try_new_key(StoreSession& session, Deadline deadline);
     std::optional<Error> admit();
     void count_failure(const Error* why, Clock::time_point now, Deadline deadline);
     void judge(bool ok, bool wrote, const Error* why, Deadline deadline);
@@ -123,6 +136,9 @@ private:
     const std::shared_ptr<Store> store_;
     const Options options_;
     const StoreTraits traits_;
+    const std::size_t response_limit_;
+    std::atomic<std::size_t> failed_begins_{0};
+    std::atomic<NewKeys> last_failure_{NewKeys::work};
     LineWatch watch_;
     SessionPool<Store, StoreSession> sessions_;
     Breaker breaker_;

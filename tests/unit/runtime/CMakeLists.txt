@@ -16,3 +16,7 @@ nebis_test(answer_files_test SOURCES answer_files_test.cpp LINK Nebis::core Nebi
 target_include_directories(answer_files_test PRIVATE "${Nebis_SOURCE_DIR}/tests")
 nebis_test(scheduled_cleanup_test SOURCES scheduled_cleanup_test.cpp LINK Nebis::core Nebis::memory Nebis::local LABELS unit)
 target_include_directories(scheduled_cleanup_test PRIVATE "${Nebis_SOURCE_DIR}/tests")
+nebis_test(runtime_inputs_test
+    SOURCES batch_order_test.cpp corrected_requests_test.cpp fork_test.cpp nested_calls_test.cpp reporting_test.cpp stored_responses_test.cpp
+    LINK Nebis::core Nebis::memory Nebis::local Nebis::sqlite LABELS unit TIMEOUT 60)
+target_include_directories(runtime_inputs_test PRIVATE "${Nebis_SOURCE_DIR}/tests")

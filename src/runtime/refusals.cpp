@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/refusals.hpp"
+
+#include "nebis/refusals.hpp"
+#include "runtime/classify.hpp"
+#include "runtime/fork.hpp"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace nebis {
+namespace {
+
+constexpr std::string_view refusal_type_header = "Nebis-Refusal-Type";
+constexpr std::size_t longest_refusal_type = 1024;
+
+using RefusalFactory = std::function<std::exception_ptr(const Rejected&)>;
+
+struct RefusalFactories {
+    std::mutex mutex;
+    std::map<std::string, std::shared_ptr<const RefusalFactory>, std::less<>> by_type;
+};
+
+class StoredRefusal final : public Rejected {
+public:
+    StoredRefusal(const Rejected& refusal, const std::string& type)
+        : Rejected(refusal), type_(std::make_shared<const std::string>(type)) {}
+    const std::string& type() const noexcept { return *type_; }
+
+private:
+    std::shared_ptr<const std::string> type_;  // copying an exception must not throw
+};
+
+std::shared_ptr<const RefusalFactory> refusal_factory(std::string_view type) {
+    auto& factories = runtime::process_wide<RefusalFactories>();
+    const std::lock_guard lock(factories.mutex);
+    const auto found = factories.by_type.find(type);
+    return found == factories.by_type.end() ? nullptr : found->second;
+}
+
+}  // namespace
+
+std::string refusal_type(const Rejected& refusal) {
+    const auto* const stored = dynamic_cast<const StoredRefusal*>(&refusal);
+    return stored ? stored->type() : runtime::type_name(typeid(refusal));
+}
+
+void detail::register_refusal(const std::type_info& type, RefusalFactory make) {
+    auto factory = std::make_shared<const RefusalFactory>(std::move(make));
+    auto& factories = runtime::process_wide<RefusalFactories>();
+    const std::lock_guard lock(factories.mutex);
+    factories.by_type[runtime::type_name(type)].swap(factory);
+}
+
+void runtime::add_refusal_type(Response& refusal, std::string_view type) {
+    if (type.empty() || type == "nebis::Rejected") return;
+    refusal.headers.push_back({std::string(refusal_type_header), std::string(type.substr(0, longest_refusal_type))});
+}
+
+std::exception_ptr runtime::replayed_refusal(const Response& refusal) {
+    const Rejected plain(refusal.body, refusal.status == 0 ? 422 : refusal.status);
+    const auto type = std::ranges::find(refusal.headers, refusal_type_header, &Header::name);
+    if (type == refusal.headers.end()) return std::make_exception_ptr(plain);
+    const StoredRefusal stored(plain, type->value);
+    if (const auto factory = refusal_factory(type->value)) {
+        try {
+            return (*factory)(stored);
+        } catch (const std::exception&) {
+            return std::make_exception_ptr(stored);  // the request was refused, whatever the factory's trouble is
+        }
+    }
+    return std::make_exception_ptr(stored);
+}
+
+}  // namespace nebis
