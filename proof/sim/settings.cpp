@@ -62,8 +62,8 @@ std::span<const LeftAlone> settings_left_alone() {
         {{"key-expression", "key-from-header", "key-from-token", "key-fields", "key-generator", "key-rule",
           "accept-key-rule", "key-required", "strict-key-header", "token."},
          "every request here has one good key in its header"},
-        {{"scope", "caller-required"}, "the callers have no names"},
-        {{"noise", "default-noise", "raw-bodies", "redact", "redactor", "max-request-bytes"},
+        {{"scope", "scope-header", "caller-required"}, "the callers have no names"},
+        {{"noise", "default-noise", "hash-headers", "raw-bodies", "redact", "redactor", "max-request-bytes"},
          "requests hold an id and nothing else"},
         {{"retryable-exceptions", "final-exceptions", "unknown-exceptions", "exception-classifier"},
          "handlers throw the types of Nebis, which no list changes, and one for `unlisted`"},
@@ -78,7 +78,8 @@ std::span<const LeftAlone> settings_left_alone() {
         {{"instance"}, "each has its own name"},
         {{"lock-renew.renew-interval-millis"}, "it follows the lease: a third, as rarely as it may be"},
         {{"seal."}, "the knob `seals` turns them all: who seals with which key"},
-        {{"http.", "messages."}, "there is no HTTP, and nobody reads the words"},
+        {{"compare", "corrected-requests"}, "the checker expects a mismatch for a changed request"},
+        {{"http.", "log.", "messages."}, "there is no HTTP, and nobody reads the words"},
     };
     return all;
 }
