@@ -6,6 +6,7 @@
 #include "runtime/credentials.hpp"
 
 #include <cctype>
+#include <unordered_map>
 #include <utility>
 
 namespace nebis::runtime {
@@ -26,6 +27,29 @@ void hide(std::string& text, std::string_view secret, std::string_view placehold
         copied = at + secret.size();
     }
     if (copied > 0) text = std::move(hidden.append(text, copied));
+}
+
+/// Replaces every run of 12 or more bytes that also occurs in the body: databases quote values in their errors, often
+/// cut short. Reads the body once.
+void hide_body_parts(std::string& text, std::string_view body) {
+    constexpr std::size_t run = 12;
+    if (text.size() > observe::longest_line) text.resize(observe::longest_line);
+    const std::string_view whole = text;
+    std::unordered_map<std::string_view, bool> in_body;
+    for (std::size_t at = 0; at + run <= whole.size(); ++at) in_body.emplace(whole.substr(at, run), false);
+    if (in_body.empty()) return;
+    for (std::size_t at = 0; at + run <= body.size(); ++at)
+        if (const auto found = in_body.find(body.substr(at, run)); found != in_body.end()) found->second = true;
+    std::string hidden;
+    std::size_t hidden_until = 0;
+    for (std::size_t at = 0; at < whole.size(); ++at) {
+        if (at + run <= whole.size() && in_body.at(whole.substr(at, run))) {
+            if (at >= hidden_until) hidden.append("[body]");
+            hidden_until = at + run;
+        }
+        if (at >= hidden_until) hidden.push_back(whole[at]);
+    }
+    text = std::move(hidden);
 }
 
 }  // namespace
@@ -71,6 +95,7 @@ void Call::log_exception(const std::exception_ptr& failure, std::string_view req
                 if (holds_credentials(header)) hide(thrown.text, header.value, "[credentials]");
         }
         hide(thrown.text, execution_.key, "[key]");
+        if (request_) hide_body_parts(thrown.text, request_->body);
         event.detail = thrown.text;
     }
     if (inner_failure_ && unknown)

@@ -62,6 +62,13 @@ TEST_F(Reporting, every_mode_and_call_shape_logs_one_line_with_the_callers_reque
         EXPECT_THAT(lines_with(answer.request_id), ::testing::ElementsAre(HasSubstr(R"("error.type":"int")")));
 }
 
+TEST_F(Reporting, values_that_an_exception_quotes_from_the_body_are_hidden) {
+    const Engine engine = engine_with();
+    engine.run(engine.operation(policy_of("pay")).value(), request_with("k-1", R"({"card":"5500005555555559"})"),
+               throwing(std::runtime_error("Duplicate entry '55000055555555...' for index card")));
+    EXPECT_THAT(line_with("threw"), HasSubstr("Duplicate entry '[body]...' for index card"));
+}
+
 TEST_F(Reporting, the_exception_text_can_be_left_out) {
     const Engine engine = engine_with("log: {exception-text: false}");
     engine.run(engine.operation(policy_of("pay")).value(), request_with("key"), throwing(OutcomeUnknown("private")));
