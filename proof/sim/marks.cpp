@@ -21,12 +21,15 @@ std::span<const std::string_view> all_marks() { return texts; }
 std::span<const OutOfReach> marks_out_of_reach() {
     static const std::vector<OutOfReach> all{
         {{"an action broke off", "left a record to its lease", "an answer was not kept in memory",
-          "joiners begin themselves, for want of memory to tell them more"},
+          "joiners begin themselves, for want of memory to tell them more", "no memory for a log line",
+          "a refusal was answered without its type"},
          "memory and threads never run out here: proof/failures makes them"},
         {{"followed a key to the shard it moved to", "followed a key to the shard it moved to, with its transaction"},
          "there is one table"},
         {{"a handler ended its thread"}, "the turn would go with it"},
-        {{"met a damaged record"}, "the database keeps what it was given; who alters a row must purge it by hand"},
+        {{"looked for a failed record behind a mismatch"}, "keys come from a header, so no request is corrected"},
+        {{"met a damaged record", "met a finished record without a response"},
+         "the database keeps what it was given; who alters a row must purge it by hand"},
     };
     return all;
 }
