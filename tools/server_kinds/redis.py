@@ -42,11 +42,14 @@ class RedisTls(Redis):
 
 
 class RedisAcl(Redis):
-    """User `app` with password `app-secret` may do all; the default user nothing."""
+    """User `app` with password `app-secret` has the documented rights of the lock and of `nebis v1`; the default user none."""
+
+    rights = ("~idempotent:* resetchannels &idempotent:* +@connection +get +getrange +set +del +pttl +pexpire +publish "
+              "+subscribe +eval +evalsha +role +scan +type")
 
     def command(self):
         return super().command() + ["--user", "default", "off",
-                                   "--user", "app", "on", ">app-secret", "~*", "&*", "+@all"]
+                                   "--user", "app", "on", ">app-secret", *self.rights.split()]
 
     def ready(self):
         return self.call("AUTH", "app", "app-secret").startswith(b"+OK")

@@ -2,6 +2,7 @@
 #include "nebis/redis.hpp"
 #include "support/etcd_server.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 #include "support/two_engines.hpp"
 #include "support/zookeeper_server.hpp"
 
@@ -62,6 +63,7 @@ protected:
     std::shared_ptr<Gate> gate() const {
         redis::Options with;
         with.addresses = {results.address()};
+        with.credentials = nebis::test::redis_lock_user();
         return compose(locks.lock(), redis::result_cache(with).value());
     }
     Handler handler() {

@@ -40,9 +40,13 @@ private:
 class V1Redis : public testing::Test {
 protected:
     V1Redis() {
-        std::ofstream(folder_.file("nebis.yaml")) << "nebis:\n  idempotent:\n    datasources: {primary: {driver: "
-                                                     "memory}}\n    lock: {driver: redis, address: "
-                                                  << redis_.address() << "}\n    scope: public\n";
+        // The rights that the README lists for `nebis v1`.
+        redis_.ask({"ACL", "SETUSER", "v1", "on", ">word", "~idempotent:*", "+scan", "+type", "+pttl", "+getrange",
+                    "+eval", "+del"});
+        std::ofstream(folder_.file("nebis.yaml"))
+            << "nebis:\n  idempotent:\n    datasources: {primary: {driver: "
+               "memory}}\n    lock: {driver: redis, address: "
+            << redis_.address() << ", username: v1, password: word}\n    scope: public\n";
     }
     Ended nebis(std::vector<std::string> arguments) {
         arguments.insert(arguments.begin(), "v1");
@@ -158,6 +162,7 @@ TEST_F(V1Redis, S40_many_pages_and_never_more_than_accepted) {
 
     redis::Options options;
     options.addresses = {redis_.address()};
+    options.credentials = {"v1", "word", {}};
     redis::V1Options some;
     some.most = 1'234;
     const Deadline deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
@@ -177,6 +182,7 @@ TEST_F(V1Redis, S40_a_lock_that_turned_into_something_else_after_the_scan_stays)
     redis_.ask({"HSET", "idempotent:order-2", "a", "1"});
     redis::Options options;
     options.addresses = {redis_.address()};
+    options.credentials = {"v1", "word", {}};
     const auto cleaned = redis::v1_clean(options, {}, std::chrono::steady_clock::now() + std::chrono::seconds(10));
     EXPECT_EQ(cleaned.value().deleted, 1U);
     EXPECT_TRUE(there("idempotent:order-1") && there("idempotent:order-2"));

@@ -83,12 +83,14 @@ TEST(RedisStoreSetup, a_cluster_does_not_confirm_a_read_while_the_replica_lacks_
     options.servers = cluster.options(redis_store_user());
     const auto patient = with_one_replica(options, seconds(15));
     ASSERT_TRUE(eventually([&] { return Table(patient).begin("k").has_value(); }));
-    for (std::size_t i = 0; i < nodes; ++i) cluster.node(i).ask({"CONFIG", "SET", "masterauth", "wrong"});
-    for (std::size_t i = 0; i < nodes; ++i) cluster.node(i).ask({"CLIENT", "KILL", "TYPE", "replica"});
+    std::vector<RedisServer*> replicas;
+    for (std::size_t i = 0; i < nodes; ++i)
+        if (cluster.node(i).ask({"ROLE"}).elements.at(0).text != "master") replicas.push_back(&cluster.node(i));
+    for (RedisServer* replica : replicas) replica->pause();
     options = with_one_replica(options, milliseconds(100));
     ASSERT_FALSE(Table(options).begin("lost"));
     EXPECT_FALSE(Table(options).find("lost"));
-    for (std::size_t i = 0; i < nodes; ++i) cluster.node(i).ask({"CONFIG", "SET", "masterauth", ""});
+    for (RedisServer* replica : replicas) replica->resume();
     EXPECT_TRUE(eventually([&] { return Table(patient).find("lost").has_value(); }));
 }
 

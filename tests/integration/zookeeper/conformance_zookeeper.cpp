@@ -2,6 +2,7 @@
 #include "nebis/conformance.hpp"
 #include "nebis/redis.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 #include "support/zookeeper_server.hpp"
 
 #include <atomic>
@@ -46,6 +47,7 @@ bool register_all() {
         const auto prefix = next_prefix();
         nebis::redis::Options cache;
         cache.addresses = {redis.address()};
+        cache.credentials = nebis::test::redis_lock_user();
         cache.key_prefix = prefix;
         cache.connect_timeout = std::chrono::seconds(5);
         return nebis::compose(lock(prefix), nebis::redis::result_cache(cache).value());
