@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "selftest.hpp"
 
+#include "atomic_runner.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/migrate.hpp"
 #include "nebis/starter.hpp"
@@ -19,13 +20,14 @@ namespace {
 
 constexpr const char* examples_selftest =
     "Examples:\n"
-    "  nebis selftest --config nebis.yaml         30 checks against the store and lock service that services use\n"
+    "  nebis selftest --config nebis.yaml         checks against the store and lock service that services use\n"
     "  nebis selftest --config nebis.yaml --json  for programs\n\n"
     "Five typical operations (create order, payment callback, refund, stock, points) in six situations: normal, "
     "double\n"
     "click, retry after a failure, retry after a time-out, several at once, after a restart. Two instances are opened\n"
     "on what the configuration names; keys are new ones, and the records made are removed again. Safe while services\n"
-    "run: their operations are not touched.\n\n"
+    "run: their operations are not touched. On an SQL store, ten more checks run `atomic` operations with both "
+    "claims.\n\n"
     "Exit codes: 0 all passed, 1 a check failed, 2 usage, 4 refused, 5 configuration, 6 the store can't be reached.";
 
 struct SelftestFlags {
@@ -74,6 +76,7 @@ ExitCode selftest(const SelftestFlags& flags) {
     Stage stage;
     stage.kept = !tables || tables->empty() || tables->front().driver != "memory";
     stage.open = [&] { return Engine::open(flags.config, options); };
+    stage.runner = atomic_runner;
     const auto findings = play_typical(stage);
     if (!findings) return report(findings.error());
     print(*findings, flags.json);

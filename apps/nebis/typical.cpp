@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <random>
 #include <thread>
 #include <utility>
@@ -17,22 +18,29 @@ using std::chrono::milliseconds;
 struct Typical {
     const char* name;
     KeyRule key;
-    const char* number;  ///< the member that tells one business request from another
+    const char* number;                ///< the member that tells one business request from another
+    std::optional<Claim> atomic = {};  ///< empty: `mode: execute`
 };
 
-std::vector<Typical> typical() {
-    return {{"createOrder", header("Idempotency-Key"), "cart"},
-            {"paymentCallback", KeyRule("#request.paymentNo"), "paymentNo"},
-            {"refund", fields({"/refundNo"}), "refundNo"},
-            {"deductStock", KeyRule("#request.orderId + ':' + #request.sku"), "orderId"},
-            {"grantPoints", all_parameters(), "event"}};
+std::vector<Typical> typical(bool with_atomic) {
+    std::vector<Typical> all{{"createOrder", header("Idempotency-Key"), "cart"},
+                             {"paymentCallback", KeyRule("#request.paymentNo"), "paymentNo"},
+                             {"refund", fields({"/refundNo"}), "refundNo"},
+                             {"deductStock", KeyRule("#request.orderId + ':' + #request.sku"), "orderId"},
+                             {"grantPoints", all_parameters(), "event"}};
+    if (with_atomic) {
+        all.push_back({"atomicBefore", header("Idempotency-Key"), "transfer", Claim::before});
+        all.push_back({"atomicInside", header("Idempotency-Key"), "transfer", Claim::inside});
+    }
+    return all;
 }
 
 Policy policy_of(const Typical& one) {
     Policy policy;
     policy.operation = std::string("selftest/") + one.name;
     policy.key = one.key;
-    policy.mode = Mode::execute;
+    policy.mode = one.atomic ? Mode::atomic : Mode::execute;
+    if (one.atomic) policy.claim = *one.atomic;
     policy.enforcement = Enforcement::enforce;
     policy.on_duplicate = OnDuplicate::refuse;
     policy.on_finished = OnFinished::replay;
@@ -57,16 +65,46 @@ std::string said(const Answer& answer) {
     return text;
 }
 
+/// An attempt releases its lock shortly after it has answered. Repeats `step` while its result says that the lock is
+/// still held, as a client would.
+template <class Step, class IsHeld>
+auto after_lock_release(Step step, IsHeld is_held) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+    auto result = step();
+    while (is_held(result) && std::chrono::steady_clock::now() < until) {
+        std::this_thread::sleep_for(milliseconds(5));
+        result = step();
+    }
+    return result;
+}
+
+bool lock_is_held(const Result<bool>& result) { return !result && result.error().code() == "lock-held"; }
+
+/// An engine, and the runner of its `atomic` handlers if its store has one.
+struct Instance {
+    Engine engine;
+    std::shared_ptr<TransactionRunner> runner;
+};
+
+Result<Instance> open_instance(const Stage& stage) {
+    auto engine = stage.open();
+    if (!engine) return std::move(engine).error();
+    if (!stage.runner) return Instance{*std::move(engine), nullptr};
+    auto runner = stage.runner(*engine);
+    if (!runner) return std::move(runner).error();
+    return Instance{*std::move(engine), *std::move(runner)};
+}
+
 /// One operation in one situation: sends its requests and remembers the first thing that is wrong.
 class Play {
 public:
-    Play(const Stage& stage, const Engine& one, const Engine& other, const Typical& what, Request request)
+    Play(const Stage& stage, const Instance& one, const Instance& other, const Typical& what, Request request)
         : stage_(stage), one_(one), other_(other), what_(what), request_(std::move(request)) {}
 
     Result<void> prepare() {
-        auto at_one = one_.operation(policy_of(what_));
+        auto at_one = one_.engine.operation(policy_of(what_));
         if (!at_one) return std::move(at_one).error();
-        auto at_other = other_.operation(policy_of(what_));
+        auto at_other = other_.engine.operation(policy_of(what_));
         if (!at_other) return std::move(at_other).error();
         at_one_ = *std::move(at_one);
         at_other_ = *std::move(at_other);
@@ -82,34 +120,30 @@ public:
     }
 
     void after_failure() {
-        const Answer failed = one_.run(at_one_, request_, Handler([](const Request&, Execution&) -> Response {
-                                           throw NotExecuted("selftest: surely nothing happened");
-                                       }));
+        const Answer failed =
+            run(one_, at_one_, []() -> Response { throw NotExecuted("selftest: surely nothing happened"); });
         expect(failed.outcome == Outcome::fresh && failed.failure, "the failure", failed);
-        // An attempt leaves its lock a moment after its answer; until then a retry is told to come again, as clients
-        // do.
-        const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-        Answer retry = send(other_, at_other_);
-        while (retry.outcome == Outcome::in_progress && std::chrono::steady_clock::now() < until) {
-            std::this_thread::sleep_for(milliseconds(5));
-            retry = send(other_, at_other_);
-        }
+        const Answer retry = resend(other_, at_other_);
         expect(ran(retry), "the retry", retry);
         replayed_with(one_, at_one_, retry, "one more retry");
     }
 
     void after_timeout() {
-        const Answer lost = one_.run(at_one_, request_, Handler([this](const Request&, Execution&) -> Response {
-                                         world_.done();
-                                         throw OutcomeUnknown("selftest: no answer came back");
-                                     }));
+        const Answer lost = run(one_, at_one_, [this]() -> Response {
+            world_.done();
+            throw OutcomeUnknown("selftest: no answer came back");
+        });
         expect(lost.outcome == Outcome::fresh && lost.failure, "the time-out", lost);
-        const Answer retry = send(other_, at_other_);
+        const Answer retry = resend(other_, at_other_);
         expect(retry.outcome == Outcome::outcome_unknown, "the retry", retry);
         const Response truth{201, {}, "effect 1", false};
-        const auto settled = one_.settle(at_one_, request_, {Resolution::Kind::happened, truth}, "selftest");
+        const auto settled = after_lock_release(
+            [&] {
+                return one_.engine.settle(at_one_, request_, {Resolution::Kind::happened, truth}, "selftest");
+            },
+            lock_is_held);
         if (!settled || !*settled) wrong("the outcome could not be settled");
-        const Answer after = send(other_, at_other_);
+        const Answer after = resend(other_, at_other_);
         expect(after.outcome == Outcome::replayed && after.response.body == truth.body, "a retry after that", after);
     }
 
@@ -138,15 +172,15 @@ public:
     void after_restart() {
         Answer first;
         {
-            auto before = stage_.open();
+            auto before = open_instance(stage_);
             if (!before) return wrong(before.error().text());
-            auto operation = before->operation(policy_of(what_));
+            auto operation = before->engine.operation(policy_of(what_));
             if (!operation) return wrong(operation.error().text());
             first = ran_with(*before, *operation, "the request");
         }
-        auto after = stage_.open();
+        auto after = open_instance(stage_);
         if (!after) return wrong(after.error().text());
-        auto operation = after->operation(policy_of(what_));
+        auto operation = after->engine.operation(policy_of(what_));
         if (!operation) return wrong(operation.error().text());
         replayed_with(*after, *operation, first, "the retry");
     }
@@ -154,28 +188,40 @@ public:
     /// At the end of each situation.
     Finding finding(const char* situation) {
         if (world_.effects != 1) wrong(std::to_string(world_.effects) + " effects instead of one");
-        if (const auto gone = one_.purge(at_one_, request_, "selftest"); !gone)
-            wrong("its record could not be removed: " + gone.error().text());
+        const auto gone =
+            after_lock_release([&] { return one_.engine.purge(at_one_, request_, "selftest"); }, lock_is_held);
+        if (!gone) wrong("its record could not be removed: " + gone.error().text());
         return {what_.name, situation, why_.empty() ? Finding::Verdict::passed : Finding::Verdict::failed, why_};
     }
 
 private:
-    Answer send(const Engine& engine, const Operation& operation, milliseconds takes = {}) {
-        return engine.run(operation, request_, Handler([this, takes](const Request&, Execution&) {
-                              if (takes.count() > 0) std::this_thread::sleep_for(takes);
-                              return world_.done();
-                          }));
+    /// An `atomic` body sends no statement of its own, so it needs no table and no further right.
+    Answer run(const Instance& on, const Operation& operation, const std::function<Response()>& body) const {
+        const Handler handler =
+            what_.atomic ? Handler::atomic(on.runner, [body](const Request&, void*, Execution&) { return body(); })
+                         : Handler([body](const Request&, Execution&) { return body(); });
+        return on.engine.run(operation, request_, handler);
+    }
+    Answer send(const Instance& on, const Operation& operation, milliseconds takes = {}) {
+        return run(on, operation, [this, takes] {
+            if (takes.count() > 0) std::this_thread::sleep_for(takes);
+            return world_.done();
+        });
+    }
+    Answer resend(const Instance& on, const Operation& operation) {
+        return after_lock_release([&] { return send(on, operation); },
+                                  [](const Answer& answer) { return answer.outcome == Outcome::in_progress; });
     }
     static bool ran(const Answer& answer) {
         return answer.outcome == Outcome::fresh && !answer.failure && answer.recorded;
     }
-    Answer ran_with(const Engine& engine, const Operation& operation, const char* who) {
-        Answer answer = send(engine, operation);
+    Answer ran_with(const Instance& on, const Operation& operation, const char* who) {
+        Answer answer = send(on, operation);
         expect(ran(answer), who, answer);
         return answer;
     }
-    void replayed_with(const Engine& engine, const Operation& operation, const Answer& first, const char* who) {
-        const Answer answer = send(engine, operation);
+    void replayed_with(const Instance& on, const Operation& operation, const Answer& first, const char* who) {
+        const Answer answer = resend(on, operation);
         expect(answer.outcome == Outcome::replayed && answer.response == first.response, who, answer);
     }
     void expect(bool right, const char* who, const Answer& answer) {
@@ -186,8 +232,8 @@ private:
     }
 
     const Stage& stage_;
-    const Engine& one_;
-    const Engine& other_;
+    const Instance& one_;
+    const Instance& other_;
     const Typical& what_;
     const Request request_;
     Operation at_one_, at_other_;
@@ -229,21 +275,28 @@ std::string fresh_number() {
 }  // namespace
 
 Result<std::vector<Finding>> play_typical(const Stage& stage) {
-    auto one = stage.open();
+    auto one = open_instance(stage);
     if (!one) return std::move(one).error();
-    auto other = stage.kept ? stage.open() : one;
+    auto other = stage.kept ? open_instance(stage) : one;
     if (!other) return std::move(other).error();
     std::vector<Finding> findings;
-    const auto all = typical();
+    const auto all = typical(one->runner != nullptr);
     for (const Typical& what : all) {
         for (const auto& [name, play, needs_kept] : situations) {
+            // An `atomic` body that throws is rolled back, so its outcome is never unknown.
+            if (what.atomic && play == &Play::after_timeout) continue;
             if (needs_kept && !stage.kept) {
                 findings.push_back(
                     {what.name, name, Finding::Verdict::not_asked, "the store keeps nothing over a restart"});
                 continue;
             }
             Play situation(stage, *one, *other, what, request_of(what, fresh_number()));
-            if (auto ready = situation.prepare(); !ready) return std::move(ready).error();
+            if (auto ready = situation.prepare(); !ready) {
+                if (!what.atomic || ready.error().kind() != ErrorKind::misconfigured) return std::move(ready).error();
+                // The configuration rules this kind of operation out, so no service can register one either.
+                findings.push_back({what.name, name, Finding::Verdict::not_asked, ready.error().text()});
+                continue;
+            }
             (situation.*play)();
             findings.push_back(situation.finding(name));
         }

@@ -4,10 +4,11 @@
 #include "nebis/engine.hpp"
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
-/// Five typical operations, each put into six situations (S66): what to look at after an upgrade.
+/// Five typical operations, each put into six situations (S66), and on SQL stores two `atomic` operations in five.
 namespace nebis::app {
 
 /// What one operation did in one situation.
@@ -24,6 +25,8 @@ struct Stage {
     std::function<Result<Engine>()> open;
     /// Others see its records, and they are there after a restart. False: the store is this process's own.
     bool kept = true;
+    /// The runner of `atomic` handlers on an instance's default data source; null if its store has no transactions.
+    std::function<Result<std::shared_ptr<TransactionRunner>>(const Engine&)> runner = {};
 };
 
 /// Plays all of them with keys of its own and removes their records. **Errors**: no instance can be opened, or an

@@ -3,6 +3,7 @@
 #include "support/mariadb_server.hpp"
 #include "support/postgres_server.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 #include "temporary_folder.hpp"
 
 #include <boost/json.hpp>
@@ -28,6 +29,11 @@ protected:
         return "    datasources: {primary: {driver: sqlite, create-schema: true, path: " + folder_.file("r.db") +
                "}}\n";
     }
+    static std::string lock_at(const RedisServer& redis) {
+        const auto user = redis_lock_user();
+        return "    lock: {driver: redis, address: " + redis.address() + ", username: " + user.username +
+               ", password: " + user.password + "}\n";
+    }
     Ended selftest(std::vector<std::string> more = {}) {
         more.insert(more.begin(), {"selftest", "--config", folder_.file("nebis.yaml")});
         return Program(folder_.path(), std::move(more)).wait();
@@ -42,18 +48,18 @@ protected:
 
     void expect_protected_behind_redis(const std::string& database) {
         RedisServer redis;
-        configure("    datasources: {primary: " + database + "}\n    lock: {driver: redis, address: " +
-                  redis.address() + "}\n    budget-millis: 4000\n    limits: {flood-filter-keys: 10000}\n");
+        configure("    datasources: {primary: " + database + "}\n" + lock_at(redis) +
+                  "    budget-millis: 4000\n    limits: {flood-filter-keys: 10000}\n");
         const Ended ended = selftest({"--json"});
         EXPECT_EQ(ended.code, 0) << ended.out << ended.err;
-        EXPECT_EQ(results(ended), (std::map<std::string, int>{{"ok", 30}}));
+        EXPECT_EQ(results(ended), (std::map<std::string, int>{{"ok", 40}}));
         EXPECT_TRUE(redis.ask({"KEYS", "idempotent:record:*"}).elements.empty()) << "results were left behind";
 
         // With Redis gone the requests are protected as ever, but the records can't be removed in the operator's way.
         redis.kill();
         const Ended alone = selftest({"--json"});
         EXPECT_EQ(alone.code, 1);
-        EXPECT_EQ(results(alone), (std::map<std::string, int>{{"FAILED", 30}}));
+        EXPECT_EQ(results(alone), (std::map<std::string, int>{{"FAILED", 40}}));
         EXPECT_THAT(alone.out, HasSubstr("could not be removed"));
         EXPECT_THAT(alone.out, Not(HasSubstr("effects instead of one")));
     }
@@ -63,12 +69,13 @@ protected:
 
 using Counted = std::map<std::string, int>;
 
-TEST_F(Selftest, S66_thirty_checks_pass_on_SQLite_and_leave_nothing) {
+TEST_F(Selftest, S66_all_checks_pass_on_SQLite_and_leave_nothing) {
     configure(sqlite());
     const Ended ended = selftest();
     EXPECT_EQ(ended.code, 0) << ended.out << ended.err;
-    EXPECT_THAT(ended.err, HasSubstr("30 passed, 0 failed"));
+    EXPECT_THAT(ended.err, HasSubstr("40 passed, 0 failed"));
     EXPECT_THAT(ended.out, HasSubstr("paymentCallback"));
+    EXPECT_THAT(ended.out, HasSubstr("atomicInside"));
     EXPECT_THAT(ended.out, HasSubstr("retry after time-out"));
     // A table that keeps nothing of it can go without a word about losses.
     EXPECT_EQ(Program(folder_.path(), {"migrate", "down", "--config", folder_.file("nebis.yaml")}).wait().code, 0);
@@ -82,15 +89,15 @@ TEST_F(Selftest, S66_passes_whatever_the_services_have_configured) {
               "    own-rows-only: true\n    limits: {flood-filter-keys: 10000}\n");
     const Ended ended = selftest({"--json"});
     EXPECT_EQ(ended.code, 0) << ended.out << ended.err;
-    EXPECT_EQ(results(ended), (Counted{{"ok", 30}}));
+    EXPECT_EQ(results(ended), (Counted{{"ok", 40}}));
 }
 
 /// Without a filter in front every request asks Redis first, and meets the locks of the one before.
 TEST_F(Selftest, S66_passes_behind_a_Redis_that_is_always_asked) {
     const RedisServer redis;
-    configure(sqlite() + "    lock: {driver: redis, address: " + redis.address() + "}\n");
+    configure(sqlite() + lock_at(redis));
     const Ended ended = selftest({"--json"});
-    EXPECT_EQ(results(ended), (Counted{{"ok", 30}})) << ended.out;
+    EXPECT_EQ(results(ended), (Counted{{"ok", 40}})) << ended.out;
 }
 
 TEST_F(Selftest, S66_passes_on_PostgreSQL_behind_Redis) {
@@ -121,7 +128,7 @@ TEST_F(Selftest, S66_finds_an_operation_that_is_not_protected) {
     const Ended ended = selftest({"--json"});
     EXPECT_EQ(ended.code, 1);
     const auto counted = results(ended);
-    EXPECT_EQ(counted.at("ok"), 24) << ended.out;
+    EXPECT_EQ(counted.at("ok"), 34) << ended.out;
     EXPECT_EQ(counted.at("FAILED"), 6);
     const auto all = boost::json::parse(ended.out);
     for (const auto& check : all.at("checks").as_array())
@@ -139,7 +146,7 @@ TEST_F(Selftest, what_is_wrong_has_its_exit_code) {
     configure(sqlite() + "    lock-expire-millis: soon\n");
     EXPECT_EQ(selftest().code, 5);
     configure("    datasources: {primary: {driver: sqlite, path: " + folder_.file("none.db") + "}}\n");
-    EXPECT_EQ(selftest().code, 6);
+    EXPECT_EQ(selftest().code, 5);
     configure(
         "    datasources: {primary: {driver: postgres, address: \"127.0.0.1:1\"}}\n"
         "    limits: {start-timeout-millis: 500}\n");
