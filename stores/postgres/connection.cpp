@@ -73,6 +73,10 @@ Connection::Connection(PGconn* connection, milliseconds statement_timeout)
     PQsetNoticeReceiver(connection_, on_notice, this);
 }
 
+Connection::~Connection() {
+    if (!inherited()) PQfinish(connection_);
+}
+
 void Connection::on_notice(void* self, const PGresult* notice) {
     // The warning has no SQLSTATE of its own, and its text is translated.
     const char* const raised_by = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
@@ -315,7 +319,7 @@ Connection::Left Connection::take_back() noexcept {
 }
 
 bool Connection::usable() noexcept {
-    if (spent_ || PQstatus(connection_) != CONNECTION_OK) return false;
+    if (spent_ || inherited() || PQstatus(connection_) != CONNECTION_OK) return false;
     // What comes unasked is a parameter's change, a farewell, or the end of the stream.
     constexpr int most_reads = 8;
     for (int i = 0; i < most_reads; ++i) {

@@ -6,6 +6,8 @@
 #include "opening.hpp"
 #include "statements.hpp"
 
+#include <unistd.h>
+
 #include <initializer_list>
 #include <optional>
 #include <span>
@@ -33,7 +35,7 @@ public:
     /// Connects to the first address that answers and, if there are several, is writable. Pins the settings on which
     /// the store's guarantees rest.
     static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline);
-    ~Connection() { PQfinish(connection_); }
+    ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
@@ -106,7 +108,11 @@ private:
                                               Deadline deadline);
     bool send(const Step& step);
 
+    /// In a forked child the socket is the parent's: the child neither uses it nor ends its session.
+    bool inherited() const noexcept { return ::getpid() != process_; }
+
     PGconn* connection_;
+    pid_t process_ = ::getpid();
     PostgresPollingStatusType polling_ = PGRES_POLLING_WRITING;
     bool pooled_ = false;
     Params identity_;

@@ -220,6 +220,34 @@ TEST(PostgresSetup, a_database_is_opened_from_the_engines_data_source) {
     EXPECT_THAT(error_text(postgres::Database::open(engine, "other")), HasSubstr("no data source 'other'"));
 }
 
+TEST(PostgresSetup, a_forked_child_leaves_the_parents_connections_alone) {
+    const Table table(server().options(), "idempotent_record");
+    auto runner = postgres::runner(postgres::Database(server().options()));
+    const auto backend = [&] {
+        int pid = 0;
+        AtomicClaim claim;
+        claim.unprotected = true;
+        Execution execution(std::make_shared<runtime::ExecutionState>());
+        runner->run(
+            claim, execution,
+            [&](void* transaction) { return pid = PQbackendPID(static_cast<PGconn*>(transaction)), created(); },
+            soon());
+        return pid;
+    };
+    const int parents = backend();
+    ASSERT_NE(parents, 0);
+    const pid_t child = ::fork();
+    if (child == 0) {
+        const int own = backend();
+        runner.reset();
+        ::_exit(own != 0 && own != parents ? 0 : 1);
+    }
+    int status = -1;
+    ASSERT_EQ(::waitpid(child, &status, 0), child);
+    EXPECT_EQ(status, 0) << "the child opens a connection of its own";
+    EXPECT_EQ(backend(), parents);
+}
+
 postgres::Options options_for(std::vector<std::string> addresses) {
     postgres::Options options;
     options.addresses = std::move(addresses);
