@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connection.hpp"
 
+#include "headers.hpp"
 #include "step.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -24,10 +25,9 @@ using Clock = std::chrono::steady_clock;
 namespace {
 
 constexpr std::size_t read_size = 16 * 1024;
-constexpr std::size_t usual_fields = 16;      // of a request's head; more make its list grow
-constexpr std::size_t short_body = 4 * 1024;  // copied behind its head: cheaper than two parts for the system
-constexpr std::size_t linger_bytes = 4 * 1024 * 1024;
-constexpr std::chrono::seconds linger_time{2};
+constexpr std::size_t usual_fields = 16;        // of a request's head; more make its list grow
+constexpr std::size_t short_body = 4 * 1024;    // copied behind its head: cheaper than two parts for the system
+constexpr std::chrono::seconds linger_time{2};  // for the next bytes of a client that was refused
 constexpr std::chrono::milliseconds first_request_time{1'000};  // of who connected just before the server stops
 constexpr std::string_view go_on_text = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr char tls_handshake = 0x16;
@@ -44,6 +44,14 @@ Fault fault_of(const error_code& code) {
     return {"bad-request", "the parser says: " + code.message()};
 }
 
+/// The scanners refuse a head, a chunk line or a trailer before it fills this, and a pipelined request is read only
+/// when its turn has come. Each line of a trailer adds a line break.
+std::size_t receive_buffer_limit(const HeadLimits& head) {
+    constexpr std::size_t largest = std::numeric_limits<std::uint32_t>::max();
+    return std::min(head.max_bytes, largest) + 2 * std::min(head.max_lines, largest) + ChunkScanner::max_chunk_line +
+           2 * read_size;
+}
+
 /// A method is letters; what begins otherwise is no HTTP at all.
 bool begins_a_request(char c) noexcept { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); }
 
@@ -57,6 +65,7 @@ Connection::Connection(std::shared_ptr<Worker> worker, std::shared_ptr<Common> c
       socket_(std::move(socket)),
       site_(std::move(site)),
       options_(options),
+      received_(receive_buffer_limit(options.head)),
       wake_(worker->io.get_executor()) {}
 
 /// Without memory a coroutine can end anywhere, `run` before its last lines, too: nobody may look at what is gone. When
@@ -79,7 +88,7 @@ Task<> Connection::run(std::shared_ptr<Connection> self, bool turned_away) {
     try {
         if (turned_away) {
             self->refuse("overloaded", "The server has as many connections as it takes.");
-            if (self->write(false) == Progress::done) co_await self->linger();
+            if (self->write(false) == Progress::done) co_await self->linger(linger_time);
         } else {
             co_await self->serve();
         }
@@ -99,7 +108,6 @@ void Connection::say(const std::exception& failure) const noexcept {
 
 Task<> Connection::serve() {
     for (;;) {
-        parser_.reset();
         auto verdict = co_await read_head();
         if (verdict == Verdict::go_on) {
             const auto progress = parse_body();  // most requests came in one piece
@@ -118,10 +126,24 @@ Task<> Connection::serve() {
         if (progress == Progress::more) progress = co_await write_rest() ? Progress::done : Progress::failed;
         if (progress == Progress::failed) co_return;
         served_ = true;
+        end_exchange();
         if (keep) continue;
-        if (!whole || received_.size() > 0) co_await linger();
+        if (!whole || received_.size() > 0) co_await linger(options_.read_timeout);
         co_return;
     }
+}
+
+/// An idle connection holds no part of a request or of a response.
+void Connection::end_exchange() {
+    parser_.reset();
+    chunks_.reset();
+    scanned_ = 0;
+    incoming_ = Incoming();
+    origin_.clear();
+    to_head_ = false;
+    outgoing_.headers.clear();
+    std::string().swap(outgoing_.body);
+    if (head_.capacity() > 4 * short_body) std::string().swap(head_);
 }
 
 void Connection::wait(Waiting what) {
@@ -214,12 +236,12 @@ Connection::Verdict Connection::take_head(std::size_t size) {
         return refuse(fault.word, fault.detail);
     }
     const auto& message = parser_->get();
-    incoming_ = Incoming();
     auto& request = incoming_.request;
     request.method = std::string(message.method_string());
     request.headers.reserve(usual_fields);
     for (const auto& field : message)
         request.headers.push_back({std::string(field.name_string()), std::string(field.value())});
+    if (const auto* origin = find_header(request.headers, "Origin")) origin_ = origin->value;
     version_ = message.version();
     to_head_ = request.method == "HEAD";
     keep_alive_ = parser_->keep_alive();
@@ -247,24 +269,37 @@ Connection::Verdict Connection::take_head(std::size_t size) {
         return refuse("body-too-large", "At most " + std::to_string(limit) + " bytes are taken.");
     parser_->body_limit(limit);
     parser_->eager(true);
+    if (facts.chunked) chunks_.emplace(options_.head);
     return Verdict::go_on;
 }
 
 /// As far as the bytes reach that are here.
 Connection::Progress Connection::parse_body() {
-    error_code code;
-    while (!parser_->is_done() && received_.size() > 0) {
-        received_.consume(parser_->put(received_.data(), code));
-        if (code == beast::http::error::need_more) return Progress::more;
-        if (code) {
-            const auto fault = fault_of(code);
-            refuse(fault.word, fault.word == "body-too-large"
-                                   ? "At most " + std::to_string(incoming_.body_limit) + " bytes are taken."
-                                   : fault.detail);
-            return Progress::failed;
-        }
+    std::size_t usable = received_.size();
+    if (chunks_) {
+        const auto passed = chunks_->scan(text_of(received_).substr(scanned_));
+        if (const auto* fault = std::get_if<Fault>(&passed)) return fail_body(*fault);
+        usable = scanned_ + std::get<std::size_t>(passed);
     }
+    error_code code;
+    while (!code && !parser_->is_done() && usable > 0) {
+        const auto parsed = parser_->put(asio::const_buffer(received_.data().data(), usable), code);
+        received_.consume(parsed);
+        usable -= parsed;
+    }
+    scanned_ = usable;
+    if (code && code != beast::http::error::need_more) return fail_body(fault_of(code));
+    if (chunks_ && chunks_->done() != parser_->is_done())
+        return fail_body({"bad-request", "the end of the chunked body is ambiguous"});
     return parser_->is_done() ? Progress::done : Progress::more;
+}
+
+Connection::Progress Connection::fail_body(const Fault& fault) {
+    keep_alive_ = false;
+    refuse(fault.word, fault.word == "body-too-large"
+                           ? "At most " + std::to_string(incoming_.body_limit) + " bytes are taken."
+                           : fault.detail);
+    return Progress::failed;
 }
 
 Task<Connection::Verdict> Connection::read_body() {
@@ -349,6 +384,7 @@ void Connection::watch_for_hang_up() {
 
 /// Most answers fit into the socket's buffer: written at once, without a turn through the event loop.
 Connection::Progress Connection::write(bool keep_alive) {
+    if (!incoming_.preflight) site_->add_cors_headers(origin_, outgoing_);
     head_ = response_head(outgoing_, keep_alive, version_, std::move(head_));
     if (!has_body(outgoing_.status, to_head_ ? "HEAD" : "")) outgoing_.body.clear();
     if (outgoing_.body.size() <= short_body) {
@@ -372,14 +408,16 @@ Task<bool> Connection::write_rest() {
 }
 
 /// Closing with unread bytes would reset the connection, and the answer could be lost on its way (RFC 9112, 9.6).
-Task<> Connection::linger() {
+/// Many clients read only after they have sent the whole body, so it is read and dropped while it keeps coming.
+Task<> Connection::linger(std::chrono::milliseconds longest) {
     error_code ignored;
     socket_.shutdown(Socket::shutdown_send, ignored);
+    const auto until = Clock::now() + longest;
     wait(Waiting::for_end);
-    for (std::size_t dropped = 0; dropped < linger_bytes;) {
+    for (;;) {
         received_.clear();
         if (!co_await read_more()) co_return;
-        dropped += received_.size();
+        if (!last_ && Clock::now() + linger_time < until) wait(Waiting::for_end);
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "chunks.hpp"
 #include "message.hpp"
 #include "site.hpp"
 #include "wire.hpp"
@@ -114,10 +115,12 @@ private:
     Task<bool> read_more();
     Task<> await_answer();
     Task<bool> write_rest();
-    Task<> linger();
+    Task<> linger(std::chrono::milliseconds longest);
 
     Verdict take_head(std::size_t size);
     Progress parse_body();
+    Progress fail_body(const Fault& fault);
+    void end_exchange();
     Verdict refuse(std::string_view word, std::string_view detail);
     Verdict too_slow();
     void ask();
@@ -137,7 +140,10 @@ private:
 
     boost::beast::flat_buffer received_;
     std::optional<Parser> parser_;
+    std::optional<ChunkScanner> chunks_;  ///< of a chunked body
+    std::size_t scanned_ = 0;             ///< bytes at the front of `received_` that `chunks_` has passed
     Incoming incoming_;
+    std::string origin_;  ///< the request's `Origin` header
     unsigned version_ = 11;
     bool to_head_ = false;           ///< the request is a HEAD
     bool expects_continue_ = false;  ///< and has not been told to go on

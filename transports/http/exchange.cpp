@@ -73,7 +73,11 @@ bool retryable(std::string_view word) noexcept {
 Problem problem_for(const Answer& answer, const Presentation& presentation) {
     Problem problem;
     switch (answer.outcome) {
-        case Outcome::fresh: problem = problem_for(answer.failure); break;
+        case Outcome::fresh:
+            // With an error, the exception came from a protected call inside the handler and says nothing about this
+            // one.
+            problem = answer.error ? Problem{.word = "outcome-unknown"} : problem_for(answer.failure);
+            break;
         case Outcome::replayed:
             problem = {.word = "done-not-stored", .detail = answer.message, .original_status = answer.response.status};
             break;
@@ -146,6 +150,7 @@ Response Exchange::State::keep(Response reply) {
     if (reply.status < 200 || reply.status > 599)
         throw std::logic_error("an HTTP handler answered status " + std::to_string(reply.status) + ", which is none");
     reply.headers = end_to_end(std::move(reply.headers));
+    remove_reserved_headers(reply.headers, presentation->replayed_header);
     Reply seen{reply.status, std::move(reply.body), std::move(reply.headers)};
     const auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_of(seen);
     reply.body = std::move(seen.body);
@@ -197,6 +202,7 @@ Response Exchange::respond(Answer answer) const {
         response = std::move(answer.response);
         // What others stored is looked at again: a record may come from an older version, or from a hand.
         response.headers = own ? state_->headers : kept_headers(response.headers, presentation.replay_headers);
+        if (!own) remove_reserved_headers(response.headers, presentation.replayed_header);
         if (response.status < 200 || response.status > 599)
             response.status = 200;  // of a ResponseProducer that knows no HTTP
     } else {

@@ -52,15 +52,7 @@ std::vector<std::string_view> listed(const std::vector<Header>& headers) {
     std::vector<std::string_view> names;
     for (const auto& header : headers) {
         if (!same_name(header.name, "Connection")) continue;
-        std::string_view rest = header.value;
-        while (!rest.empty()) {
-            const auto comma = rest.find(',');
-            auto one = rest.substr(0, comma);
-            rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 1);
-            while (!one.empty() && (one.front() == ' ' || one.front() == '\t')) one.remove_prefix(1);
-            while (!one.empty() && (one.back() == ' ' || one.back() == '\t')) one.remove_suffix(1);
-            if (!one.empty()) names.push_back(one);
-        }
+        for (const auto name : list_items(header.value)) names.push_back(name);
     }
     return names;
 }
@@ -76,6 +68,31 @@ const Header* find_header(const std::vector<Header>& headers, std::string_view n
     for (const auto& header : headers)
         if (same_name(header.name, name)) return &header;
     return nullptr;
+}
+
+std::vector<std::string_view> list_items(std::string_view text) {
+    std::vector<std::string_view> items;
+    while (!text.empty()) {
+        const auto comma = text.find(',');
+        auto item = text.substr(0, comma);
+        text = comma == std::string_view::npos ? std::string_view{} : text.substr(comma + 1);
+        while (!item.empty() && (item.front() == ' ' || item.front() == '\t')) item.remove_prefix(1);
+        while (!item.empty() && (item.back() == ' ' || item.back() == '\t')) item.remove_suffix(1);
+        if (!item.empty()) items.push_back(item);
+    }
+    return items;
+}
+
+bool is_cors_header(std::string_view name) noexcept {
+    constexpr std::string_view prefix = "Access-Control-";
+    return same_name(name.substr(0, prefix.size()), prefix);
+}
+
+void remove_reserved_headers(std::vector<Header>& headers, std::string_view replayed_header) {
+    std::erase_if(headers, [&](const Header& header) {
+        return same_name(header.name, replayed_header) || same_name(header.name, "Idempotency-Replayed") ||
+               same_name(header.name, "Idempotency-Status");
+    });
 }
 
 bool valid_header(const Header& header) noexcept {

@@ -16,6 +16,15 @@ bool same_name(std::string_view left, std::string_view right) noexcept;
 /// The first header of that name; null when absent.
 const Header* find_header(const std::vector<Header>& headers, std::string_view name) noexcept;
 
+/// The items of "a, b" without blanks around them; empty ones are left out.
+std::vector<std::string_view> list_items(std::string_view text);
+
+/// True for `Access-Control-…`.
+bool is_cors_header(std::string_view name) noexcept;
+
+/// Removes the headers that only Nebis may set: `Idempotency-Replayed`, its configured name and `Idempotency-Status`.
+void remove_reserved_headers(std::vector<Header>& headers, std::string_view replayed_header);
+
 /// A token, and a value without control characters: what can be written on the wire without splitting the answer.
 bool valid_header(const Header& header) noexcept;
 

@@ -86,6 +86,16 @@ bool digits(std::string_view text) noexcept {
     return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
 }
 
+/// RFC 9112, 6.1 and 6.3: unless `chunked` is the last coding, the end of the body cannot be found.
+std::optional<Fault> check_transfer_coding(std::string_view value) {
+    if (same_name(value, "chunked")) return std::nullopt;
+    const auto codings = list_items(value);
+    const auto chunked = [](std::string_view coding) { return same_name(coding, "chunked"); };
+    if (codings.size() < 2 || !chunked(codings.back()) || std::ranges::count_if(codings, chunked) > 1)
+        return Fault{"bad-request", "Transfer-Encoding must end with 'chunked' and name it once"};
+    return Fault{"not-implemented", "the only transfer coding served is 'chunked'"};
+}
+
 }  // namespace
 
 HeadScanner::Found HeadScanner::scan(std::string_view bytes) {
@@ -101,6 +111,9 @@ HeadScanner::Found HeadScanner::scan(std::string_view bytes) {
         if (until > limits_.max_bytes)
             return Fault{"headers-too-large",
                          "at most " + std::to_string(limits_.max_bytes) + " bytes of headers are taken"};
+        if (lines_ > 0 && until - line_start_ > max_field_line)
+            return Fault{"headers-too-large",
+                         "a header line is longer than " + std::to_string(max_field_line) + " bytes"};
         if (end == std::string_view::npos) {
             seen_ = bytes.size();
             return Incomplete{};
@@ -140,9 +153,8 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
             std::from_chars(header.value.data(), header.value.data() + header.value.size(), *facts.content_length);
         } else if (same_name(header.name, "Transfer-Encoding")) {
             if (++codings > 1) return bad("there are two Transfer-Encoding headers");
-            if (!same_name(header.value, "chunked"))
-                return Fault{"not-implemented", "the only transfer coding served is 'chunked'"};
             if (head.version == 10) return bad("HTTP/1.0 has no transfer codings");
+            if (auto fault = check_transfer_coding(header.value)) return *std::move(fault);
             facts.chunked = true;
         } else if (same_name(header.name, "Content-Type")) {
             if (++types > 1) return bad("there are two Content-Type headers");

@@ -22,6 +22,9 @@ struct Fault {
     std::string detail;
 };
 
+/// The parser cannot store a longer header or trailer line.
+constexpr std::size_t max_field_line = 65'000;
+
 struct HeadLimits {
     std::size_t max_bytes = 16 * 1024;
     std::size_t max_lines = 100;

@@ -52,7 +52,9 @@ public:
         : wire_options(http::wire_options(engine, options)),
           service(std::make_shared<Service>(engine, options,
                                             std::make_shared<const Presentation>(presentation_from(engine, options)))),
-          wire(service, wire_options) {}
+          wire(service, wire_options),
+          drain(options.drain.count() >= 0 ? options.drain
+                                           : millis(engine, "limits.drain-timeout-millis", std::chrono::seconds(10))) {}
 
     void add(Route route) {
         if (auto added = service->router().add(std::move(route)); !added)
@@ -75,6 +77,7 @@ public:
     WireOptions wire_options;
     std::shared_ptr<Service> service;
     Wire wire;
+    std::chrono::milliseconds drain;
     bool started = false;
 };
 
@@ -157,7 +160,7 @@ void Server::run() {
 
 void Server::stop() {
     const auto began = std::chrono::steady_clock::now();
-    const auto drain = impl_->service->options().drain;
+    const auto drain = impl_->drain;
     impl_->service->stopping(true);
     impl_->wire.stop(drain);
     const auto spent = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);

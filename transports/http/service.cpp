@@ -14,18 +14,8 @@ std::string request_id_of(const Request& request) {
     return request.request_id.empty() ? random_request_id() : request.request_id;
 }
 
-/// "a, b" as the configuration joins lists.
-std::vector<std::string> items_of(std::string_view text) {
-    std::vector<std::string> items;
-    while (!text.empty()) {
-        const auto comma = text.find(',');
-        auto item = text.substr(0, comma);
-        text = comma == std::string_view::npos ? std::string_view{} : text.substr(comma + 1);
-        while (!item.empty() && item.front() == ' ') item.remove_prefix(1);
-        while (!item.empty() && item.back() == ' ') item.remove_suffix(1);
-        if (!item.empty()) items.emplace_back(item);
-    }
-    return items;
+std::string route_label(const Route& route) {
+    return route.operation ? route.operation.name() : route.method + ' ' + route.pattern;
 }
 
 std::string duration_text(std::chrono::milliseconds time) {
@@ -64,7 +54,10 @@ Presentation presentation_from(const Engine& engine, const ServerOptions& option
     if (presentation.documentation_url.empty()) presentation.documentation_url = options.documentation_path;
     if (auto name = engine.setting("http.replayed-header"); !name.empty())
         presentation.replayed_header = std::move(name);
-    presentation.replay_headers = items_of(engine.setting("http.replay-headers"));
+    const bool cors = !engine.setting("http.cors.allowed-origins").empty();
+    const std::string replay_headers = engine.setting("http.replay-headers");
+    for (const auto name : list_items(replay_headers))
+        if (!cors || !is_cors_header(name)) presentation.replay_headers.emplace_back(name);
     presentation.in_progress_status = std::stoi(engine.setting("http.in-progress-status"));
     presentation.mismatch_status = std::stoi(engine.setting("http.mismatch-status"));
     return presentation;
@@ -74,11 +67,14 @@ Service::Service(Engine engine, ServerOptions options, std::shared_ptr<const Pre
     : engine_(std::move(engine)),
       options_(std::move(options)),
       presentation_(std::move(presentation)),
+      cors_(engine_, *presentation_),
       pool_(options_.handler_threads) {}
 
 Response Service::refuse(std::string_view word, std::string_view detail) {
-    return problem_response({.word = word, .detail = std::string(detail), .request_id = random_request_id()},
-                            *presentation_);
+    const std::string request_id = random_request_id();
+    if (word == "overloaded")
+        connection_failures_.write({}, request_id, "there are more connections than http.max-connections");
+    return problem_response({.word = word, .detail = std::string(detail), .request_id = request_id}, *presentation_);
 }
 
 Response Service::refused(std::string_view word, std::string_view detail, const Request& request) const {
@@ -87,13 +83,22 @@ Response Service::refused(std::string_view word, std::string_view detail, const 
 }
 
 void Service::log(std::string_view line) {
-    if (options_.log) options_.log(std::string(line));
+    if (options_.log) return options_.log(std::string(line));
+    connection_failures_.write({}, {}, line);
 }
 
 std::optional<Response> Service::admit(Incoming& incoming) {
     auto& request = incoming.request;
     if (const auto* id = find_header(request.headers, "X-Request-Id")) request.request_id = sane_request_id(id->value);
     if (request.path == "*") return Response{204, {{"X-Request-Id", request_id_of(request)}}, {}, false};  // OPTIONS *
+    if (const auto method = cors_.preflight_method(request); !method.empty()) {
+        // Without a route it is allowed too, so that the page can read the 404 or 405 of the request itself.
+        const Route* route = router_.find(method, request.path).route;
+        incoming.preflight = true;
+        auto response = cors_.preflight(request, route && route->operation ? route->operation.key_header() : "");
+        response.headers.push_back({"X-Request-Id", request_id_of(request)});
+        return response;
+    }
     auto found = router_.find(request.method, request.path);
     if (found.route == nullptr) {
         if (found.allowed.empty()) return refused("not-found", {}, request);
@@ -119,21 +124,29 @@ std::optional<Response> Service::admit(Incoming& incoming) {
     return std::nullopt;
 }
 
-std::optional<Response> Service::identify_caller(Request& request) const {
+std::optional<Response> Service::identify_caller(const Route& route, Request& request) const {
     if (!options_.principal) return std::nullopt;
+    std::exception_ptr thrown;
     auto found = [&]() -> Result<std::optional<Principal>> {
         try {
             return options_.principal(request);
         } catch (...) {
+            thrown = std::current_exception();
             return Error(ErrorKind::internal, "the check of the caller failed");
         }
     }();
     if (!found) {
         const auto& error = found.error();
         if (error.code() == "forbidden") return refused("forbidden", error.message(), request);
-        if (error.kind() == ErrorKind::internal) return refused("internal", error.message(), request);
-        if (error.kind() != ErrorKind::unavailable && error.kind() != ErrorKind::overloaded)
+        const bool internal = error.kind() == ErrorKind::internal;
+        if (!internal && error.kind() != ErrorKind::unavailable && error.kind() != ErrorKind::overloaded)
             return refused("unauthenticated", error.message(), request);
+        request.request_id = request_id_of(request);  // the same in the log and in the response
+        if (thrown)
+            principal_failures_.write(route_label(route), request.request_id, request, thrown);
+        else
+            principal_failures_.write(route_label(route), request.request_id, error.message());
+        if (internal) return refused("internal", error.message(), request);
         return problem_response(
             {.word = "unavailable", .detail = error.message(), .request_id = request_id_of(request), .retry_after = 1},
             *presentation_);
@@ -146,8 +159,8 @@ std::optional<Response> Service::identify_caller(Request& request) const {
 }
 
 void Service::serve(Incoming incoming, Answered answered) {
-    if (auto refusal = identify_caller(incoming.request)) return answered(std::move(*refusal));
     const auto& route = *incoming.route;
+    if (auto refusal = identify_caller(route, incoming.request)) return answered(std::move(*refusal));
     if (!route.operation) return serve_unprotected(std::move(incoming), std::move(answered));
     Exchange exchange(presentation_);
     auto handler = exchange.wrap(route.handler);
@@ -174,8 +187,10 @@ Response Service::passed(const Route& route, const Request& request) const {
     Response response;
     try {
         Reply reply = route.pass(request);
-        if (reply.status < 200 || reply.status > 599) throw std::logic_error("not a status");
+        if (reply.status < 200 || reply.status > 599)
+            throw std::logic_error("the handler returned the invalid status " + std::to_string(reply.status));
         response = {reply.status, end_to_end(std::move(reply.headers)), std::move(reply.body), false};
+        remove_reserved_headers(response.headers, presentation_->replayed_header);
     } catch (const Rejected& refusal) {
         return problem_response({.word = "rejected",
                                  .detail = refusal.what(),
@@ -183,7 +198,11 @@ Response Service::passed(const Route& route, const Request& request) const {
                                  .request_id = request_id_of(request)},
                                 *presentation_);
     } catch (...) {
-        return refused("handler-failed", "The application failed while it answered.", request);
+        const std::string request_id = request_id_of(request);
+        handler_failures_.write(route_label(route), request_id, request, std::current_exception());
+        return problem_response(
+            {.word = "handler-failed", .detail = "The application failed while it answered.", .request_id = request_id},
+            *presentation_);
     }
     if (find_header(response.headers, "X-Request-Id") == nullptr)
         response.headers.push_back({"X-Request-Id", request_id_of(request)});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "failure_log.hpp"
 #include "handler_pool.hpp"
 #include "nebis/http.hpp"
 #include "router.hpp"
@@ -31,10 +32,11 @@ public:
     std::optional<Response> admit(Incoming& incoming) override;
     void serve(Incoming incoming, Answered answered) override;
     Response refuse(std::string_view word, std::string_view detail) override;
+    void add_cors_headers(std::string_view origin, Response& response) override { cors_.add_headers(origin, response); }
     void log(std::string_view line) override;
 
 private:
-    std::optional<Response> identify_caller(Request& request) const;
+    std::optional<Response> identify_caller(const Route& route, Request& request) const;
     Response refused(std::string_view word, std::string_view detail, const Request& request) const;
     void serve_unprotected(Incoming incoming, Answered answered);
     Response passed(const Route& route, const Request& request) const;
@@ -42,6 +44,11 @@ private:
     Engine engine_;
     ServerOptions options_;
     std::shared_ptr<const Presentation> presentation_;
+    Cors cors_;
+    FailureLog handler_failures_{engine_, observe::Level::error,
+                                 "the handler of an unprotected route threw an exception"};
+    FailureLog principal_failures_{engine_, observe::Level::error, "the principal callback failed"};
+    FailureLog connection_failures_{engine_, observe::Level::warn, "an HTTP connection failed"};
     Router router_;
     HandlerPool pool_;
     std::atomic<bool> stopping_ = false;

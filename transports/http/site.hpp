@@ -19,6 +19,7 @@ struct Incoming {
     Request request;               ///< all but the body once `admit` is called; whole for `serve`
     const Route* route = nullptr;  ///< found by `admit`
     std::size_t body_limit = 0;    ///< set by `admit`
+    bool preflight = false;        ///< `admit` answered a CORS preflight request
     std::stop_token gone;          ///< fires when the client hangs up while its request is in hand
 };
 
@@ -35,6 +36,8 @@ public:
     virtual void serve(Incoming incoming, Answered answered) = 0;
     /// A refusal of the wire's own, by the word of its problem type.
     virtual Response refuse(std::string_view word, std::string_view detail) = 0;
+    /// Adds the CORS headers for a request with this `Origin` (empty: none) to any response but that of a preflight.
+    virtual void add_cors_headers(std::string_view /*origin*/, Response& /*response*/) {}
     virtual void log(std::string_view line) = 0;
 };
 

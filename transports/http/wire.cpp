@@ -134,6 +134,7 @@ struct Wire::State {
 
 Task<> Wire::State::accept() {
     Timer pause(workers.front()->io.get_executor());
+    bool failing = false;
     for (;;) {
         const auto& worker = next_worker();
         auto [code, socket] = co_await acceptor->async_accept(worker->io.get_executor(), step());
@@ -142,6 +143,8 @@ Task<> Wire::State::accept() {
             closed = true;
             co_return;
         }
+        if (code && !failing) site->log("connections cannot be accepted: " + code.message());
+        failing = static_cast<bool>(code);
         if (code) {  // no descriptors left, say: they come back when connections end
             pause.expires_after(std::chrono::milliseconds(50));
             co_await pause.async_wait(step());

@@ -16,3 +16,8 @@ nebis_test(http_race_test
     LINK Nebis::http Nebis::memory Nebis::local nebis_test_http
     LABELS race
     TIMEOUT 120)
+nebis_test(http_adapter_test
+    SOURCES adapter_test.cpp
+    LINK Nebis::http Nebis::memory nebis_test_http
+    LABELS integration
+    TIMEOUT 90)

@@ -94,6 +94,46 @@ asio::awaitable<void> session(tcp::socket socket, const beast::Protected& orders
     }
 }
 
+TEST(HttpBeast, the_read_buffer_bounds_a_chunk_line) {
+    asio::io_context io;
+    tcp::acceptor acceptor(io, {asio::ip::make_address("127.0.0.1"), 0});
+    const std::jthread client([port = acceptor.local_endpoint().port()] {
+        test::HttpClient("127.0.0.1", port)
+            .send("POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n1;x=" + std::string(1 << 20, 'a'));
+    });
+    auto socket = acceptor.accept();
+    auto buffer = beast::read_buffer();
+    bhttp::request<bhttp::string_body> received;
+    boost::system::error_code code;
+    bhttp::read(socket, buffer, received, code);
+    EXPECT_EQ(code, bhttp::error::buffer_overflow);
+}
+
+TEST(HttpBeast, cors_headers_are_added_and_preflights_run_no_handler) {
+    int runs = 0;
+    const auto with_cors = Engine::make({.store = memory::store(),
+                                         .configuration = "nebis.idempotent.http.cors.allowed-origins: ['http://a']",
+                                         .log = test::quiet_log});
+    const beast::Protected orders(with_cors.value(), {.operation = "order", .key = header("X-Key")},
+                                  [&](const Request&) {
+                                      return Reply{201, std::to_string(++runs)};
+                                  });
+    const auto send = [&](bhttp::verb method) {
+        auto given = message(method, "/orders", "");
+        given.set("Origin", "http://a");
+        given.set("X-Key", "k");
+        given.set("Access-Control-Request-Method", "POST");
+        auto answer =
+            orders.async_answer(beast::to_request(std::move(given)).value(), inline_executor(), asio::use_future);
+        return beast::to_message(answer.get(), 11, true);
+    };
+    EXPECT_TRUE(send(bhttp::verb::options)["Access-Control-Allow-Headers"].ends_with("X-Key"));
+    EXPECT_EQ(runs, 0);
+    EXPECT_EQ(send(bhttp::verb::post)["Access-Control-Allow-Origin"], "http://a");
+    EXPECT_EQ(send(bhttp::verb::post)["Access-Control-Allow-Origin"], "http://a");
+    EXPECT_EQ(runs, 1);
+}
+
 TEST(HttpBeast, a_beast_server_of_ones_own_is_idempotent) {
     std::atomic<int> runs = 0;
     const beast::Protected orders(

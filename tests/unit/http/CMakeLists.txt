@@ -4,7 +4,7 @@ nebis_test(http_test
     LABELS unit
     TIMEOUT 20)
 nebis_test(http_wire_test
-    SOURCES wire_test.cpp wire_stop_test.cpp wire_strict_test.cpp
+    SOURCES wire_test.cpp wire_stop_test.cpp wire_strict_test.cpp wire_framing_test.cpp
     LINK nebis_transport_http nebis_test_http
     LABELS unit
     TIMEOUT 30)

@@ -85,9 +85,10 @@ TEST(HttpHead, B087_B088_B089_content_length) {
 
 TEST(HttpHead, B090_transfer_codings) {
     EXPECT_EQ(checked("POST", "/", {{"Host", "a"}, {"Transfer-Encoding", "Chunked"}}), "ok /");
-    for (const auto* value :
-         {"identity", "chunked, identity", "gzip, chunked", ",chunked", "\vchunked", "chunkedchunked", ""})
-        EXPECT_EQ(checked("POST", "/", {{"Host", "a"}, {"Transfer-Encoding", value}}), "not-implemented") << value;
+    for (const auto* value : {"identity", "chunked, identity", "chunked, gzip", "chunked, chunked", ",chunked",
+                              "\vchunked", "chunkedchunked", ""})
+        EXPECT_EQ(checked("POST", "/", {{"Host", "a"}, {"Transfer-Encoding", value}}), "bad-request") << value;
+    EXPECT_EQ(checked("POST", "/", {{"Host", "a"}, {"Transfer-Encoding", "gzip, chunked"}}), "not-implemented");
     EXPECT_EQ(checked("POST", "/", {{"Host", "a"}, {"Transfer-Encoding", "chunked"}, {"Transfer-Encoding", "chunked"}}),
               "bad-request");
     EXPECT_EQ(checked("POST", "/", {{"Host", "a"}, {"Transfer-Encoding", "chunked"}}, 10), "bad-request");

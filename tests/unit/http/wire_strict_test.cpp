@@ -85,9 +85,9 @@ TEST_F(WireStrict, B092_chunk_framing) {
     EXPECT_EQ(chunked("3;a=\"b\"\nabc\r\n0\r\n\r\n"), 400);
     EXPECT_EQ(chunked("3\r\nabcX0\r\n\r\n"), 400);
     EXPECT_EQ(chunked("3\r\nabcd\r\n0\r\n\r\n"), 400);
-    EXPECT_EQ(chunked("3\r\nabc\r\n"), 0);                 // the last chunk never comes: silence, and nothing executed
-    EXPECT_EQ(chunked("3;a=\"b\r\nabc\r\n0\r\n\r\n"), 0);  // the quote never ends
-    EXPECT_EQ(chunked("3\nabc\n0\n\n"), 0);                // the line never ends
+    EXPECT_EQ(chunked("3\r\nabc\r\n"), 0);  // the last chunk never comes: silence, and nothing executed
+    EXPECT_EQ(chunked("3;a=\"b\r\nabc\r\n0\r\n\r\n"), 400);  // the quote never ends
+    EXPECT_EQ(chunked("3\nabc\n0\n\n"), 400);                // bare LFs
 }
 
 TEST_F(WireStrict, B093_trailers_are_dropped) {

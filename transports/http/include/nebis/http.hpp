@@ -99,6 +99,35 @@ Result<Request> request_from(std::string_view method, std::string_view target, u
 /// The problem response for an error, of `request_from` say.
 Response problem_for(const Error& error, const Presentation& presentation, std::string_view request_id = {});
 
+/// Cross-origin requests from browsers, as `http.cors.*` allows them. `Server` and `beast::Protected` use it by
+/// themselves; it is for the other responses of a program's own server. **Threads**: safe.
+class Cors {
+public:
+    Cors(const Engine& engine, const Presentation& presentation);
+
+    bool enabled() const noexcept { return !origins_.empty(); }
+    /// The `Origin` header; empty if there is none.
+    static std::string_view origin_of(const Request& request) noexcept;
+    /// The method that a preflight request asks about. Empty for any other request, and if CORS is off.
+    std::string_view preflight_method(const Request& request) const noexcept;
+    /// The complete response to a preflight request. `key_header` is allowed beside the configured headers.
+    Response preflight(const Request& request, std::string_view key_header = {}) const;
+    /// Replaces the `Access-Control-…` headers of any other response by those for this origin. Does nothing if CORS is
+    /// off.
+    void add_headers(std::string_view origin, Response& response) const;
+
+private:
+    bool allows(std::string_view origin) const;
+
+    std::vector<std::string> origins_;
+    bool any_origin_ = false;
+    bool any_header_ = false;
+    bool credentials_ = false;
+    std::string allowed_headers_;
+    std::string exposed_headers_;
+    std::string max_age_;
+};
+
 /// How a server listens and what it bounds. What is left unset is the configuration's (`http.*`), then the default of
 /// the table of settings.
 struct ServerOptions {
@@ -113,7 +142,8 @@ struct ServerOptions {
     std::optional<std::chrono::milliseconds> read_timeout = {};  ///< header, then body, from its first byte on → 408
     std::optional<std::chrono::milliseconds> idle_timeout = {};  ///< between requests
     std::chrono::milliseconds write_timeout{30'000};
-    std::chrono::milliseconds drain{10'000};  ///< longest wait of `stop`
+    /// The longest that `stop` waits for running requests. Negative: `limits.drain-timeout-millis`.
+    std::chrono::milliseconds drain{-1};
     /// After SIGTERM `run` goes on serving for so long, while `health` says 503, so that load balancers send nobody any
     /// more when the port closes. A second signal ends it.
     std::chrono::milliseconds notice{0};
@@ -125,8 +155,8 @@ struct ServerOptions {
     /// **Errors**: code "forbidden" → 403, `unavailable` → 503, everything else → 401.
     std::function<Result<std::optional<Principal>>(const Request&)> principal = {};
     std::optional<Presentation> presentation = {};  ///< unset: made of the configuration's `http.*`
-    std::function<void(const std::string& line)> log =
-        {};  ///< what the wire refuses without an answer; unset: nothing is said
+    /// Gets a line for each connection that fails without a response. Unset: they go to the engine's log.
+    std::function<void(const std::string& line)> log = {};
 };
 
 namespace detail {

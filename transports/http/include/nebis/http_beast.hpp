@@ -4,9 +4,11 @@
 #include "nebis/asio.hpp"
 #include "nebis/http.hpp"
 
+#include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/message.hpp>
 #include <boost/beast/http/string_body.hpp>
 
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <stop_token>
@@ -16,6 +18,11 @@
 /// For programs that have a Boost.Beast server already: from Beast's request to ours, from our response to Beast's, and
 /// the call between them as an Asio operation. `examples/04_asio_coroutine` is a whole server.
 namespace nebis::http::beast {
+
+/// The buffer to read a connection's requests with. Beast limits the head and the body, but it keeps a chunk line or a
+/// trailer in this buffer until it ends: with a default `flat_buffer`, a client can fill the memory. With this one the
+/// read fails with `error::buffer_overflow`.
+inline boost::beast::flat_buffer read_buffer(std::size_t limit = 64 * 1024) { return boost::beast::flat_buffer(limit); }
 
 /// The strings of this message as a Request; the body moves. **Errors**: as `request_from`.
 template <class Fields>
@@ -52,32 +59,43 @@ public:
         : engine_(std::move(engine)),
           handler_(std::make_shared<const Handler>(detail::handler_of(std::move(handler)))),
           operation_(engine_.operation(policy, *handler_).value()),
-          presentation_(std::make_shared<const Presentation>(std::move(presentation))) {}
+          presentation_(std::make_shared<const Presentation>(std::move(presentation))),
+          cors_(std::make_shared<const Cors>(engine_, *presentation_)) {}
 
     /// Runs the request through the engine; the completion handler gets the Response on its own executor. The handler
-    /// runs on `handlers`. `gone` fires when the client has left: a duplicate that waits then stops waiting.
+    /// runs on `handlers`. `gone` fires when the client has left: a duplicate that waits then stops waiting. With
+    /// `http.cors` set, the response has its CORS headers, and a preflight request is answered without the handler.
     template <class Token>
     auto async_answer(Request request, Executor& handlers, Token&& token, std::stop_token gone = {}) const {
         return boost::asio::async_initiate<Token, void(Response)>(
             [](auto completion, Protected route, Request asked, Executor* on, std::stop_token left) {
                 auto resume = nebis::detail::resumer<decltype(completion), Response>(std::move(completion));
+                if (!route.cors_->preflight_method(asked).empty())
+                    return resume(route.cors_->preflight(asked, route.operation_.key_header()));
+                std::string origin(route.cors_->enabled() ? Cors::origin_of(asked) : std::string_view{});
                 Exchange exchange(route.presentation_);
                 AsyncOptions options{.answers = &inline_executor(), .caller_gone = std::move(left)};
                 route.engine_.run_async(
                     route.operation_, std::move(asked), exchange.wrap(route.handler_), *on, std::move(options),
-                    [exchange, resume](Answer answer) mutable { resume(exchange.respond(std::move(answer))); });
+                    [exchange, resume, cors = route.cors_, origin = std::move(origin)](Answer answer) mutable {
+                        Response response = exchange.respond(std::move(answer));
+                        cors->add_headers(origin, response);
+                        resume(std::move(response));
+                    });
             },
             token, *this, std::move(request), &handlers, std::move(gone));
     }
 
     const Operation& operation() const noexcept { return operation_; }
     const Presentation& presentation() const noexcept { return *presentation_; }
+    const Cors& cors() const noexcept { return *cors_; }
 
 private:
     Engine engine_;
     std::shared_ptr<const Handler> handler_;
     Operation operation_;
     std::shared_ptr<const Presentation> presentation_;
+    std::shared_ptr<const Cors> cors_;
 };
 
 }  // namespace nebis::http::beast

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "failure_log.hpp"
+
+#include "runtime/classify.hpp"
+#include "runtime/core.hpp"
+#include "runtime/credentials.hpp"
+
+#include <new>
+
+namespace nebis::http {
+namespace {
+
+/// Exceptions of parsers and token checks often quote their input.
+void redact(std::string& text, std::string_view secret, std::string_view placeholder) {
+    constexpr std::size_t shortest = 8;  // shorter texts also occur by chance
+    if (secret.size() < shortest) return;
+    for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + placeholder.size()))
+        text.replace(at, secret.size(), placeholder);
+}
+
+void redact_request(std::string& text, const Request& request) {
+    redact(text, request.body, "[body]");
+    for (const Header& header : request.headers) {
+        if (!runtime::holds_credentials(header)) continue;
+        const std::string_view value = header.value;
+        redact(text, value, "[credentials]");
+        redact(text, value.substr(value.find(' ') + 1), "[credentials]");  // without "Bearer "
+    }
+}
+
+}  // namespace
+
+FailureLog::FailureLog(const Engine& engine, observe::Level level, std::string_view message)
+    : engine_(engine), level_(level), message_(message) {}
+
+void FailureLog::write(std::string_view route, std::string_view request_id, std::string_view detail) const noexcept {
+    observe::Event event{
+        .level = level_, .message = message_, .operation = route, .request_id = request_id, .detail = detail};
+    if (limit_.admit(event)) engine_.core()->services()->watch->log->write(event);
+}
+
+void FailureLog::write(std::string_view route, std::string_view request_id, const Request& request,
+                       const std::exception_ptr& failure) const noexcept {
+    observe::Event event{.level = level_, .message = message_, .operation = route, .request_id = request_id};
+    if (!limit_.admit(event)) return;
+    const runtime::Services& services = *engine_.core()->services();
+    runtime::Thrown thrown;
+    try {
+        thrown = runtime::describe(failure);
+        redact_request(thrown.text, request);
+    } catch (const std::bad_alloc&) {
+        thrown.text.clear();
+    }
+    event.error_kind = thrown.type;
+    if (services.settings.log.exception_text) event.detail = thrown.text;
+    services.watch->log->write(event);
+}
+
+}  // namespace nebis::http
