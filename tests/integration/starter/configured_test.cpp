@@ -16,34 +16,36 @@ namespace {
 
 class ConfiguredEngine : public testing::Test {
 protected:
-    /// Opens a new engine with these settings and sends the same request each time.
+    /// Opens a new engine with these settings and sends a request with `key`.
     Answer order(const std::string& settings) {
         std::ofstream(folder.file("nebis.yaml")) << "nebis.idempotent: {" << settings << "}\n";
         const Engine engine = Engine::open(folder.file("nebis.yaml"), {.sets = {}, .use_environment = false}).value();
         const Handler handler([this](const Request&, Execution&) {
             return Response{201, {}, "order " + std::to_string(++runs), false};
         });
-        const Request request{.method = "POST", .path = "/orders", .headers = {{"Idempotency-Key", "k"}}};
+        const Request request{.method = "POST", .path = "/orders", .headers = {{"Idempotency-Key", key}}};
         return engine.run(engine.operation({.operation = "order"}).value(), request, handler);
     }
 
     test::TemporaryFolder folder;
+    std::string key = "k";
     int runs = 0;
 };
 
 TEST_F(ConfiguredEngine, opens_real_servers_by_url) {
     const test::Server postgres("postgres", true);
     const test::Server mariadb("mariadb");
-    const test::Server redis("redis-acl");
-    const std::string lock = "fail-open: false, lock.url: 'redis://app:app%2Dsecret@" + redis.address() + "/0'";
+    const test::Server redis("redis");
+    const test::Server lock_server("redis-acl");
+    const std::string lock = "fail-open: false, lock.url: 'redis://app:app%2Dsecret@" + lock_server.address() + "/0'";
     for (const std::string& url : {"postgres://app@" + postgres.address() + "/postgres?sslmode=prefer",
                                    "mariadb://app:app-secret@" + mariadb.address() + "/app?ssl-mode=DISABLED",
-                                   "valkey://app:app-secret@" + redis.address() + "/1"}) {
+                                   "valkey://" + redis.address() + "/1"}) {
         const std::string store =
             "datasources.primary: {create-schema: TRUE, connect-timeout-millis: 10s, url: '" + url + "'}";
-        const std::string prefix = ", key-prefix: run" + std::to_string(runs);
-        EXPECT_EQ(order(store + prefix + ", " + lock).outcome, Outcome::fresh) << url;
-        EXPECT_EQ(order(store + prefix).outcome, Outcome::replayed) << url;
+        key = "order-" + std::to_string(runs);
+        EXPECT_EQ(order(store + ", " + lock).outcome, Outcome::fresh) << url;
+        EXPECT_EQ(order(store).outcome, Outcome::replayed) << url;
     }
     EXPECT_EQ(runs, 3);
 }
