@@ -157,4 +157,16 @@ TEST(MysqlCluster, atomic_commits_once_in_a_group_and_is_refused_on_galera) {
     EXPECT_EQ(ForeignMysql(node(0)).run("SELECT COUNT(*) FROM effects"), std::to_string(keys));
 }
 
+// This test is the last one, because it leaves the cluster with one node.
+TEST(MysqlCluster, a_node_that_has_left_is_refused_and_the_next_address_is_used) {
+    const std::string table = replicated_table();
+    ForeignMysql(node(1)).run(group_replication() ? "STOP GROUP_REPLICATION" : "SET GLOBAL wsrep_cluster_address=''");
+    auto options = options_of_node(1);
+    const auto refused = mysql::store(options, table)->verify(soon());
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code(), group_replication() ? "mysql-readonly" : "mysql-cluster");
+    options.addresses.push_back(node(0));
+    EXPECT_EQ(Table(options, table).begin("k").value().kind, BeginOutcome::Kind::acquired);
+}
+
 }  // namespace
