@@ -31,6 +31,7 @@ std::int64_t millis_until(Deadline deadline) {
 }  // namespace
 
 Connection::~Connection() {
+    if (inherited()) return;
     // A farewell to a server that doesn't read would wait for it.
     if (spent_) ::shutdown(static_cast<int>(mysql_get_socket(handle_)), SHUT_RDWR);
     mysql_close(handle_);
@@ -238,7 +239,7 @@ bool Connection::take_back() noexcept {
 }
 
 bool Connection::usable() noexcept {
-    if (spent_) return false;
+    if (spent_ || inherited()) return false;
     // Nothing comes unasked but a farewell or the end of the stream.
     pollfd one{static_cast<int>(mysql_get_socket(handle_)), POLLIN, 0};
     return ::poll(&one, 1, 0) == 0;

@@ -5,6 +5,7 @@
 #include "codec.hpp"
 #include "nebis/mysql.hpp"
 #include "opening.hpp"
+#include "runtime/fork.hpp"
 #include "script.hpp"
 
 #include <span>
@@ -81,7 +82,11 @@ private:
     Result<void> exchange(std::string_view sql, Answers& answers, Deadline deadline);
     Error fault();
 
+    /// In a forked child the socket belongs to the parent, so the child must neither use nor close it.
+    bool inherited() const noexcept { return runtime::process_generation() != generation_; }
+
     MYSQL* handle_;
+    unsigned generation_ = runtime::process_generation();
     BodyWatch watch_;
     std::size_t longest_ = 0;  ///< packet that the server takes
     std::vector<std::string> resets_;

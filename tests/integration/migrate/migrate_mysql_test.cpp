@@ -41,7 +41,7 @@ protected:
         database_ = "world_" + std::to_string(++number);
         foreign_.run("CREATE DATABASE " + database_ + " CHARACTER SET utf8mb4");
         foreign_.run("USE " + database_);
-        foreign_.run("GRANT SELECT, INSERT, UPDATE, DELETE ON " + database_ + ".* TO nebis");
+        foreign_.run("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE ON " + database_ + ".* TO nebis");
         foreign_.run("GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, ALTER, DROP, INDEX, TRIGGER, LOCK TABLES ON " +
                      database_ + ".* TO app");
         std::ofstream(folder_.file("nebis.yaml"))

@@ -4,8 +4,11 @@
 
 #include <gmock/gmock.h>
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <future>
-#include <tuple>
+#include <thread>
 
 // `atomic` with the users, tables and handlers that applications have.
 namespace {
@@ -64,6 +67,7 @@ TEST_P(MysqlAtomicSetup, an_incomplete_rollback_is_unknown_until_it_is_settled) 
         ASSERT_TRUE(first.failure);
         EXPECT_THAT([&] { std::rethrow_exception(first.failure); },
                     testing::ThrowsMessage<OutcomeUnknown>(HasSubstr("MyISAM table app.journal")));
+        EXPECT_THAT(orders.log(), HasSubstr("MyISAM table app.journal"));
         EXPECT_EQ(orders.record(ending).status, RecordStatus::unknown);
         const Answer retry = orders.run(ending, handler);
         EXPECT_FALSE(retry.handler_ran);
@@ -159,6 +163,33 @@ TEST_P(MysqlAtomicSetup, a_handler_past_the_maximum_lease_gets_an_error_that_nam
 
 INSTANTIATE_TEST_SUITE_P(Claim, MysqlAtomicSetup, testing::Values("before", "inside"),
                          [](const auto& claim) { return std::string(claim.param); });
+
+TEST(MysqlDatabase, a_forked_child_does_not_use_or_close_the_parents_connection) {
+    const auto runner = mysql::runner(mysql::Database(server().options()));
+    const auto connection_id = [&] {
+        unsigned long id = 0;
+        AtomicClaim claim;
+        claim.unprotected = true;
+        Execution execution = attempt_at("k", 1);
+        const auto body = [&](void* transaction) {
+            id = mysql_thread_id(static_cast<MYSQL*>(transaction));
+            return Response{};
+        };
+        runner->run(claim, execution, body, soon());
+        return id;
+    };
+    const unsigned long parents = connection_id();
+    ASSERT_NE(parents, 0U);
+    const pid_t child = ::fork();
+    if (child == 0) {
+        const unsigned long own = connection_id();  // the pool drops the inherited connection here
+        ::_exit(own == 0 || own == parents ? 1 : 0);
+    }
+    int status = -1;
+    ASSERT_EQ(::waitpid(child, &status, 0), child);
+    EXPECT_EQ(status, 0);
+    EXPECT_EQ(connection_id(), parents);
+}
 
 TEST(MysqlDatabase, is_opened_from_a_data_source_of_the_engine) {
     const MysqlService service(server().address(), RecordTable::fresh_name());

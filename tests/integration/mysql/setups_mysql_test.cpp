@@ -222,13 +222,15 @@ TEST_F(MysqlPacket, finish_in_leaves_a_tombstone_for_a_large_body_or_header) {
 
 TEST_F(MysqlPacket, a_large_request_with_a_large_answer_runs_once_in_every_mode) {
     const std::string request = "\"" + too_large_.body + "\"";
-    const std::string sealed = "seal: {keys: {k1: {secret: Zr4uN8eW1qK6xV3mG9tY2bC7hJ5pL0dFQm7vX2kP}}},";
+    const std::string sealed =
+        "seal: {required: true, keys: {k1: {secret: Zr4uN8eW1qK6xV3mG9tY2bC7hJ5pL0dFQm7vX2kP}}},";
     for (const std::string mode : {"execute", "atomic, claim: before", "atomic, claim: inside"})
         for (const std::string& sealing : {std::string(), sealed}) {
             SCOPED_TRACE(mode + " " + sealing);
             const MysqlService service(
                 server().address(), RecordTable::fresh_name(),
                 "mode: " + mode + ", store-request: true, max-response-bytes: 1048576, " + sealing);
+            EXPECT_THAT(service.log(), HasSubstr("max_allowed_packet"));
             int runs = 0;
             const auto answer = [&](auto&&...) { return ++runs, too_large_; };
             const Handler handler =
