@@ -42,7 +42,7 @@ function(nebis_core)
     target_link_libraries(nebis_core PRIVATE $<BUILD_INTERFACE:nebis_flags> ${libraries}
                                      PUBLIC Boost::json Threads::Threads)
     nebis_install_component_(core nebis_core "${Nebis_SOURCE_DIR}/include" ""
-                             "Threads;Boost 1.81 CONFIG COMPONENTS json;OpenSSL;ZLIB;yaml-cpp CONFIG;prometheus-cpp CONFIG")
+                             "Threads;Boost 1.81 CONFIG COMPONENTS json;OpenSSL;ZLIB;EXPAT;yaml-cpp CONFIG;prometheus-cpp CONFIG")
 endfunction()
 
 # nebis_driver(<name> EXPORT <component> SOURCES <cpp>... [LINK <library>...] [PRIVATE_LINK <library>...]

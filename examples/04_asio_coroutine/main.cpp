@@ -28,7 +28,7 @@ using asio::ip::tcp;
 asio::awaitable<void> serve(tcp::socket socket, const nebis::http::beast::Protected& orders,
                             nebis::Executor& handlers) {
     boost::beast::tcp_stream stream(std::move(socket));
-    boost::beast::flat_buffer buffer;
+    auto buffer = nebis::http::beast::read_buffer();
     for (bool keep_alive = true; keep_alive;) {
         stream.expires_after(std::chrono::seconds(30));
         bhttp::request<bhttp::string_body> received;

@@ -16,7 +16,7 @@ inline nebis::http::Reply json_reply(int status, const boost::json::value& value
 
 /// The body as a JSON object. **Errors**: throws `nebis::Rejected`.
 inline boost::json::object json_body(const nebis::Request& request) {
-    boost::json::error_code code;
+    boost::system::error_code code;
     boost::json::value value = boost::json::parse(request.body, code);
     if (code || !value.is_object()) throw nebis::Rejected("the body must be a JSON object", 400);
     return std::move(value.as_object());

@@ -16,17 +16,27 @@
 
 /// Results to bytes and back, and arguments to JSON.
 ///
-/// `Codec<T>` keeps a handler's result in the record and gives it to duplicates; `JsonOf<T>` writes an argument into
-/// the canonical request. Text, bytes, arithmetic types, bool, enumerations, `optional`, `vector` and `map<string, …>`
-/// of them are here; described structs come with `nebis/describe.hpp`; for anything else specialise both. Bytes are a
-/// result only. **Threads**: stateless.
+/// `Codec<T>` stores a handler's result in the record and gives it to duplicates; `JsonOf<T>` writes an argument into
+/// the canonical request. Both exist for strings, numbers, bool, enumerations, `optional`, `variant`, `pair`, `tuple`,
+/// `array`, the standard containers, `duration` and `time_point`. Described structs come with `nebis/describe.hpp`. For
+/// any other type, specialise both. **Threads**: stateless.
 namespace nebis {
 
-template <class T, class Enable = void>
-struct Codec;  // static std::string encode(const T&); static Result<T> decode(std::string_view);
+namespace detail {
+// Specialised in nebis/detail/standard_codecs.hpp.
+template <class T>
+struct StandardCodec {};
+template <class T>
+struct StandardJson {};
+}  // namespace detail
 
+/// `static std::string encode(const T&); static Result<T> decode(std::string_view);`
 template <class T, class Enable = void>
-struct JsonOf;  // static void write(std::string& out, const T&);
+struct Codec : detail::StandardCodec<T> {};
+
+/// `static void write(std::string& out, const T&);` Values that differ must get different JSON.
+template <class T, class Enable = void>
+struct JsonOf : detail::StandardJson<T> {};
 
 template <class T>
 concept Encodable = requires(const T& value, std::string_view bytes) {
@@ -71,9 +81,23 @@ struct Codec<bool> {
 
 namespace detail {
 
+/// The compiler's extended floating-point types are not among them.
+template <class T>
+concept Number = (std::is_integral_v<T> && !std::is_same_v<T, bool>) || std::is_same_v<T, float> ||
+                 std::is_same_v<T, double> || std::is_same_v<T, long double>;
+
+#ifdef __SIZEOF_INT128__
+__extension__ using Int128 = __int128;
+__extension__ using Uint128 = unsigned __int128;
+std::string number_text(Int128 value);
+std::string number_text(Uint128 value);
+bool read_number(std::string_view text, Int128& value);
+bool read_number(std::string_view text, Uint128& value);
+#endif
+
 /// The type that a number is written and read as: `float` by itself, since its shortest text is its own.
 template <class T>
-using Widest = std::conditional_t<std::is_floating_point_v<T>, T,
+using Widest = std::conditional_t<std::is_floating_point_v<T> || (sizeof(T) > sizeof(long long)), T,
                                   std::conditional_t<std::is_signed_v<T>, long long, unsigned long long>>;
 std::string number_text(long long value);
 std::string number_text(unsigned long long value);
@@ -90,9 +114,9 @@ Error no_number();
 
 }  // namespace detail
 
-/// Decimal text; floating point in the shortest form that reads back to the same value.
+/// Decimal text; floating point in the shortest form that reads back to the same bits.
 template <class T>
-struct Codec<T, std::enable_if_t<std::is_arithmetic_v<T> && !std::is_same_v<T, bool>>> {
+struct Codec<T, std::enable_if_t<detail::Number<T>>> {
     static std::string encode(T value) { return detail::number_text(static_cast<detail::Widest<T>>(value)); }
     static Result<T> decode(std::string_view bytes) {
         detail::Widest<T> wide{};
@@ -188,6 +212,39 @@ struct Codec<std::map<std::string, T, Compare>, std::enable_if_t<Encodable<T>>> 
 
 // ---- arguments as JSON
 
+namespace detail {
+
+/// What this thread has found while it writes a call's arguments. It cannot be a parameter, because users' `JsonOf`
+/// specialisations call ours.
+struct JsonState {
+    bool previous_form = false;  ///< write the arguments as release 0.1.0 did, to find its records
+    bool forms_differ = false;
+    bool partial = false;  ///< see Request::partial_arguments
+};
+JsonState& json_state() noexcept;
+
+/// Called where release 0.1.0 wrote other JSON. False if that older form is wanted.
+inline bool use_current_form() noexcept {
+    JsonState& state = json_state();
+    state.forms_differ = true;
+    return !state.previous_form;
+}
+
+/// Called after an optional's value was written at `start`. Wraps a value that would look like an empty optional.
+void mark_engaged(std::string& out, std::size_t start);
+bool looks_empty(std::string_view json) noexcept;
+
+template <class T>
+void write_json(std::string& out, const T& value) {
+    static_assert(
+        JsonWritable<T>,
+        "nebis: an argument of this wrapped function can't be written as JSON; include nebis/describe.hpp and "
+        "BOOST_DESCRIBE_STRUCT its type and the types inside it, or specialise nebis::JsonOf");
+    if constexpr (JsonWritable<T>) JsonOf<T>::write(out, value);
+}
+
+}  // namespace detail
+
 template <>
 struct JsonOf<std::string_view> {
     static void write(std::string& out, std::string_view text);
@@ -195,7 +252,15 @@ struct JsonOf<std::string_view> {
 template <>
 struct JsonOf<std::string> : JsonOf<std::string_view> {};
 template <>
-struct JsonOf<const char*> : JsonOf<std::string_view> {};
+struct JsonOf<const char*> {
+    static void write(std::string& out, std::string_view text) { JsonOf<std::string_view>::write(out, text); }
+    static void write(std::string& out, const char* text) {
+        if (text != nullptr)
+            JsonOf<std::string_view>::write(out, text);
+        else
+            out += "null";
+    }
+};
 
 template <>
 struct JsonOf<bool> {
@@ -203,13 +268,16 @@ struct JsonOf<bool> {
 };
 
 template <class T>
-struct JsonOf<T, std::enable_if_t<std::is_arithmetic_v<T> && !std::is_same_v<T, bool>>> {
+struct JsonOf<T, std::enable_if_t<detail::Number<T>>> {
     static void write(std::string& out, T value) {
         if constexpr (std::is_floating_point_v<T>) {
             if (value != value || value - value != 0) {  // not finite: JSON has no number for it
                 JsonOf<std::string_view>::write(out, value != value ? "NaN" : (value > 0 ? "Infinity" : "-Infinity"));
                 return;
             }
+        } else if constexpr (sizeof(T) > sizeof(long long)) {
+            const auto low = static_cast<std::conditional_t<std::is_signed_v<T>, long long, unsigned long long>>(value);
+            if (low != value && !detail::use_current_form()) value = low;
         }
         out += Codec<T>::encode(value);
     }
@@ -223,10 +291,14 @@ struct JsonOf<T, std::enable_if_t<std::is_enum_v<T>>> {
 template <class T>
 struct JsonOf<std::optional<T>> {
     static void write(std::string& out, const std::optional<T>& value) {
-        if (value)
-            JsonOf<T>::write(out, *value);
-        else
+        if (!value) {
             out += "null";
+            return;
+        }
+        const std::size_t start = out.size();
+        detail::write_json<T>(out, *value);
+        if (detail::looks_empty(std::string_view(out).substr(start)) && detail::use_current_form())
+            detail::mark_engaged(out, start);
     }
 };
 
@@ -237,7 +309,7 @@ struct JsonOf<std::vector<T>> {
         bool first = true;
         for (const auto& value : values) {
             if (!std::exchange(first, false)) out.push_back(',');
-            JsonOf<T>::write(out, value);
+            detail::write_json<T>(out, value);
         }
         out.push_back(']');
     }
@@ -252,7 +324,7 @@ struct JsonOf<std::map<std::string, T, Compare>> {
             if (!std::exchange(first, false)) out.push_back(',');
             JsonOf<std::string_view>::write(out, name);
             out.push_back(':');
-            JsonOf<T>::write(out, value);
+            detail::write_json<T>(out, value);
         }
         out.push_back('}');
     }
@@ -274,3 +346,5 @@ struct DefaultAnswer<std::optional<T>> {
 };
 
 }  // namespace nebis
+
+#include "nebis/detail/standard_codecs.hpp"  // IWYU pragma: export

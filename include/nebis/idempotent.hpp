@@ -2,9 +2,11 @@
 #pragma once
 
 #include "nebis/codec.hpp"
+#include "nebis/detail/outputs.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/standard.hpp"
 
+#include <array>
 #include <coroutine>
 #include <cstddef>
 #include <exception>
@@ -32,9 +34,6 @@ ArgNames args(Text&&... names) {
 
 namespace detail {
 
-template <class... Args>
-struct Pack {};
-
 /// What a call operator takes and gives.
 template <class F>
 struct Method;
@@ -49,6 +48,10 @@ template <class C, class R, class... A>
 struct Method<R (C::*)(A...) noexcept> : Method<R (C::*)(A...)> {};
 template <class C, class R, class... A>
 struct Method<R (C::*)(A...) const noexcept> : Method<R (C::*)(A...)> {};
+template <class C, class R, class... A, bool Noexcept>
+struct Method<R (C::*)(A...)& noexcept(Noexcept)> : Method<R (C::*)(A...)> {};
+template <class C, class R, class... A, bool Noexcept>
+struct Method<R (C::*)(A...) const& noexcept(Noexcept)> : Method<R (C::*)(A...)> {};
 
 template <class F>
 struct Signature {
@@ -125,29 +128,60 @@ struct Wrapped<Atomic<Tx, Fn>> {
 
 template <class T>
 void write_member(std::string& out, const std::string& name, const T& value) {
-    static_assert(
-        JsonWritable<T>,
-        "nebis: an argument of this wrapped function can't be written as JSON. Include nebis/describe.hpp and "
-        "BOOST_DESCRIBE_STRUCT its type, or specialise nebis::JsonOf for it");
     if (out.size() > 1) out.push_back(',');
     JsonOf<std::string_view>::write(out, name);
     out.push_back(':');
-    JsonOf<T>::write(out, value);
+    write_json(out, value);
 }
 
+// `Engine::idempotent` reports a result without a Codec; these two add no further errors.
 template <class R>
-Response encode_result(const R& value) {
-    return Response{200, {}, Codec<R>::encode(value), false};
+std::string encode_result([[maybe_unused]] const R& value) {
+    if constexpr (Encodable<R>)
+        return Codec<R>::encode(value);
+    else
+        return {};
+}
+template <class R>
+Result<R> decode_result([[maybe_unused]] std::string_view bytes) {
+    if constexpr (Encodable<R>)
+        return Codec<R>::decode(bytes);
+    else
+        return Error(ErrorKind::unsupported, "no Codec");
 }
 
-/// What a callable returned and its codec couldn't write. The effect has happened all the same: the call's own caller
-/// gets the value, duplicates learn that it is done.
+/// An argument of a call that runs later. A view of text gets its own copy of that text.
+template <class T>
+struct KeptArgument {
+    explicit KeptArgument(const T& given) : value(given) {}
+    T& get() noexcept { return value; }
+    T value;
+};
+template <class T>
+requires std::is_same_v<T, std::string_view> || std::is_same_v<T, const char*>
+struct KeptArgument<T> {
+    explicit KeptArgument(T given) {
+        if constexpr (std::is_pointer_v<T>)
+            if (given == nullptr) return;
+        text.emplace(given);
+    }
+    T& get() noexcept {
+        if constexpr (std::is_pointer_v<T>)
+            return view = text ? text->c_str() : nullptr;
+        else
+            return view = *text;
+    }
+    std::optional<std::string> text;
+    T view{};
+};
+
+/// What the callable returned. Its own caller gets this very object; only duplicates get a decoded one.
 template <class R>
-struct Unwritten {
+struct Returned {
     std::optional<R> value;
 };
 template <>
-struct Unwritten<void> {};
+struct Returned<void> {};
 
 }  // namespace detail
 
@@ -175,6 +209,8 @@ class Idempotent;
 /// alive.
 template <class Fn, class R, class... A>
 class Idempotent<Fn, R, detail::Pack<A...>> {
+    using Kept = std::tuple<detail::KeptArgument<std::decay_t<A>>...>;
+
 public:
     Idempotent(Engine engine, Operation operation, ArgNames names, Fn fn)
         : engine_(std::move(engine)),
@@ -186,25 +222,22 @@ public:
     R operator()(A... args) const {
         Own own;
         Answer answer = engine_.run(operation_, request(args...), handler(own, args...));
-        if constexpr (std::is_void_v<R>) {
-            if (!has_value(answer)) throw_for(answer);
-        } else {
-            return value_of(answer, own);
-        }
+        return unwrap(called(std::move(answer), own, args...));
     }
 
     /// The blocking shape without exceptions: the value if there is one, and the whole answer.
     Called<R> call(A... args) const {
         Own own;
         Answer answer = engine_.run(operation_, request(args...), handler(own, args...));
-        return called(std::move(answer), own);
+        return called(std::move(answer), own, args...);
     }
 
-    /// The callback shape: returns at once; the callable and `done(Called<R>)` run on `executor`. Arguments are copied.
+    /// The callback shape: returns at once; the callable and `done(Called<R>)` run on `executor`. Arguments are copied,
+    /// so what the callable writes to a parameter `T&` does not reach the caller.
     template <class Done>
     void async(Executor& executor, Done done, A... args) const {
-        auto kept = std::make_shared<std::tuple<std::decay_t<A>...>>(args...);
-        Request asked = std::apply([this](auto&... kept_args) { return request(kept_args...); }, *kept);
+        auto kept = std::make_shared<Kept>(args...);
+        Request asked = request(args...);
         auto own = std::make_shared<Own>();
         auto self = *this;
         engine_.run_async(operation_, std::move(asked), self.kept_handler(own, kept), executor,
@@ -227,7 +260,7 @@ public:
                             called_.emplace(std::move(called));
                             waiting.resume();
                         },
-                        args...);
+                        static_cast<A>(args.get())...);
                 },
                 args_);
         }
@@ -235,16 +268,14 @@ public:
 
     private:
         friend class Idempotent;
-        Awaitable(Idempotent self, Executor& executor, std::tuple<std::decay_t<A>...> args)
+        Awaitable(Idempotent self, Executor& executor, Kept args)
             : self_(std::move(self)), executor_(&executor), args_(std::move(args)) {}
         Idempotent self_;
         Executor* executor_;
-        std::tuple<std::decay_t<A>...> args_;
+        Kept args_;
         std::optional<Called<R>> called_;
     };
-    Awaitable awaitable(Executor& executor, A... args) const {
-        return Awaitable(*this, executor, std::tuple<std::decay_t<A>...>(args...));
-    }
+    Awaitable awaitable(Executor& executor, A... args) const { return Awaitable(*this, executor, Kept(args...)); }
 
     /// S49: many calls begun and finished together, an outcome for each, in order.
     std::vector<Called<R>> batch(const std::vector<std::tuple<std::decay_t<A>...>>& calls) const {
@@ -279,16 +310,32 @@ public:
     Request request(const std::decay_t<A>&... args) const {
         Request made;
         made.arguments = true;
-        made.body = "{";
-        std::size_t i = 0;
-        (detail::write_member(made.body, names_->names[i++], args), ...);
-        made.body.push_back('}');
+        detail::JsonState& state = detail::json_state();
+        state = {};
+        made.body = json_of(args...);
+        made.partial_arguments = state.partial;
+        if (state.forms_differ) {
+            struct Reset {
+                ~Reset() { detail::json_state() = {}; }
+            } const reset;
+            state.previous_form = true;
+            made.previous_body = json_of(args...);
+        }
         return made;
     }
 
 private:
     using Wrapped = detail::Wrapped<Fn>;
-    using Own = detail::Unwritten<R>;
+    using Own = detail::Returned<R>;
+    static constexpr bool has_outputs = (detail::OutputParameter<A> || ...);
+
+    std::string json_of(const std::decay_t<A>&... args) const {
+        std::string json = "{";
+        [[maybe_unused]] std::size_t i = 0;
+        (detail::write_member(json, names_->names[i++], args), ...);
+        json.push_back('}');
+        return json;
+    }
 
     static bool has_value(const Answer& answer) {
         return !answer.rejected && !answer.failure &&
@@ -299,21 +346,18 @@ private:
                answer.outcome == Outcome::outcome_unknown;
     }
 
-    R value_of(Answer& answer, Own& own) const {
-        auto result = called(std::move(answer), own);
-        if (!result.value) throw_for(result.answer);
-        return std::move(*result.value);
-    }
-
     /// What a codec throws, or a lack of memory, is an answer too: thrown on, it would leave a caller of the callback
     /// and coroutine shapes without any. Texts this short need no memory.
-    Called<R> called(Answer answer, Own& own) const {
+    /// `args`: the caller's own, to receive what the first call wrote to them; none if they were copied.
+    template <class... Given>
+    Called<R> called(Answer answer, Own& own, Given&... args) const {
         Called<R> result;
         const auto unreadable = [&answer](Outcome outcome, ErrorKind kind, const char* why) {
             answer.outcome = outcome;
             answer.error = Error(kind, why);
         };
         try {
+            if constexpr (has_outputs && sizeof...(Given) > 0) replay_outputs(answer, args...);
             read(answer, own, result);
         } catch (const std::bad_alloc&) {
             unreadable(Outcome::unavailable, ErrorKind::overloaded, "out of memory");
@@ -324,24 +368,40 @@ private:
         return result;
     }
 
-    void read(Answer& answer, Own& own, Called<R>& result) const {
-        (void)own;
+    static void refuse(Answer& answer, Error error) {
+        answer.outcome = Outcome::refused;
+        answer.error = std::move(error);
+    }
+    static Error not_stored() {
+        return Error(ErrorKind::unsupported, "done before, but the result could not be kept")
+            .with_code("done-not-stored");
+    }
+
+    template <class... Given>
+    void replay_outputs(Answer& answer, Given&... args) const {
+        const Response& response = answer.response;
+        if (answer.outcome != Outcome::replayed || answer.rejected || response.status != detail::status_with_outputs)
+            return;
+        if (response.tombstone) return refuse(answer, not_stored());
+        std::size_t i = 0;
+        std::optional<Error> error;
+        (void)((error = detail::replay_output<A>(response, names_->names[i++], args)) || ...);
+        if (error) refuse(answer, *std::move(error));
+    }
+
+    void read(Answer& answer, [[maybe_unused]] Own& own, Called<R>& result) const {
         const bool give = refused_duplicate(answer) && operation_.on_duplicate() == OnDuplicate::give;
         if constexpr (std::is_void_v<R>) {
             result.done = has_value(answer) || give;
         } else if (has_value(answer) || (give && answer.produced)) {
-            if (answer.outcome == Outcome::fresh && own.value) {
-                result.value = std::move(own.value);
-            } else if (answer.response.tombstone) {
-                answer.outcome = Outcome::refused;
-                answer.error = Error(ErrorKind::unsupported, "done before, but the result could not be kept")
-                                   .with_code("done-not-stored");
-            } else if (auto decoded = Codec<R>::decode(answer.response.body)) {
+            if (answer.outcome == Outcome::fresh && own.value)
+                result.value.emplace(std::move(*own.value));
+            else if (answer.response.tombstone)
+                refuse(answer, not_stored());
+            else if (auto decoded = detail::decode_result<R>(detail::result_bytes(answer.response)))
                 result.value.emplace(std::move(*decoded));
-            } else {
-                answer.outcome = Outcome::refused;
-                answer.error = decoded.error();
-            }
+            else
+                refuse(answer, std::move(decoded).error());
         } else if (give) {
             if constexpr (HasDefaultAnswer<R>) result.value.emplace(DefaultAnswer<R>::make(answer.message));
         }
@@ -350,13 +410,14 @@ private:
     /// `args`: ours, and used once; so a parameter `T&&` gets them moved.
     template <class... Given>
     Response invoke(Execution& execution, void* transaction, Own& own, Given&... args) const {
+        OutputStates before;
+        if constexpr (has_outputs) before = {state_before<A>(args)...};
         auto call = [&](auto&... filled) -> Response {
-            if constexpr (std::is_void_v<R>) {
+            if constexpr (std::is_void_v<R>)
                 body()(static_cast<A>(args)..., filled...);
-                return Response{200, {}, {}, false};
-            } else {
-                return keep(body()(static_cast<A>(args)..., filled...), own);
-            }
+            else
+                own.value.emplace(body()(static_cast<A>(args)..., filled...));
+            return encode(own, before, args...);
         };
         (void)transaction;
         if constexpr (Wrapped::atomic) {
@@ -372,18 +433,35 @@ private:
                 return call();
         }
     }
-    /// A codec that throws after the effect must not look like a handler that failed: that could run it again. Inside a
-    /// transaction that isn't committed yet it is one, and takes the effect back.
-    Response keep(std::type_identity_t<std::conditional_t<std::is_void_v<R>, int, R>> result, Own& own) const {
-        if constexpr (!std::is_void_v<R>) {
-            try {
-                return detail::encode_result<R>(result);
-            } catch (...) {
-                if (Wrapped::atomic || operation_.mode() == Mode::hooked) throw;
-                own.value.emplace(std::move(result));
-            }
+
+    using OutputStates = std::array<std::string, has_outputs ? sizeof...(A) : 0>;
+    /// An output argument may start with a value that its codec refuses; it then counts as changed.
+    template <class Parameter, class Given>
+    static std::string state_before(const Given& argument) {
+        try {
+            return detail::output_state<Parameter>(argument);
+        } catch (const std::exception&) {
+            return "unknown";
         }
-        return Response{200, {}, {}, true};
+    }
+
+    /// A codec that throws after the effect must not look like a handler that failed, which could run again. Inside an
+    /// uncommitted transaction it is such a failure, and rolls the effect back.
+    template <class... Given>
+    Response encode([[maybe_unused]] const Own& own, [[maybe_unused]] const OutputStates& before,
+                    [[maybe_unused]] const Given&... args) const {
+        try {
+            Response response{200, {}, {}, false};
+            if constexpr (!std::is_void_v<R>) response.body = detail::encode_result(*own.value);
+            if constexpr (has_outputs) {
+                std::size_t i = 0;
+                ((detail::store_output<A>(response, names_->names[i], before[i], args), ++i), ...);
+            }
+            return response;
+        } catch (...) {
+            if (Wrapped::atomic || operation_.mode() == Mode::hooked) throw;
+        }
+        return Response{has_outputs ? detail::status_with_outputs : 200, {}, {}, true};
     }
     auto& body() const {
         if constexpr (Wrapped::atomic)
@@ -413,9 +491,10 @@ private:
         });
     }
 
-    Handler kept_handler(std::shared_ptr<Own> own, std::shared_ptr<std::tuple<std::decay_t<A>...>> kept) const {
+    Handler kept_handler(std::shared_ptr<Own> own, std::shared_ptr<Kept> kept) const {
         return bound([self = *this, own, kept](void* transaction, Execution& execution) {
-            return std::apply([&](auto&... args) { return self.invoke(execution, transaction, *own, args...); }, *kept);
+            return std::apply([&](auto&... args) { return self.invoke(execution, transaction, *own, args.get()...); },
+                              *kept);
         });
     }
 
@@ -434,16 +513,22 @@ template <class Names, class Fn>
 auto Engine::idempotent(Policy policy, Names names, Fn fn) const {
     using Wrapped = detail::Wrapped<Fn>;
     using R = std::decay_t<typename Wrapped::Sig::Result>;
-    static_assert(
-        std::is_void_v<R> || Encodable<R>,
-        "nebis: no Codec for the return type of this function, so its result can't be kept for duplicates. Include "
-        "nebis/describe.hpp and BOOST_DESCRIBE_STRUCT the type, or specialise nebis::Codec for it");
+    static_assert(std::is_void_v<R> || Encodable<R>,
+                  "nebis: no Codec for the return type of this function; include nebis/describe.hpp and "
+                  "BOOST_DESCRIBE_STRUCT it and the types inside it (each needs a default constructor and assignable "
+                  "members that own their data), or specialise nebis::Codec");
     auto count = []<class... A>(detail::Pack<A...>) { return sizeof...(A); }(typename Wrapped::Args{});
     if (names.names.size() != count)
         throw IdempotentException(
             Error(ErrorKind::misconfigured, "nebis::args names " + std::to_string(names.names.size()) +
                                                 " arguments, but the wrapped function of operation '" +
                                                 policy.operation + "' takes " + std::to_string(count)));
+    for (std::size_t i = 0; i < count; ++i)
+        for (std::size_t j = 0; j < i; ++j)
+            if (names.names[i] == names.names[j])
+                throw IdempotentException(Error(
+                    ErrorKind::misconfigured,
+                    "nebis::args has the name '" + names.names[i] + "' twice in operation '" + policy.operation + "'"));
     const TransactionRunner* runner = nullptr;
     if constexpr (Wrapped::atomic) runner = fn.runner.get();
     Operation operation = this->operation(policy, runner, names).value();

@@ -9,4 +9,5 @@
 #include "nebis/execution.hpp"  // IWYU pragma: export
 #include "nebis/extend.hpp"     // IWYU pragma: export
 #include "nebis/policy.hpp"     // IWYU pragma: export
+#include "nebis/refusals.hpp"   // IWYU pragma: export
 #include "nebis/request.hpp"    // IWYU pragma: export

@@ -36,6 +36,10 @@ struct Request {
     bool arguments = false;               ///< body is the JSON object of a function call's arguments
     std::vector<Header> parameters = {};  ///< of the route's template, decoded: "id" of /orders/{id}; the path says the
                                           ///< same to the request hash
+    /// Set by the function wrapper: `body` as release 0.1.0 wrote it, if that differs. It finds that release's records.
+    std::string previous_body = {};
+    /// Set by the function wrapper: an argument is a derived object whose own members are missing from `body`.
+    bool partial_arguments = false;
 
     /// The route parameter of that name; empty when the route has none such.
     std::string_view parameter(std::string_view name) const noexcept {
@@ -50,7 +54,7 @@ struct Request {
 
     /// The scalar at a JSON pointer ("/bizSeqNo") of the body as text: strings unescaped, numbers as their canonical
     /// decimal text, true and false as such. **Errors**: `rejected_input` naming the pointer when absent, null, object,
-    /// array, or the body isn't JSON.
+    /// array, or the body is not JSON, XML, a form or multipart.
     Result<std::string> text(std::string_view json_pointer) const;
 };
 

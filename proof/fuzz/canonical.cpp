@@ -22,6 +22,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     Request request{.method = "POST", .path = "/x", .content_type = types[data[0] % types.size()]};
     request.body.assign(reinterpret_cast<const char*>(data) + 1, size - 1);
     request.arguments = (data[0] & 4) != 0;
+    if ((data[0] & 0x30) == 0x10) request.content_type = "multipart/form-data; boundary=b";
+    if ((data[0] & 0x30) == 0x20) request.headers = {{"Content-Encoding", "deflate"}};
     if ((data[0] & 8) != 0) request.query.swap(request.body);
 
     const auto hash = hash_request(request, noise, limits);
@@ -34,13 +36,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         return 0;
     }
     claim(*hash == *again, "the same request has the same hash");
-    const auto previous = hash_request(request, noise, limits, previous_scheme);
+    const auto previous = hash_request(request, noise, limits, first_scheme);
     claim(previous && previous->digest != hash->digest, "every scheme can hash what one can, and differently");
     Request other = request;
     other.method = "PUT";
     claim(*hash != *hash_request(other, noise, limits), "another method is another request");
 
-    const bool json = Body(request, limits).kind() == BodyKind::json;
+    Body body(request, limits);
+    const bool json = body.kind() == BodyKind::json && !body.decoded() && !request.body.starts_with("\xEF") &&
+                      body.document() && subtree_digest({*body.document()}, {}, limits, {});
     other = request;
     other.body = " " + request.body + "\n";
     if (json) claim(*hash == *hash_request(other, noise, limits), "blanks around JSON say nothing");

@@ -44,9 +44,15 @@ private:
             identify::NoiseFilter::make(std::array<std::string, 3>{"/nonce", "/items/*/ts", "/a/0"}).value();
         static const std::vector<Path> noise{{"nonce"}, {"items", "*", "ts"}, {"a", "0"}};
         const auto hash = identify::hash_request(request(body), filter, {});
-        const auto text = canoniser_(body, noise);
-        claim(hash.has_value() == text.has_value(), "both take a body, or none does");
-        if (!hash) return std::nullopt;
+        const bool json = content_type_ == "application/json";
+        const auto text = canoniser_(json && body.starts_with("\xEF\xBB\xBF") ? body.substr(3) : body, noise);
+        if (!text) {
+            // Such a body is refused, or hashed as bytes: then a blank or a separator at its end counts.
+            const auto longer = identify::hash_request(request(std::string(body) + (json ? " " : "&")), filter, {});
+            claim(!hash || !longer || *hash != *longer, "both make a body canonical, or none does");
+            return std::nullopt;
+        }
+        claim(hash.has_value(), "a body that can be made canonical has a hash");
         // As long as an escaped text is, and with exponents that nobody may send.
         const identify::HashLimits wide{.max_bytes = 1 << 24, .numbers = {.max_digits = 2000, .max_exponent = 10'000}};
         if (!text->empty()) {

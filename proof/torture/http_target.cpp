@@ -21,7 +21,7 @@ std::string comparable(const shop::CallReply& reply) {
 }
 
 std::string problem_word(const shop::CallReply& reply) {
-    boost::json::error_code code;
+    boost::system::error_code code;
     const auto body = boost::json::parse(reply.body, code);
     if (code || !body.is_object()) return {};
     const auto* type = body.get_object().if_contains("type");

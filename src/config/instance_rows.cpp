@@ -206,13 +206,12 @@ std::vector<Row> upkeep_rows() {
         {.path = "request-hash-scheme",
          .field = [](T& t) -> Field { return &t.settings.request_hash_scheme; },
          .kind = Kind::count,
-         .min = identify::previous_scheme,
+         .min = identify::first_scheme,
          .max = identify::current_scheme,
          .unset = "the newest",
-         .about =
-             "How new records note which request they were written for. Every release reads the newest scheme and "
-             "the one before. While a release that writes the one before still serves beside this one, or may come "
-             "back, set the scheme that it writes; see docs/upgrade.md.",
+         .about = "The hash scheme of new records. Every release reads all earlier schemes. While release 0.1.0 still "
+                  "serves "
+                  "beside this one, or may come back, set 2; see docs/upgrade.md.",
          .too_low = "what only the newest scheme tells apart counts as equal",
          .too_high = "an older release answers repeats of new records with 503"},
         {.path = "instance",

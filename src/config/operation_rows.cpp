@@ -164,16 +164,27 @@ std::vector<Row> operation_rows() {
          .max = 256,
          .check = check_json_pointer,
          .fleet = true,
-         .about = "Further fields left out of the request hash, as exact JSON pointers; `*` stands for one level. An "
-                  "operation's list is added to "
-                  "the general one."},
+         .about = "Fields that change with each try and are left out of the request hash, as exact JSON pointers; `*` "
+                  "stands for one level. `/nonce` also names the query parameter and the form or multipart field "
+                  "`nonce`. In a function call the first level is the argument: `/request/nonce`. An operation's list "
+                  "is added to the general one."},
         {.path = "default-noise",
          .field = [](T& t) -> Field { return &t.operation.default_noise; },
          .kind = Kind::flag,
          .operation = true,
          .fleet = true,
-         .about =
-             "`false` keeps the built-in noise fields (client timestamps, nonces, trace headers) in the request hash."},
+         .unset = "only `clientRequestTime` is left out; for an operation that release 0.1.0 registered, `true`",
+         .about = "`true` leaves `clientRequestTime`, `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId` "
+                  "out of the request hash, at the top level of the body or of each argument. Two requests that differ "
+                  "only in such a field then count as one. `false` leaves out nothing but `noise`."},
+        {.path = "check-previous-keys",
+         .field = [](T& t) -> Field { return &t.operation.check_previous_keys; },
+         .kind = Kind::flag,
+         .operation = true,
+         .about = "For an operation that release 0.1.0 registered, and for any with `key-rule-guard: false`: if 0.1.0 "
+                  "gives a request another key, look for a record under that key too and reserve it. This costs one "
+                  "more write for such a request. Set `false` once no instance of 0.1.0 can come back and its records "
+                  "have expired; see docs/upgrade.md."},
         {.path = "compare",
          .field = [](T& t) -> Field { return choice(t.operation.compare); },
          .kind = Kind::choice,

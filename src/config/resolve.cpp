@@ -54,6 +54,13 @@ Overrides values_of(const Policy& p) {
     put("max-request-bytes", p.max_request_bytes, size);
     put("max-response-bytes", p.max_response_bytes, size);
     put("budget-millis", p.budget, number);
+    put("default-noise", p.default_noise, flag);
+    put("compare", p.compare, [](Compare v) { return word(v, std::array{"request", "key"}); });
+    put("hash-headers", p.hash_headers, same);
+    put("scope-header", p.scope_header, same);
+    put("corrected-requests", p.corrected_requests, [](CorrectedRequests v) {
+        return word(v, std::array{"automatic", "allow", "refuse"});
+    });
     if (!p.noise.empty()) out.emplace("noise", p.noise);
     return out;
 }
@@ -99,6 +106,7 @@ public:
         if (faults_.empty()) check();
         if (!faults_.empty()) return to_error(faults_);
         bend();
+        op_.default_noise_chosen = layer("default-noise") != Layer::built_in;
         return std::move(op_);
     }
 

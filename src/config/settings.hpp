@@ -71,6 +71,7 @@ struct OperationSettings {
     std::vector<std::string> noise;  ///< beyond the built-in ones
     bool default_noise = true;
     bool default_noise_chosen = false;  ///< the configuration or the policy sets `default-noise`
+    bool check_previous_keys = true;
     Compare compare = Compare::request;
     std::vector<std::string> hash_headers;
     std::string scope_header;  ///< identifies the caller of a request without a principal; empty: none

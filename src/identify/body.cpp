@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/body.hpp"
 
+#include "identify/content_encoding.hpp"
 #include "identify/text.hpp"
+#include "identify/xml.hpp"
 
 #include <algorithm>
 
 namespace nebis::identify {
 namespace {
 
-BodyKind kind_of(const Request& request, const HashLimits& limits) {
-    if (request.body.empty()) return BodyKind::empty;
-    if (limits.raw_bodies) return BodyKind::raw;
-    if (is_compressed(request)) return BodyKind::raw;  // neither JSON nor a form
+BodyKind kind_by_type(const Request& request) {
     const std::string_view type = media_type(request.content_type);
     if (is_json(type) || (request.arguments && type.empty())) return BodyKind::json;
-    return is_form(type) ? BodyKind::form : BodyKind::raw;
+    if (is_form(type)) return BodyKind::form;
+    return is_multipart(type) ? BodyKind::multipart : BodyKind::raw;
 }
 
 }  // namespace
@@ -56,16 +56,54 @@ bool is_compressed(const Request& request) noexcept {
 }
 
 Body::Body(const Request& request, const HashLimits& limits)
-    : request_(request), limits_(limits), kind_(kind_of(request, limits)) {}
+    : request_(request), limits_(limits), kind_(BodyKind::raw) {
+    if (request.body.empty()) {
+        kind_ = BodyKind::empty;
+        return;
+    }
+    if (limits.raw_bodies) return;
+    if (is_compressed(request)) {
+        decoded_ = decoded_body(request, std::min(limits.max_bytes, limits.max_decoded_bytes));
+        if (!decoded_) return;
+    }
+    kind_ = bytes().empty() ? BodyKind::empty : kind_by_type(request);
+}
 
 Result<const JsonTape*> Body::document() {
     if (!parsed_) {
-        auto result = is_form(media_type(request_.content_type)) ? tape_->parse_form(request_.body, limits_)
-                                                                 : tape_->parse_json(request_.body, limits_);
-        if (!result) return std::move(result).error();
+        if (auto result = parse(); !result) {
+            if (decoded_ || limits_.raw_bodies || !is_compressed(request_)) return std::move(result).error();
+            return Error(ErrorKind::rejected_input,
+                         "the body cannot be decompressed: it must be gzip or deflate, and at most " +
+                             std::to_string(std::min(limits_.max_bytes, limits_.max_decoded_bytes)) +
+                             " bytes when decompressed")
+                .with_code("body-invalid");
+        }
         parsed_ = true;
     }
     return &*tape_;
+}
+
+Result<void> Body::parse() {
+    const BodyKind kind = kind_ == BodyKind::raw ? kind_by_type(request_) : kind_;
+    std::string_view text = bytes();
+    if (kind == BodyKind::form) return tape_->parse_form(text, limits_);
+    if (kind == BodyKind::multipart) return parse_parts();
+    if (request_.arguments) return tape_->parse_json(text, limits_, JsonTape::Strings::bytes);
+    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
+    if (kind != BodyKind::json && trim(text).starts_with('<')) return parse_xml(*tape_, trim(text), limits_);
+    return tape_->parse_json(text, limits_);
+}
+
+Result<void> Body::parse_parts() {
+    if (auto started = tape_->start(bytes(), limits_); !started) return started;
+    auto parts = parse_multipart(bytes(), media_parameter(request_.content_type, "boundary"));
+    if (!parts) return std::move(parts).error();
+    parts_ = *std::move(parts);
+    const std::uint32_t root = tape_->open_object({});
+    for (const Part& part : parts_) tape_->add(JsonKind::string, part.name, part.content);
+    tape_->close_object(root);
+    return {};
 }
 
 Result<std::string> Body::text(std::span<const std::string> path, std::string_view pointer) {

@@ -3,14 +3,18 @@
 
 #include "identify/json_tape.hpp"
 #include "identify/limits.hpp"
+#include "identify/multipart.hpp"
 #include "nebis/request.hpp"
 
+#include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace nebis::identify {
 
 /// How a body enters the request hash.
-enum class BodyKind : char { empty = 'e', json = 'j', form = 'f', raw = 'r' };
+enum class BodyKind : char { empty = 'e', json = 'j', form = 'f', raw = 'r', multipart = 'p' };
 
 /// The part of a Content-Type before its parameters, without blanks around it; case as it came.
 std::string_view media_type(std::string_view content_type) noexcept;
@@ -23,23 +27,33 @@ bool is_multipart(std::string_view media_type) noexcept;
 /// Content-Encoding says something other than "identity".
 bool is_compressed(const Request& request) noexcept;
 
-/// The body of one request, parsed at most once and only if somebody asks.
+/// The body of one request: decompressed, and parsed at most once, on demand.
 /// **Lifetime**: views into the request, which must outlive it.
 class Body {
 public:
     Body(const Request& request, const HashLimits& limits);
 
+    /// By its Content-Type. A body that turns out to be malformed is hashed as bytes all the same.
     BodyKind kind() const noexcept { return kind_; }
-    std::string_view bytes() const noexcept { return request_.body; }
-    /// The values inside: form fields for a form, else JSON whatever the content type says (messages often have none).
-    /// **Errors**: those of `JsonTape`.
+    std::string_view bytes() const noexcept { return decoded_ ? *decoded_ : request_.body; }
+    /// True if `bytes` is the decompressed body.
+    bool decoded() const noexcept { return decoded_.has_value(); }
+    /// The values inside: the fields of a form or multipart body, the elements of XML, else JSON whatever the content
+    /// type says (messages often have none). **Errors**: `rejected_input` with the place and the cause.
     Result<const JsonTape*> document();
+    /// The parts of a multipart body, once `document` has succeeded.
+    const std::vector<Part>& parts() const noexcept { return parts_; }
     /// The scalar at a path as text; see `Request::text`. `pointer` is the path as the rule has it, for messages.
     Result<std::string> text(std::span<const std::string> path, std::string_view pointer);
 
 private:
+    Result<void> parse();
+    Result<void> parse_parts();
+
     const Request& request_;
     const HashLimits& limits_;
+    std::optional<std::string> decoded_;
+    std::vector<Part> parts_;
     BodyKind kind_;
     bool parsed_ = false;
     TapeLease tape_;

@@ -112,17 +112,25 @@ private:
 
 // ---- the parts of the request
 
-std::size_t write_query(Sink& sink, std::string_view query, bool sorted) {
+std::string_view parameter_name(std::string_view piece) noexcept { return piece.substr(0, piece.find('=')); }
+
+bool has_query_noise(std::string_view query, const NoiseFilter& noise) {
+    while (!query.empty())
+        if (noise.drops_query_parameter(parameter_name(next_piece(query, '&')))) return true;
+    return false;
+}
+
+std::size_t write_query(Sink& sink, std::string_view query, const NoiseFilter& noise, std::uint8_t scheme) {
     auto& pieces = PerThread<Scratch>::get().pieces;
     pieces.clear();
     while (!query.empty()) {
         const std::string_view piece = next_piece(query, '&');
-        if (!piece.empty()) pieces.push_back(piece);
+        if (piece.empty() || (scheme == current_scheme && noise.drops_query_parameter(parameter_name(piece)))) continue;
+        pieces.push_back(piece);
     }
-    const auto name = [](std::string_view piece) { return piece.substr(0, piece.find('=')); };
-    if (sorted && pieces.size() > 1) {
+    if (scheme != first_scheme && pieces.size() > 1) {
         std::stable_sort(pieces.begin(), pieces.end(),
-                         [&](std::string_view a, std::string_view b) { return name(a) < name(b); });
+                         [](std::string_view a, std::string_view b) { return parameter_name(a) < parameter_name(b); });
     }
     for (const std::string_view piece : pieces) {
         sink.byte('q');
@@ -137,18 +145,19 @@ void write_content_type(Sink& sink, std::string_view content_type, BodyKind kind
     if (kind == BodyKind::raw) sink.framed_lower(media_parameter(content_type, "charset"));
 }
 
-/// Headers that change what a request means: an answer to an older precondition is no answer to this one (reliability
-/// N27).
-bool counts(std::string_view name) noexcept {
+/// Headers that change what a request means: an answer to an older precondition is no answer to this one.
+bool counts(std::string_view name, std::span<const std::string> chosen) noexcept {
     return equal_ignoring_case(name.substr(0, 3), "if-") || equal_ignoring_case(name, "range") ||
-           equal_ignoring_case(name, "content-encoding") || equal_ignoring_case(name, "x-http-method-override");
+           equal_ignoring_case(name, "content-encoding") || equal_ignoring_case(name, "x-http-method-override") ||
+           std::ranges::any_of(chosen, [name](const std::string& one) { return equal_ignoring_case(name, one); });
 }
 
-void write_headers(Sink& sink, const std::vector<Header>& headers) {
+void write_headers(Sink& sink, const std::vector<Header>& headers, std::span<const std::string> chosen, bool decoded) {
     auto& counted = PerThread<Scratch>::get().headers;
     counted.clear();
     for (const Header& header : headers) {
-        if (counts(header.name)) counted.push_back(&header);
+        if (counts(header.name, chosen) && !(decoded && equal_ignoring_case(header.name, "content-encoding")))
+            counted.push_back(&header);
     }
     if (counted.size() > 1) {
         std::stable_sort(counted.begin(), counted.end(), [](const Header* a, const Header* b) {
@@ -190,7 +199,12 @@ public:
         free_ = members.data();
     }
 
-    Fault write() { return value(0, noise_.root(), 0); }
+    Fault write(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
+        return value(index, candidates, depth);
+    }
+    /// A function call's arguments that are null are left out, so that a function can gain an optional parameter.
+    void skip_null_arguments() noexcept { skips_null_arguments_ = true; }
+    bool skipped_null_argument() const noexcept { return skipped_null_argument_; }
     std::size_t values() const noexcept { return values_; }
 
 private:
@@ -247,6 +261,10 @@ private:
             const std::string_view name = tape_[member->index].name_view();
             const auto step = noise_.member(candidates, depth, name);
             if (step.noise) continue;
+            if (skips_null_arguments_ && depth == 0 && tape_[member->index].kind == JsonKind::null) {
+                skipped_null_argument_ = true;
+                continue;
+            }
             sink_.tagged('m', name);
             if (const Fault fault = value(member->index, step.inside, depth + 1); fault != Fault::none) return fault;
         }
@@ -286,6 +304,8 @@ private:
     const NoiseFilter& noise_;
     const HashLimits& limits_;
     bool repeats_;
+    bool skips_null_arguments_ = false;
+    bool skipped_null_argument_ = false;
     std::size_t values_ = 0;
     Member* free_;  ///< behind those of the objects that are open; there is room for every node
     std::string& number_ = PerThread<Scratch>::get().number;
@@ -301,47 +321,143 @@ Error fault_text(BodyWriter::Fault fault, const HashLimits& limits) {
         .with_code("body-invalid");
 }
 
+std::size_t write_parts(Sink& sink, const std::vector<Part>& parts, const NoiseFilter& noise) {
+    std::size_t written = 0;
+    for (const Part& part : parts) {
+        if (noise.member(noise.root(), 0, part.name).noise) continue;
+        sink.tagged('m', part.name);
+        if (part.file_name) sink.tagged('f', *part.file_name);
+        for (const auto& [name, value] : part.headers) {
+            sink.byte('h');
+            sink.framed_lower(name);
+            sink.framed(value);
+        }
+        sink.tagged('s', part.content);
+        ++written;
+    }
+    return written;
+}
+
+/// Looks for a repeated member in JSON that is not UTF-8. Parsers disagree on which of the two values counts.
+bool repeats_a_member(std::string_view json, const HashLimits& limits) {
+    const TapeLease tape;
+    if (!tape->parse_json(json, limits, JsonTape::Strings::bytes)) return false;
+    Sink unused;
+    const NoiseFilter no_noise;
+    return BodyWriter(unused, *tape, no_noise, limits, false).write(0, 0, 0) == BodyWriter::Fault::repeated_member;
+}
+
+/// Hashes one request under one scheme.
+class RequestHasher {
+public:
+    RequestHasher(const Request& request, Body& body, const NoiseFilter& noise, const HashLimits& limits,
+                  std::uint8_t scheme, const HashOptions& options)
+        : request_(request), body_(body), noise_(noise), limits_(limits), scheme_(scheme), options_(options) {}
+
+    Result<CanonicalHash> hash() const {
+        if (request_.body.size() > limits_.max_bytes) {
+            return Error(ErrorKind::rejected_input,
+                         "the body is larger than " + std::to_string(limits_.max_bytes) + " bytes")
+                .with_code("body-too-large");
+        }
+        const BodyKind kind = body_.kind();
+        if (!current() && (body_.decoded() || kind == BodyKind::multipart)) return of_bytes(BodyKind::raw);
+        if (kind == BodyKind::empty || kind == BodyKind::raw) return of_bytes(kind);
+        if (const auto document = body_.document()) return of_document(**document);
+        if (kind == BodyKind::json && repeats_a_member(body_.bytes(), limits_))
+            return fault_text(BodyWriter::Fault::repeated_member, limits_);
+        return of_bytes(BodyKind::raw);
+    }
+
+private:
+    bool current() const noexcept { return scheme_ == current_scheme; }
+
+    CanonicalHash write_head(Sink& sink, BodyKind kind) const {
+        const bool like_scheme_2 = current() && options_.digest_like_scheme_2;
+        CanonicalHash result;
+        result.hash.scheme = scheme_;
+        result.same_as_scheme_2 = like_scheme_2 && !varied_before_scheme_3(request_, body_, noise_);
+        sink.byte(static_cast<char>(like_scheme_2 ? previous_scheme : scheme_));
+        sink.framed(request_.method);
+        sink.framed(request_.path);
+        result.parameters = request_.parameters.size() + write_query(sink, request_.query, noise_, scheme_);
+        write_content_type(sink, request_.content_type, kind);
+        write_headers(sink, request_.headers, current() ? options_.headers : std::span<const std::string>(),
+                      current() && body_.decoded());
+        sink.byte('b');
+        sink.byte(static_cast<char>(kind));
+        return result;
+    }
+
+    CanonicalHash of_bytes(BodyKind kind) const {
+        Sink sink;
+        CanonicalHash result = write_head(sink, kind);
+        if (kind == BodyKind::raw) {
+            sink.bytes(current() ? body_.bytes() : std::string_view(request_.body));
+            result.parameters += 1;
+        }
+        result.hash.digest = sink.finish();
+        return result;
+    }
+
+    Result<CanonicalHash> of_document(const JsonTape& tape) const {
+        Sink sink;
+        CanonicalHash result = write_head(sink, body_.kind());
+        if (body_.kind() == BodyKind::multipart) {
+            result.parameters += write_parts(sink, body_.parts(), noise_);
+        } else {
+            BodyWriter writer(sink, tape, noise_, limits_, body_.kind() == BodyKind::form);
+            if (current() && request_.arguments) writer.skip_null_arguments();
+            const auto fault = writer.write(0, noise_.root(), 0);
+            if (fault == BodyWriter::Fault::bad_number) return of_bytes(BodyKind::raw);
+            if (fault != BodyWriter::Fault::none) return fault_text(fault, limits_);
+            result.parameters += writer.values();
+            if (writer.skipped_null_argument()) result.same_as_scheme_2 = false;
+        }
+        result.hash.digest = sink.finish();
+        return result;
+    }
+
+    const Request& request_;
+    Body& body_;
+    const NoiseFilter& noise_;
+    const HashLimits& limits_;
+    std::uint8_t scheme_;
+    const HashOptions& options_;
+};
+
 }  // namespace
 
 Result<CanonicalHash> canonical_hash(const Request& request, Body& body, const NoiseFilter& noise,
-                                     const HashLimits& limits, std::uint8_t scheme) {
-    if (scheme != current_scheme && scheme != previous_scheme) {
+                                     const HashLimits& limits, std::uint8_t scheme, const HashOptions& options) {
+    if (scheme < first_scheme || scheme > current_scheme) {
         return Error(ErrorKind::unsupported,
                      "the record was written under request hash scheme " + std::to_string(scheme) +
                          ", which this version doesn't have",
                      {}, "run a version that has it, or wait for the record to expire")
             .with_code("scheme-unknown");
     }
-    Sink sink;
-    CanonicalHash result;
-    sink.byte(static_cast<char>(scheme));
-    sink.framed(request.method);
-    sink.framed(request.path);
-    result.parameters = request.parameters.size() + write_query(sink, request.query, scheme != previous_scheme);
-    write_content_type(sink, request.content_type, body.kind());
-    write_headers(sink, request.headers);
-    sink.byte('b');
-    sink.byte(static_cast<char>(body.kind()));
-    if (body.kind() == BodyKind::json || body.kind() == BodyKind::form) {
-        auto document = body.document();
-        if (!document) return std::move(document).error();
-        BodyWriter writer(sink, **document, noise, limits, body.kind() == BodyKind::form);
-        if (const auto fault = writer.write(); fault != BodyWriter::Fault::none) return fault_text(fault, limits);
-        result.parameters += writer.values();
-    } else if (body.kind() == BodyKind::raw) {
-        if (body.bytes().size() > limits.max_bytes) {
-            return Error(ErrorKind::rejected_input,
-                         "the body is larger than " + std::to_string(limits.max_bytes) + " bytes")
-                .with_code("body-too-large");
-        }
-        sink.bytes(body.bytes());
-        result.parameters += 1;
-    }
-    result.hash = {.scheme = scheme, .digest = sink.finish()};
-    return result;
+    return RequestHasher(request, body, noise, limits, scheme, options).hash();
 }
 
-Digest verbatim_digest(const Request& request, BodyKind kind) {
+bool varied_before_scheme_3(const Request& request, const Body& body, const NoiseFilter& noise) {
+    return body.decoded() || body.kind() == BodyKind::multipart || has_query_noise(request.query, noise);
+}
+
+Result<Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, const HashLimits& limits,
+                              const HashOptions& options) {
+    Sink sink;
+    sink.byte(static_cast<char>(options.digest_like_scheme_2 ? previous_scheme : current_scheme));
+    BodyWriter writer(sink, *value.tape, noise, limits, value.may_repeat);
+    const auto fault = writer.write(value.index, value.candidates, value.depth);
+    if (fault != BodyWriter::Fault::none) return fault_text(fault, limits);
+    if (writer.values() == 0)
+        return Error(ErrorKind::rejected_input, "the object that makes the key holds no value")
+            .with_code("key-missing");
+    return sink.finish();
+}
+
+Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options) {
     Sink sink;
     sink.byte(static_cast<char>(kind));
     sink.byte(request.arguments ? 'a' : 'b');  // they have their own noise
@@ -350,7 +466,7 @@ Digest verbatim_digest(const Request& request, BodyKind kind) {
     sink.framed(request.query);
     sink.framed(request.content_type);
     for (const Header& header : request.headers) {
-        if (!counts(header.name)) continue;
+        if (!counts(header.name, options.headers)) continue;
         sink.byte('h');
         sink.framed(header.name);
         sink.framed(header.value);

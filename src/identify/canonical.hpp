@@ -11,46 +11,85 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 /// The request hash: SHA-256 of the canonical request. Two requests that mean the same have the same hash, and no
-/// others (C02–C04, C09):
+/// others do. It covers:
 ///
-///  · method and path as they are;
-///  · query: its name=value pieces sorted by name, repeats in their order, bytes untouched, empty pieces dropped
-///  (scheme 1: in the order sent); · media type in lower case without parameters (for raw bodies with its charset); ·
-///  the headers If-*, Range, Content-Encoding and X-HTTP-Method-Override, sorted by name; · the body by its kind. JSON:
-///  members sorted by the bytes of their unescaped names, strings unescaped, numbers as canonical decimal text,
-///    array order kept, noise left out; a member that repeats in one object is refused. Form: pairs decoded and sorted
-///    by name, repeats in their order. Empty: no byte at all (`{}` is not empty; a body that was never sent can be told
-///    from an empty one only by its missing content type). Raw: every byte counts.
+/// - the method and the path as they are;
+/// - the name=value pieces of the query, sorted by name, repeats in their order, without noise;
+/// - the media type in lower case, and for raw bodies its charset;
+/// - the headers If-*, Range, Content-Encoding, X-HTTP-Method-Override and those of `hash-headers`, sorted by name;
+/// - the body, decompressed, by its kind:
+///   - JSON: members sorted by the bytes of their unescaped names, strings unescaped, numbers as canonical decimal
+///     text, array order kept, without noise. A member that repeats in one object is refused.
+///   - Form: pairs decoded and sorted by name, repeats in their order, without noise.
+///   - Multipart: name, file name, headers and content of each part, sorted by name, without noise.
+///   - Empty: no byte at all. `{}` is not empty.
+///   - Any other body, and one of the above that is malformed: every byte.
+///
+/// Scheme 2 differs in these points: it hashes compressed and multipart bodies as bytes, keeps noise in the query,
+/// knows no `hash-headers`, and counts empty optional arguments. Scheme 1 also keeps the query in the order sent.
 ///
 /// Everything is written with lengths or tags before it reaches SHA-256, so that no two requests meet by concatenation.
-/// The bytes depend on no locale, platform or build (C10). Who may ask is not part of it: that is the scope, in the
-/// trace id.
+/// The bytes depend on no locale, platform or build. The caller is not part of it: that is the scope, in the trace id.
 namespace nebis::identify {
 
-/// Of rows taken over from a table that kept no hash: their key alone says whose they are.
+/// Of records that are compared by their key alone: `compare: key`, and rows taken over from a table without hashes.
 inline constexpr std::uint8_t no_scheme = 0;
-inline constexpr std::uint8_t previous_scheme = 1;
-inline constexpr std::uint8_t current_scheme = 2;
+inline constexpr std::uint8_t first_scheme = 1;
+inline constexpr std::uint8_t previous_scheme = 2;
+inline constexpr std::uint8_t current_scheme = 3;
+
+/// The hash of a MARKED record that reserves the key which release 0.1.0 gives a request, while its real record has
+/// another key. No release knows this scheme, so an instance that meets such a record answers "try again later".
+inline constexpr RequestHash reserved_key_hash{.scheme = 255};
+
+/// What only scheme 3 looks at.
+struct HashOptions {
+    std::vector<std::string> headers = {};  ///< `hash-headers`
+    /// Keys are made of digests. If set, a request that both schemes treat alike has the same digest in schemes 2 and
+    /// 3, and so keeps its key. If not set, no digest of scheme 3 equals one of scheme 2, so that a key made with a
+    /// short noise list is never the key that another request has with the long list.
+    bool digest_like_scheme_2 = true;
+};
 
 struct CanonicalHash {
     RequestHash hash;
-    std::size_t parameters =
-        0;  ///< route parameters, query pieces, and values of the body that are neither null nor noise
+    /// Route parameters, query pieces, and values of the body that are neither null nor noise.
+    std::size_t parameters = 0;
+    bool same_as_scheme_2 = false;  ///< the digest is known to be the one that scheme 2 makes
 };
 
-/// **Errors**: `rejected_input` with code "body-invalid" or "body-too-large"; `unsupported` with code "scheme-unknown"
-/// for a scheme that is neither the current nor the previous one: that row can't be compared here and is never a
-/// mismatch. Nothing of the request is ever quoted. **Time**: about 1 µs for 300 bytes of JSON; allocates nothing once
-/// a thread is warm.
+/// **Errors**: `rejected_input` with code "body-invalid" (a repeated member) or "body-too-large"; `unsupported` with
+/// code "scheme-unknown" for a scheme of a later release: that record cannot be compared and is never a mismatch.
+/// Nothing of the request is ever quoted. **Time**: about 1 µs for 300 bytes of JSON, without allocations once a thread
+/// is warm.
 Result<CanonicalHash> canonical_hash(const Request& request, Body& body, const NoiseFilter& noise,
-                                     const HashLimits& limits, std::uint8_t scheme = current_scheme);
+                                     const HashLimits& limits, std::uint8_t scheme = current_scheme,
+                                     const HashOptions& options = {});
+
+/// True if the hash of scheme 1 or 2 covers bytes that a client changes with each try: a multipart boundary, the time
+/// stamp of gzip, or noise in the query.
+bool varied_before_scheme_3(const Request& request, const Body& body, const NoiseFilter& noise);
+
+/// A value inside a document, with the state of the noise filter at that place.
+struct Subtree {
+    const JsonTape* tape = nullptr;
+    std::uint32_t index = 0;
+    NoiseFilter::Candidates candidates = 0;
+    std::size_t depth = 0;
+    bool may_repeat = false;  ///< its members are the fields of a form or a query
+};
+/// The digest of an object or array that is used as a key. **Errors**: "body-invalid".
+Result<Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, const HashLimits& limits,
+                              const HashOptions& options);
 
 /// SHA-256 of everything the request hash is made of, byte for byte as it came: equal for two requests only if they are
 /// the same text, so that their request hashes are equal, too. A client's retry usually is, and this costs half as
 /// much. Never stored, never compared between processes.
-Digest verbatim_digest(const Request& request, BodyKind kind);
+Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options = {});
 
 Result<RequestHash> hash_request(const Request& request, const NoiseFilter& noise, const HashLimits& limits,
                                  std::uint8_t scheme = current_scheme);

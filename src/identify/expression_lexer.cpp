@@ -66,8 +66,8 @@ void Lexer::read_number(Token& token) {
 }
 
 void Lexer::read_symbol(Token& token) {
-    static constexpr std::string_view symbols[] = {"?.", "?:", "==", "!=", "<=", ">=", "&&", "||", "#", ".", "[",
-                                                   "]",  "(",  ")",  "+",  "-",  "?",  ":",  ",",  "<", ">", "!"};
+    static constexpr std::string_view symbols[] = {"?.", "?:", "==", "!=", "<=", ">=", "&&", "||", "#", ".", "[", "]",
+                                                   "(",  ")",  "+",  "-",  "?",  ":",  ",",  "<",  ">", "!", "}"};
     const std::string_view rest = text_.substr(at_);
     const auto* symbol =
         std::find_if(std::begin(symbols), std::end(symbols), [&](std::string_view s) { return rest.starts_with(s); });

@@ -31,7 +31,7 @@ struct ExpressionFailure {
 
 class Lexer {
 public:
-    explicit Lexer(std::string_view text) : text_(text) {}
+    explicit Lexer(std::string_view text, std::size_t start = 0) : text_(text), at_(start) {}
 
     /// The next word; at the end for ever `Token::Kind::end`.
     Token next();

@@ -36,9 +36,13 @@ constexpr Callable callables[] = {
 
 class Parser {
 public:
-    explicit Parser(std::string_view text) : lexer_(text), token_(lexer_.next()) {}
+    explicit Parser(std::string_view text) : text_(text), lexer_(text) {}
 
     Expression whole() {
+        // In a plain expression "#{" can only stand inside quotes.
+        if (const std::size_t open = text_.find("#{"); open != text_.npos && open <= text_.find_first_of("'\""))
+            return whole_template();
+        advance();
         if (token_.kind == Token::Kind::end) fail(0, "an empty key expression");
         Expression expression = any();
         if (token_.kind != Token::Kind::end)
@@ -47,6 +51,28 @@ public:
     }
 
 private:
+    /// Fixed text with expressions in #{…}. Inside the braces a variable needs no # of its own.
+    Expression whole_template() {
+        in_template_ = true;
+        Expression joined = node(Op::join, 0);
+        joined.end = text_.size();
+        for (std::size_t at = 0; at < text_.size();) {
+            const std::size_t open = std::min(text_.find("#{", at), text_.size());
+            if (open > at) {
+                Expression& fixed = joined.children.emplace_back(node(Op::string, at));
+                fixed.end = open;
+                fixed.text = text_.substr(at, open - at);
+            }
+            if (open == text_.size()) break;
+            lexer_ = Lexer(text_, open + 2);
+            advance();
+            joined.children.push_back(any());
+            if (!token_.is("}")) fail(token_.begin, "a #{ without its }");
+            at = token_.end;
+        }
+        return joined.children.size() == 1 ? std::move(joined.children.front()) : std::move(joined);
+    }
+
     // Each level of nesting passes through any() or unary(), so counting there bounds the recursion.
     struct Level {
         explicit Level(Parser& parser) : depth(parser.depth_) {
@@ -171,14 +197,37 @@ private:
         if (!token.is("#")) fail(token.begin, "\"" + token.text + "\" where a value was expected");
         advance();
         if (token_.kind != Token::Kind::name) fail(token.begin, "a # that no name follows");
-        if (token_.text == "root" || token_.text == "this")
-            fail(token.begin, "#" + token_.text + " has no meaning here", "write #request");
-        Expression variable = node(Op::variable, token.begin);
-        variable.text = token_.text;
-        variable.end = token_.end;
+        const Token name = token_;
         advance();
-        if (token_.is("(")) return call(variable.text, token.begin, {});
-        return variable;
+        if (token_.is("(")) return call(name.text, token.begin, {});
+        return variable(name, token.begin);
+    }
+
+    /// The current token is the one after the name.
+    Expression variable(const Token& name, std::size_t begin) {
+        if (name.text == "root" || name.text == "this") {
+            const bool dot = token_.is(".");
+            if (dot) advance();
+            if (name.text == "this" || !dot || !is_word("args"))
+                fail(begin, "#" + name.text + " has no meaning here", "write #request or #root.args[0]");
+            advance();
+            return positional_argument(begin);
+        }
+        Expression result = node(Op::variable, begin);
+        result.text = name.text;
+        result.end = name.end;
+        return result;
+    }
+
+    /// The `[0]` of `#root.args[0]`, which is another spelling of `#p0`.
+    Expression positional_argument(std::size_t begin) {
+        expect("[", "args without a position, as in #root.args[0]");
+        Expression result = node(Op::variable, begin);
+        result.text = "p" + std::to_string(whole_number(token_));
+        advance();
+        result.end = token_.end;
+        expect("]", "a [ without its ]");
+        return result;
     }
 
     Expression named(const Token& token) {
@@ -189,6 +238,7 @@ private:
             if (token.text == "T") fail(token.begin, "types are not available in key expressions");
             return call(token.text, token.begin, {});
         }
+        if (in_template_) return token.text == "args" ? positional_argument(token.begin) : variable(token, token.begin);
         fail(token.begin, "\"" + token.text + "\" is no value", "put # before a variable, quotes around text");
     }
 
@@ -390,6 +440,8 @@ private:
         advance();
     }
 
+    std::string_view text_;
+    bool in_template_ = false;
     Lexer lexer_;
     Token token_;
     std::size_t depth_ = 0;

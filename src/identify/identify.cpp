@@ -2,6 +2,7 @@
 #include "identify/identify.hpp"
 
 #include "identify/digest.hpp"
+#include "identify/identifier_state.hpp"
 #include "identify/key_expression.hpp"
 #include "identify/key_parts.hpp"
 #include "identify/key_rule_lint.hpp"
@@ -22,11 +23,6 @@ using Kind = KeyRule::Kind;
 
 constexpr const char* key_header = "Idempotency-Key";
 constexpr const char* token_header = "X-Idempotent-Token";
-
-/// The scheme that turns all parameters into a key. It stays when `current_scheme` moves on: a fleet that is half
-/// upgraded must make equal keys, while a hash made under another scheme can be made again.
-constexpr std::uint8_t key_scheme = 2;
-static_assert(key_scheme == previous_scheme || key_scheme == current_scheme);
 
 Error misconfigured(const IdentifyRules& rules, std::string message, std::string hint = {}) {
     return Error(ErrorKind::misconfigured, "operation \"" + rules.operation + "\": " + std::move(message), {},
@@ -75,33 +71,6 @@ KeyRule completed(const KeyRule& rule) {
 }
 
 }  // namespace
-
-struct Identifier::State {
-    IdentifyRules rules;
-    std::optional<KeyExpression> expression;
-    std::vector<std::vector<std::string>> paths;  ///< of rules.key.fields()
-    NoiseFilter body_noise;
-    NoiseFilter argument_noise;
-
-    Result<void> prepare();
-    Result<void> prepare_key();
-    Result<void> prepare_noise();
-
-    const NoiseFilter& noise(const Request& request) const noexcept {
-        return request.arguments ? argument_noise : body_noise;
-    }
-    Result<void> check_caller(const Request& request) const;
-    std::string trace_id(const Request& request, std::string_view key) const;
-
-    // A key, or empty text when the request brings none.
-    using Key = Result<std::string>;
-    Key from_header(const Request& request, std::string_view name) const;
-    Key from_token(const Request& request, Body& body, std::string_view name) const;
-    Key from_fields(Body& body) const;
-    Key from_generator(const Request& request) const;
-    Key automatic(Identification& work) const;
-    Key key(Identification& work) const;
-};
 
 // ---- once per operation
 
@@ -153,18 +122,34 @@ Result<void> Identifier::State::prepare_key() {
 }
 
 Result<void> Identifier::State::prepare_noise() {
-    const auto filter = [this](std::string_view prefix) {
+    // A pointer with one segment names a query parameter too. The long built-in list applies to bodies only.
+    std::vector<std::string> query_parameters;
+    if (rules.default_noise != DefaultNoise::none)
+        query_parameters.emplace_back(default_noise_names(DefaultNoise::client_time).front());
+    for (const std::string& pointer : rules.noise)
+        if (auto path = split_pointer(pointer); path && path->size() == 1) query_parameters.push_back(path->front());
+
+    const auto filter = [&](std::string_view prefix) {
         std::vector<std::string> pointers = rules.noise;
-        if (rules.default_noise) {
-            for (const std::string_view name : default_noise_names())
-                pointers.push_back(std::string(prefix).append(name));
-        }
-        return NoiseFilter::make(pointers);
+        for (const std::string_view name : default_noise_names(rules.default_noise))
+            pointers.push_back(std::string(prefix).append(name));
+        return NoiseFilter::make(pointers, query_parameters);
     };
     auto body = filter("/"), arguments = filter("/*/");
     if (!body) return misconfigured(rules, body.error().message(), body.error().hint());
     body_noise = std::move(*body);
     argument_noise = std::move(*arguments);
+    hash_options.headers = rules.hash_headers;
+    hash_options.digest_like_scheme_2 = rules.default_noise == DefaultNoise::all && rules.hash_headers.empty();
+
+    if (!rules.previous || rules.previous->default_noise == rules.default_noise) return {};
+    IdentifyRules before = rules;
+    before.noise = rules.previous->noise;
+    before.default_noise = rules.previous->default_noise;
+    before.previous.reset();
+    auto made = Identifier::make(std::move(before));
+    if (!made) return std::move(made).error();
+    other_noise = *std::move(made);
     return {};
 }
 
@@ -180,6 +165,10 @@ Result<Identifier> Identifier::make(IdentifyRules rules) {
 Result<void> Identifier::State::check_caller(const Request& request) const {
     if (!rules.caller_required) return {};
     if (rules.scope == Scope::caller && request.principal.empty()) {
+        if (!rules.scope_header.empty()) {
+            const auto header = request.header(rules.scope_header);
+            if (!header || (*header != nullptr && !trim(**header).empty())) return {};
+        }
         return Error(ErrorKind::rejected_input, "the request has no verified caller").with_code("caller-missing");
     }
     if (rules.scope == Scope::tenant && request.tenant.empty()) {
@@ -188,8 +177,16 @@ Result<void> Identifier::State::check_caller(const Request& request) const {
     return {};
 }
 
-std::string Identifier::State::trace_id(const Request& request, std::string_view key) const {
+Result<std::string> Identifier::State::trace_id(const Request& request, std::string_view key) const {
     const std::string_view tenant = rules.scope == Scope::shared ? std::string_view() : request.tenant;
+    if (!rules.scope_header.empty() && rules.scope == Scope::caller && request.principal.empty()) {
+        auto header = request.header(rules.scope_header);
+        if (!header) return std::move(header).error();
+        // The unprintable first byte makes the trace id a hash, so that the credential is never stored, and keeps the
+        // value apart from real principals.
+        if (*header != nullptr)
+            return make_trace_id(tenant, std::string(1, '\x01').append(trim(**header)), rules.operation, key);
+    }
     const std::string_view principal =
         rules.scope == Scope::caller ? std::string_view(request.principal) : std::string_view();
     return make_trace_id(tenant, principal, rules.operation, key);
@@ -258,19 +255,25 @@ Result<std::string> Identifier::State::from_generator(const Request& request) co
 }
 
 Result<std::string> Identifier::State::automatic(Identification& work) const {
+    work.source_ = Kind::header;
     auto key = from_header(work.request_, key_header);
-    if (key && key->empty() && rules.tokens) key = from_token(work.request_, work.body_, token_header);
+    if (key && key->empty() && rules.tokens) {
+        work.source_ = Kind::token;
+        key = from_token(work.request_, work.body_, token_header);
+    }
     if (!key || !key->empty()) return key;
-    if (expression) return expression->evaluate(work.request_, work.body_, rules.limits);
-    return paths.empty() ? work.all_parameters() : from_fields(work.body_);
+    if (expression) return from(Kind::expression, work);
+    return from(paths.empty() ? Kind::all_parameters : Kind::fields, work);
 }
 
-Result<std::string> Identifier::State::key(Identification& work) const {
-    switch (rules.key.kind()) {
+Result<std::string> Identifier::State::from(Kind source, Identification& work) const {
+    work.source_ = source;
+    switch (source) {
         case Kind::automatic: return automatic(work);
         case Kind::header: return from_header(work.request_, rules.key.text());
         case Kind::token: return from_token(work.request_, work.body_, rules.key.text());
-        case Kind::expression: return expression->evaluate(work.request_, work.body_, rules.limits);
+        case Kind::expression:
+            return expression->evaluate(work.request_, work.body_, rules.limits, noise(work.request_), hash_options);
         case Kind::fields: return from_fields(work.body_);
         case Kind::all_parameters: return work.all_parameters();
         case Kind::generator: return from_generator(work.request_);
@@ -279,39 +282,68 @@ Result<std::string> Identifier::State::key(Identification& work) const {
 }
 
 Identification::Identification(const Identifier& identifier, const Request& request)
-    : state_(*identifier.state_), request_(request), body_(request, state_.rules.limits) {}
+    : Identification(*identifier.state_, request, identifier.state_->rules.key_scheme) {}
+
+Identification::Identification(const Identifier::State& state, const Request& request, std::uint8_t key_scheme)
+    : state_(state), request_(request), key_scheme_(key_scheme), body_(request, state_.rules.limits) {}
 
 Result<CanonicalHash> Identification::canonical(std::uint8_t scheme) {
     if (made_ && made_->hash.scheme == scheme) return *made_;
-    auto result = canonical_hash(request_, body_, state_.noise(request_), state_.rules.limits, scheme);
+    if (scheme < current_scheme && !request_.previous_body.empty()) {
+        const Request previous = in_previous_form(request_);
+        return Identification(state_, previous, key_scheme_).canonical(scheme);
+    }
+    auto result =
+        canonical_hash(request_, body_, state_.noise(request_), state_.rules.limits, scheme, state_.hash_options);
     if (result) made_ = *result;
     return result;
 }
 
 Result<std::string> Identification::all_parameters() {
-    auto made = canonical(key_scheme);
+    if (request_.partial_arguments) return partial_arguments_error();
+    auto made = canonical(key_scheme_);
     if (!made) return std::move(made).error();
     return made->parameters > 0 ? to_hex(made->hash.digest) : std::string();
 }
 
 Result<Identity> Identification::key() {
+    if (key_scheme_ < current_scheme && !request_.previous_body.empty()) {
+        const Request previous = in_previous_form(request_);
+        // A call for which 0.1.0 has no key, because all its members are private, gets the current one.
+        if (auto identity = Identification(state_, previous, key_scheme_).key(); identity && identity->keyed)
+            return identity;
+        key_scheme_ = current_scheme;
+    }
     if (auto caller = state_.check_caller(request_); !caller) return std::move(caller).error();
-    auto key = state_.key(*this);
+    auto key = state_.from(state_.rules.key.kind(), *this);
     if (!key) return std::move(key).error();
     if (key->empty()) {
         if (!state_.rules.key_required) return Identity{.keyed = false};
         return no_key(missing_key_text(state_.rules.key));
     }
-    std::string trace_id = state_.trace_id(request_, *key);
-    return Identity{.key = *std::move(key), .trace_id = std::move(trace_id)};
+    auto trace_id = state_.trace_id(request_, *key);
+    if (!trace_id) return std::move(trace_id).error();
+    return Identity{.key = *std::move(key), .trace_id = *std::move(trace_id), .source = source_};
 }
 
-std::uint8_t Identification::scheme() const noexcept { return state_.rules.hash_scheme; }
+std::uint8_t Identification::scheme() const noexcept {
+    return state_.rules.compare == Compare::key ? no_scheme : state_.rules.hash_scheme;
+}
 
 Result<RequestHash> Identification::hash() {
+    if (scheme() == no_scheme) return RequestHash{};
     auto made = canonical(scheme());
     if (!made) return std::move(made).error();
     return made->hash;
+}
+
+Digest Identification::verbatim() const { return verbatim_digest(request_, body_.kind(), state_.hash_options); }
+
+std::vector<std::string> Identification::look_for_noise(NoiseWatch& watch, const Identity& identity) {
+    const bool hashed_key = identity.source == Kind::all_parameters;
+    if (!hashed_key && state_.rules.compare == Compare::key) return {};
+    // Requests with different keys of their own are different on purpose.
+    return watch.examine(request_, body_, state_.noise(request_), hashed_key ? request_.principal : identity.trace_id);
 }
 
 Result<Identity> Identifier::identify(const Request& request) const {
@@ -326,31 +358,36 @@ Result<Identity> Identifier::identify(const Request& request) const {
 
 Result<RequestHash> Identifier::hash(const Request& request, std::uint8_t scheme) const {
     if (scheme == no_scheme) return RequestHash{};
-    return hash_request(request, state_->noise(request), state_->rules.limits, scheme);
+    auto made = Identification(*this, request).canonical(scheme);
+    if (!made) return std::move(made).error();
+    return made->hash;
 }
 
 // ---- about the rule
 
-std::string Identifier::rule_digest() const {
-    const IdentifyRules& rules = state_->rules;
-    std::vector<std::string> noise = rules.noise;
-    if (rules.default_noise) {
-        const auto defaults = default_noise();
-        noise.insert(noise.end(), defaults.begin(), defaults.end());
-    }
+std::string rule_digest(const IdentifyRules& rules) {
+    std::vector<std::string> noise = default_noise(rules.default_noise);
+    noise.insert(noise.end(), rules.noise.begin(), rules.noise.end());
     std::sort(noise.begin(), noise.end());
     noise.erase(std::unique(noise.begin(), noise.end()), noise.end());
 
     std::string framed;
     append_framed(framed, "nebis key rule 1");
-    append_framed(framed, std::to_string(key_scheme));
+    append_framed(framed, "2");  // the key scheme of release 0.1.0, whose digests stay valid
     append_framed(framed, word(rules.scope));
-    append_framed(framed, word(rules.key.kind()));
-    append_framed(framed, rules.key.text());
-    append_framed(framed, std::to_string(rules.key.fields().size()));
-    for (const std::string& field : rules.key.fields()) append_framed(framed, field);
+    const KeyRule key = completed(rules.key);
+    append_framed(framed, word(key.kind()));
+    append_framed(framed, key.text());
+    append_framed(framed, std::to_string(key.fields().size()));
+    for (const std::string& field : key.fields()) append_framed(framed, field);
     for (const std::string& pointer : noise) append_framed(framed, pointer);
     if (rules.limits.raw_bodies) append_framed(framed, "raw bodies");
+    std::vector<std::string> headers;
+    for (const std::string& name : rules.hash_headers) headers.push_back("hash header " + name);
+    if (!rules.scope_header.empty()) headers.push_back("scope header " + rules.scope_header);
+    for (std::string& header : headers) std::ranges::transform(header, header.begin(), lower);
+    std::ranges::sort(headers);
+    for (const std::string& header : headers) append_framed(framed, header);
     return to_hex(sha256(framed));
 }
 
@@ -401,8 +438,11 @@ std::optional<UnknownRoot> check_roots(const Identifier& identifier, const std::
     else
         known.assign(request_roots.begin(), request_roots.end());
     known.insert(known.end(), caller_roots.begin(), caller_roots.end());
-    for (const std::string& root : identifier.roots())
+    for (const std::string& root : identifier.roots()) {
+        const auto position = argument_position(root);
+        if (position && *position < (arguments ? arguments->size() : 1)) continue;
         if (std::find(known.begin(), known.end(), root) == known.end()) return UnknownRoot{root, std::move(known)};
+    }
     return std::nullopt;
 }
 

@@ -3,6 +3,7 @@
 
 #include "identify/canonical.hpp"
 #include "identify/limits.hpp"
+#include "identify/noise_watch.hpp"
 #include "nebis/extend.hpp"
 #include "nebis/policy.hpp"
 #include "nebis/request.hpp"
@@ -20,6 +21,13 @@
 /// Step 1 of the protocol: who is this request? Decided once, here, and carried from then on (C08).
 namespace nebis::identify {
 
+/// The noise with which an operation's older records may have been written; see upgrade.hpp.
+struct PreviousRules {
+    std::vector<std::string> noise;
+    DefaultNoise default_noise = DefaultNoise::all;
+    bool used_with_current_scheme = false;  ///< this release may have written records with it, too
+};
+
 /// How the requests of one operation are identified: its policy and the settings, merged.
 struct IdentifyRules {
     std::string operation = {};
@@ -27,7 +35,7 @@ struct IdentifyRules {
     bool key_required = true;             ///< false: a request without a key is not protected (`Identity::keyed`)
     bool strict_key_header = false;       ///< only quoted Structured Field Strings
     std::vector<std::string> noise = {};  ///< further JSON pointers
-    bool default_noise = true;            ///< `default_noise_names()` too
+    DefaultNoise default_noise = DefaultNoise::client_time;
     Scope scope = Scope::caller;
     bool caller_required = false;  ///< refuse a request that lacks what the scope is made of
     HashLimits limits = {};
@@ -38,7 +46,18 @@ struct IdentifyRules {
     std::shared_ptr<const KeyGenerator> generator = {};       ///< for KeyRule::Kind::generator
     std::shared_ptr<const TokenService> tokens = {};          ///< for tokens; without it `automatic` looks for none
     std::optional<std::chrono::milliseconds> retention = {};  ///< tokens must not outlive it
+    Compare compare = Compare::request;
+    std::vector<std::string> hash_headers = {};
+    std::string scope_header = {};  ///< identifies the caller of a request without a principal
+
+    std::uint8_t key_scheme = current_scheme;    ///< of keys that are made of the request's content
+    std::optional<PreviousRules> previous = {};  ///< empty: the operation has no records of an older release
+    bool check_previous_keys = true;             ///< see `Identification::previous_identities`
 };
+
+/// Hex SHA-256 of all that decides which requests meet: key rule, scope rule and noise. It covers nothing else, so that
+/// instances of different releases agree.
+std::string rule_digest(const IdentifyRules& rules);
 
 /// What identifies one request.
 struct Identity {
@@ -46,6 +65,7 @@ struct Identity {
     std::string trace_id = {};  ///< stored form of scope, operation and key
     RequestHash hash = {};
     bool keyed = true;  ///< false: there is no key and none is required; the rest is empty
+    KeyRule::Kind source = KeyRule::Kind::automatic;  ///< where the key came from; never `automatic` if keyed
 };
 
 class Identification;
@@ -67,9 +87,19 @@ public:
     /// "scheme-unknown". Under `no_scheme` all requests are equal.
     Result<RequestHash> hash(const Request& request, std::uint8_t scheme = current_scheme) const;
 
-    /// S64: hex SHA-256 of all that decides which requests meet: key rule, scope rule, noise, key scheme. Not of
-    /// anything else, so that instances of different versions agree.
-    std::string rule_digest() const;
+    /// The hash to compare with a record's: `stored` itself if the record may have been written for this request, under
+    /// whichever scheme and noise, and otherwise a different hash of its scheme. **Errors**: as `hash`.
+    Result<RequestHash> hash_like(const Request& request, const RequestHash& stored) const;
+    /// True if records of the current scheme may have been written with other noise, so that a hash which differs from
+    /// ours needs `hash_like` before it counts as a mismatch.
+    bool has_other_noise() const noexcept;
+    /// The request's hash with that other noise; empty if there is none.
+    std::optional<RequestHash> hash_with_other_noise(const Request& request, std::uint8_t scheme) const;
+    /// For a record under one of `Identification::previous_identities`: the hash with which the request goes on under
+    /// that key. Empty if the record only reserves the key, or is another request's own.
+    std::optional<RequestHash> hash_under_previous_key(const Request& request, const Record& record) const;
+
+    std::string rule_digest() const { return identify::rule_digest(rules()); }
 
     /// S4: fields of the key rule that look like time or chance, and other rules that look unstable. For `nebis lint`
     /// and the start.
@@ -102,15 +132,25 @@ public:
     /// That of `hash`.
     std::uint8_t scheme() const noexcept;
     /// See `verbatim_digest`.
-    Digest verbatim() const { return verbatim_digest(request_, body_.kind()); }
+    Digest verbatim() const;
+
+    /// After `key`: the other keys that release 0.1.0, or this one with the previous noise, gives this request. Empty
+    /// for most requests. They have no hash.
+    std::vector<Identity> previous_identities(const Identity& current) const;
+
+    /// After `key`: see `NoiseWatch::examine`.
+    std::vector<std::string> look_for_noise(NoiseWatch& watch, const Identity& identity);
 
 private:
     friend class Identifier;
+    Identification(const Identifier::State& state, const Request& request, std::uint8_t key_scheme);
     Result<CanonicalHash> canonical(std::uint8_t scheme);
     Result<std::string> all_parameters();
 
     const Identifier::State& state_;
     const Request& request_;
+    std::uint8_t key_scheme_;
+    KeyRule::Kind source_ = KeyRule::Kind::automatic;
     Body body_;  ///< parsed once
     std::optional<CanonicalHash> made_ = {};
 };

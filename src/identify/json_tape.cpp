@@ -2,6 +2,7 @@
 #include "identify/json_tape.hpp"
 
 #include "identify/per_thread.hpp"
+#include "observe/utf8.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
 
@@ -9,6 +10,7 @@
 #include <charconv>
 #include <functional>
 #include <limits>
+#include <stdexcept>
 
 namespace nebis::identify {
 
@@ -20,7 +22,7 @@ struct TapeWriter {
     static constexpr std::size_t max_key_size = std::numeric_limits<std::size_t>::max();
 
     using View = boost::json::string_view;
-    using Code = boost::json::error_code;
+    using Code = boost::system::error_code;
 
     JsonTape* tape = nullptr;
     std::string_view body;
@@ -112,20 +114,41 @@ Error invalid_body(std::string message) {
 }
 
 /// The parser recurses, and its own limit can't be changed later: it guards the thread's stack, ours is the setting.
-boost::json::parse_options stack_safe() {
+boost::json::parse_options stack_safe(JsonTape::Strings strings) {
     boost::json::parse_options options;
     options.max_depth = 512;
+    options.allow_invalid_utf8 = strings == JsonTape::Strings::bytes;
     return options;
 }
 
-struct TapeParser : boost::json::basic_parser<TapeWriter> {
-    TapeParser() : basic_parser(stack_safe()) {}
+using TapeParser = boost::json::basic_parser<TapeWriter>;
+
+template <JsonTape::Strings strings>
+struct TapeParserOf : TapeParser {
+    TapeParserOf() : TapeParser(stack_safe(strings)) {}
 };
 
-std::string why(const boost::json::error_code& code, std::size_t depth) {
-    if (code == boost::json::error::too_deep) return "is nested deeper than " + std::to_string(depth) + " levels";
-    if (code == boost::json::error::exponent_overflow) return "has a number with too large an exponent";
-    return "is not JSON in UTF-8";
+/// The offset of the first byte that is not UTF-8, or the size of the text.
+std::size_t utf8_prefix(std::string_view text) noexcept {
+    std::size_t at = 0;
+    while (const std::size_t size = observe::utf8_sequence(text.substr(at))) at += size;
+    return at;
+}
+
+std::string why(const boost::system::error_code& code, std::size_t depth, std::string_view body, std::size_t stop) {
+    using boost::json::error;
+    if (code == error::too_deep) return "is nested deeper than " + std::to_string(depth) + " levels";
+    if (code == error::exponent_overflow) return "has a number with too large an exponent";
+    const auto at = [](std::size_t offset) { return "is not JSON in UTF-8: at byte " + std::to_string(offset + 1); };
+    if (const std::size_t valid = utf8_prefix(body); valid < body.size())
+        return at(valid) + " it has text in another encoding; send it as UTF-8";
+    const bool surrogate = code == error::illegal_leading_surrogate || code == error::illegal_trailing_surrogate ||
+                           code == error::expected_utf16_escape;
+    // The parser reports a leading surrogate without a partner as a syntax error just after it.
+    const std::string_view before = body.substr(stop < 6 ? 0 : stop - 6, 6);
+    if (surrogate || before.starts_with("\\ud") || before.starts_with("\\uD"))
+        return at(stop) + " it has an unpaired surrogate escape";
+    return at(stop) + (code == error::incomplete ? " it ends too early" : " it has a syntax error");
 }
 
 int hex_value(char c) noexcept {
@@ -164,31 +187,56 @@ void JsonTape::add(JsonKind kind, std::string_view name, std::string_view text) 
     node.kind = kind;
 }
 
-Result<void> JsonTape::start(std::string_view body, const HashLimits& limits) {
+std::string_view JsonTape::keep(std::string_view text) {
+    // Growing the arena would invalidate the views that were handed out.
+    if (text.size() > arena_.capacity() - arena_.size()) throw std::length_error("the document outgrew its buffer");
+    const std::size_t offset = arena_.size();
+    return std::string_view(arena_.append(text)).substr(offset);
+}
+
+std::uint32_t JsonTape::open_object(std::string_view name) {
+    add(JsonKind::object, name, {});
+    return static_cast<std::uint32_t>(nodes_.size() - 1);
+}
+
+void JsonTape::close_object(std::uint32_t object) noexcept {
+    nodes_[object].end = static_cast<std::uint32_t>(nodes_.size());
+}
+
+void JsonTape::close_as_text(std::uint32_t object, std::string_view text) {
+    const std::string_view name = nodes_[object].name_view();
+    nodes_.resize(object);
+    add(JsonKind::string, name, text);
+}
+
+Result<void> JsonTape::start(std::string_view body, const HashLimits& limits, std::size_t kept_bytes) {
     nodes_.clear();
     arena_.clear();
     // Nodes count in 32 bits.
     const auto limit = std::min<std::size_t>(limits.max_bytes, std::numeric_limits<std::uint32_t>::max() - 1);
-    if (body.size() <= limit) return {};
-    return Error(ErrorKind::rejected_input, "the body is larger than " + std::to_string(limit) + " bytes")
-        .with_code("body-too-large");
+    if (body.size() > limit)
+        return Error(ErrorKind::rejected_input, "the body is larger than " + std::to_string(limit) + " bytes")
+            .with_code("body-too-large");
+    if (kept_bytes > arena_.capacity()) arena_.reserve(kept_bytes);
+    return {};
 }
 
-Result<void> JsonTape::parse_json(std::string_view body, const HashLimits& limits) {
+Result<void> JsonTape::parse_json(std::string_view body, const HashLimits& limits, Strings strings) {
     if (auto started = start(body, limits); !started) return started;
-    auto& parser = PerThread<TapeParser>::get();
+    TapeParser& parser = strings == Strings::utf8
+                             ? static_cast<TapeParser&>(PerThread<TapeParserOf<Strings::utf8>>::get())
+                             : PerThread<TapeParserOf<Strings::bytes>>::get();
     parser.reset();
     parser.handler().start(*this, body, limits.max_depth);
-    boost::json::error_code code;
+    boost::system::error_code code;
     const std::size_t used = parser.write_some(false, body.data(), body.size(), code);
-    if (code) return invalid_body("the body " + why(code, limits.max_depth));
+    if (code) return invalid_body("the body " + why(code, limits.max_depth, body, used));
     if (used != body.size()) return invalid_body("the body goes on after its JSON value");
     return {};
 }
 
 Result<void> JsonTape::parse_form(std::string_view body, const HashLimits& limits) {
-    if (auto started = start(body, limits); !started) return started;
-    arena_.reserve(body.size());
+    if (auto started = start(body, limits, body.size()); !started) return started;
     add(JsonKind::object, {}, {});
     while (!body.empty()) {
         const std::string_view pair = body.substr(0, body.find('&'));

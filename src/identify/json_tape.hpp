@@ -33,10 +33,13 @@ struct JsonNode {
 /// outlive their use. A tape is meant to be used again and again: then parsing allocates nothing.
 class JsonTape {
 public:
-    /// JSON as RFC 8259 has it: UTF-8 without a byte order mark, no lone surrogates, nothing after the value. Members
-    /// may repeat here; who looks at them refuses that.
-    /// **Errors**: `rejected_input`, code "body-invalid" or "body-too-large". Never quotes the body.
-    Result<void> parse_json(std::string_view body, const HashLimits& limits);
+    /// What strings may hold. The strings of C++ arguments and results are bytes in any encoding.
+    enum class Strings : std::uint8_t { utf8, bytes };
+
+    /// JSON as RFC 8259 has it: no byte order mark, no lone surrogates, nothing after the value. Members may repeat
+    /// here; the code that reads them refuses that.
+    /// **Errors**: `rejected_input`, code "body-invalid" or "body-too-large". Names the place, never quotes the body.
+    Result<void> parse_json(std::string_view body, const HashLimits& limits, Strings strings = Strings::utf8);
 
     /// application/x-www-form-urlencoded as an object of strings, in the order sent.
     /// **Errors**: as `parse_json`; a '%' without two hex digits is refused, since parsers disagree about it.
@@ -53,10 +56,19 @@ public:
     /// What it keeps for the next document.
     std::size_t footprint() const noexcept { return nodes_.capacity() * sizeof(JsonNode) + arena_.capacity(); }
 
+    // For readers of other formats.
+    /// Empties the tape and makes room for `kept_bytes` of `keep`. **Errors**: "body-too-large".
+    Result<void> start(std::string_view body, const HashLimits& limits, std::size_t kept_bytes = 0);
+    /// Copies text into the room that `start` made.
+    std::string_view keep(std::string_view text);
+    void add(JsonKind kind, std::string_view name, std::string_view text);
+    std::uint32_t open_object(std::string_view name);
+    void close_object(std::uint32_t object) noexcept;
+    /// Replaces the last open object and all its members by a string of the same name.
+    void close_as_text(std::uint32_t object, std::string_view text);
+
 private:
     friend struct TapeWriter;
-    Result<void> start(std::string_view body, const HashLimits& limits);
-    void add(JsonKind kind, std::string_view name, std::string_view text);
 
     std::vector<JsonNode> nodes_;
     std::string arena_;  ///< unescaped text; reserved before use so that views into it stay

@@ -6,6 +6,7 @@
 #include "identify/text.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace nebis::identify {
@@ -22,8 +23,7 @@ struct Value {
     bool fixed = false;               ///< written in the expression
     std::string text = {};            ///< boolean, number (canonical), text
     std::vector<KeyPart> parts = {};  ///< joined
-    const JsonTape* tape = nullptr;   ///< inner: an array or object
-    std::uint32_t index = 0;
+    Subtree inner = {};               ///< inner: an array or object
 
     bool is_null() const noexcept { return kind == Kind::null; }
     /// Something that holds values and is none.
@@ -65,8 +65,9 @@ std::string plain_text(const Value& value) {
 
 class Evaluator {
 public:
-    Evaluator(std::string_view source, const Request& request, Body& body, const HashLimits& limits)
-        : source_(source), request_(request), body_(body), limits_(limits) {}
+    Evaluator(std::string_view source, const Request& request, Body& body, const HashLimits& limits,
+              const NoiseFilter& noise, const HashOptions& options)
+        : source_(source), request_(request), body_(body), limits_(limits), noise_(noise), options_(options) {}
 
     std::vector<KeyPart> key_parts(const Expression& expression) { return parts(evaluate(expression), expression); }
 
@@ -118,12 +119,10 @@ private:
 
     Value variable(const Expression& e) {
         if (request_.arguments) {
-            if (const auto found = request_.body.empty() ? 0 : take(take(body_.document())->child(0, e.text))) {
-                return json(*take(body_.document()), found, e);
-            }
+            if (const std::uint32_t found = argument(e.text)) return member(root(), found, e);
         } else {
-            if (e.text == "request" || e.text == "body")
-                return request_.body.empty() ? Value{} : json(*take(body_.document()), 0, e);
+            if (e.text == "request" || e.text == "body" || argument_position(e.text) == 0U)
+                return body_.bytes().empty() ? Value{} : json(root(), e);
             if (e.text == "headers") return {.kind = Value::Kind::headers};
             if (e.text == "query") return query(e);
             if (e.text == "parameters") return {.kind = Value::Kind::parameters};
@@ -135,19 +134,38 @@ private:
         refuse(e, "key-invalid", "is no variable of this request");
     }
 
+    /// Only JSON forbids repeated members; forms, multipart bodies and XML have them.
+    Subtree root() { return {take(body_.document()), 0, noise_.root(), 0, body_.kind() != BodyKind::json}; }
+
+    /// The node of the argument with that name or position; 0 if there is none.
+    std::uint32_t argument(std::string_view name) {
+        if (request_.body.empty()) return 0;
+        const JsonTape& tape = *take(body_.document());
+        if (const std::uint32_t found = take(tape.child(0, name))) return found;
+        if (auto position = argument_position(name))
+            for (std::uint32_t i = 1; i < tape[0].end; i = tape[i].end)
+                if ((*position)-- == 0) return i;
+        return 0;
+    }
+
     Value query(const Expression& e) {
         if (const auto parsed = query_->parse_form(request_.query, limits_); !parsed)
             refuse(e, "key-invalid", "can't be decoded");
-        return json(*query_, 0, e);
+        return json({&*query_, 0, noise_.root(), 0, true}, e);
     }
 
-    Value json(const JsonTape& tape, std::uint32_t index, const Expression& e) const {
-        const JsonNode& node = tape[index];
+    Value member(const Subtree& of, std::uint32_t index, const Expression& e) const {
+        const auto step = noise_.member(of.candidates, of.depth, (*of.tape)[index].name_view());
+        return json({of.tape, index, step.inside, of.depth + 1, of.may_repeat}, e);
+    }
+
+    Value json(const Subtree& at, const Expression& e) const {
+        const JsonNode& node = (*at.tape)[at.index];
         Value value;
         switch (node.kind) {
             case JsonKind::null: return value;
             case JsonKind::array:
-            case JsonKind::object: return {.kind = Value::Kind::inner, .tape = &tape, .index = index};
+            case JsonKind::object: return {.kind = Value::Kind::inner, .inner = at};
             case JsonKind::boolean: value.kind = Value::Kind::boolean; break;
             case JsonKind::number: value.kind = Value::Kind::number; break;
             case JsonKind::string: value.kind = Value::Kind::text; break;
@@ -169,11 +187,11 @@ private:
             return header != nullptr ? text(std::string(trim(*header))) : Value{};
         }
         if (of.kind == Value::Kind::parameters) return text_or_null(request_.parameter(e.text));
-        if (of.kind != Value::Kind::inner || (*of.tape)[of.index].kind != JsonKind::object) {
+        if (of.kind != Value::Kind::inner || (*of.inner.tape)[of.inner.index].kind != JsonKind::object) {
             refuse(e.children[0], "key-invalid", "has no members");
         }
-        const std::uint32_t found = take(of.tape->child(of.index, e.text));
-        return found != 0 ? json(*of.tape, found, e) : Value{};
+        const std::uint32_t found = take(of.inner.tape->child(of.inner.index, e.text));
+        return found != 0 ? member(of.inner, found, e) : Value{};
     }
 
     Value element(const Expression& e) {
@@ -182,10 +200,12 @@ private:
             if (e.null_safe) return {};
             refuse_null(e.children[0]);
         }
-        if (of.kind != Value::Kind::inner || (*of.tape)[of.index].kind != JsonKind::array)
+        if (of.kind != Value::Kind::inner || (*of.inner.tape)[of.inner.index].kind != JsonKind::array)
             refuse(e.children[0], "key-invalid", "is no list");
-        const std::uint32_t found = take(of.tape->child(of.index, std::to_string(e.from)));
-        return found != 0 ? json(*of.tape, found, e) : Value{};
+        const std::uint32_t found = take(of.inner.tape->child(of.inner.index, std::to_string(e.from)));
+        if (found == 0) return {};
+        const auto step = noise_.element(of.inner.candidates, of.inner.depth, e.from);
+        return json({of.inner.tape, found, step.inside, of.inner.depth + 1, of.inner.may_repeat}, e);
     }
 
     // ---- pieces -----------------------------------------------------------------------------------------------------
@@ -193,6 +213,10 @@ private:
     std::vector<KeyPart> parts(Value value, const Expression& e) const {
         if (value.is_null()) refuse_null(e);
         if (value.kind == Value::Kind::joined) return std::move(value.parts);
+        if (value.kind == Value::Kind::inner) {
+            if (request_.partial_arguments) throw Refusal{partial_arguments_error()};
+            return {{.text = to_hex(take(subtree_digest(value.inner, noise_, limits_, options_)))}};
+        }
         if (value.is_group()) refuse(e, "key-invalid", "is no single value");
         if (!value.fixed && nebis::identify::trim(value.text).empty()) refuse(e, "key-missing", "is blank");
         return {{.text = std::move(value.text), .fixed = value.fixed}};
@@ -244,8 +268,8 @@ private:
             if (e.null_safe) return {};
             refuse_null(argument);
         }
-        const bool counts = value.kind == Value::Kind::inner && (e.op == Op::length || e.op == Op::is_empty);
-        if (value.is_group() && !counts) {
+        const bool takes_groups = e.op == Op::length || e.op == Op::is_empty || e.op == Op::sha256;
+        if (value.is_group() && !(value.kind == Value::Kind::inner && takes_groups)) {
             refuse(argument, "key-invalid", "is no single value");
         }
         switch (e.op) {
@@ -296,8 +320,8 @@ private:
     static std::size_t length(const Value& value) {
         if (value.kind != Value::Kind::inner) return count_characters(plain_text(value));
         std::size_t count = 0;
-        const JsonTape& tape = *value.tape;
-        for (std::uint32_t i = value.index + 1; i < tape[value.index].end; i = tape[i].end) ++count;
+        const JsonTape& tape = *value.inner.tape;
+        for (std::uint32_t i = value.inner.index + 1; i < tape[value.inner.index].end; i = tape[i].end) ++count;
         return count;
     }
 
@@ -305,6 +329,8 @@ private:
     const Request& request_;
     Body& body_;
     const HashLimits& limits_;
+    const NoiseFilter& noise_;
+    const HashOptions& options_;
     TapeLease query_;
 };
 
@@ -347,6 +373,22 @@ bool collect_fixed(const Expression& e, std::string& fixed) {
 
 }  // namespace
 
+std::optional<std::size_t> argument_position(std::string_view variable) noexcept {
+    if (!variable.starts_with('p') && !variable.starts_with('a')) return std::nullopt;
+    std::size_t position = 0;
+    const char* const end = variable.data() + variable.size();
+    const auto [rest, error] = std::from_chars(variable.data() + 1, end, position);
+    if (error != std::errc{} || rest != end) return std::nullopt;
+    return position;
+}
+
+Error partial_arguments_error() {
+    return Error(ErrorKind::rejected_input,
+                 "an argument is an object of a derived class, whose own members cannot be part of the key", {},
+                 "use a key expression that names fields, or specialise nebis::JsonOf for the base class")
+        .with_code("key-invalid");
+}
+
 std::optional<KeyExpression> KeyExpression::parse(std::string_view text, ParseError& error) {
     auto root = parse_expression(text, error);
     if (!root) return {};
@@ -363,9 +405,10 @@ std::optional<KeyExpression> KeyExpression::parse(std::string_view text, ParseEr
     return KeyExpression(std::move(parsed));
 }
 
-Result<std::string> KeyExpression::evaluate(const Request& request, Body& body, const HashLimits& limits) const {
+Result<std::string> KeyExpression::evaluate(const Request& request, Body& body, const HashLimits& limits,
+                                            const NoiseFilter& noise, const HashOptions& options) const {
     try {
-        Evaluator evaluator(parsed_->text, request, body, limits);
+        Evaluator evaluator(parsed_->text, request, body, limits, noise, options);
         return join_key(evaluator.key_parts(parsed_->root), parsed_->further);
     } catch (Refusal& refusal) {
         return std::move(refusal.error);

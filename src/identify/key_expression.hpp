@@ -2,6 +2,7 @@
 #pragma once
 
 #include "identify/body.hpp"
+#include "identify/canonical.hpp"
 #include "identify/expression.hpp"
 #include "identify/limits.hpp"
 #include "nebis/error.hpp"
@@ -21,9 +22,18 @@ inline constexpr std::array<std::string_view, 2> caller_roots{"principal", "tena
 inline constexpr std::array<std::string_view, 7> request_roots{"request",    "body", "headers", "query",
                                                                "parameters", "path", "method"};
 
+/// N for the variables `#pN` and `#aN`, which name an argument by its position. Outside function calls `#p0` is the
+/// body.
+std::optional<std::size_t> argument_position(std::string_view variable) noexcept;
+
+/// For a key made of a whole argument when `Request::partial_arguments` is set.
+Error partial_arguments_error();
+
 /// A key expression in the article's (SpEL's) spelling, parsed once: `#request.orderId + ':' + #request.userId`.
 ///
-///  · variables: `#name`; see request.hpp for which there are;
+///  · variables: `#name`, `#p0`, `#a0`, `#root.args[0]`; see request.hpp for which there are;
+///  · templates: `#{#request.id}`, `order-#{#request.id}`;
+///  · an object or list in the key stands for its hash, without noise;
 ///  · `.name`, `['name']`, `[0]`, and null-safe `?.name`; a member that isn't there is null; `.name` of null is an
 ///  error; · literals: 'text' ('' is a quote) or "text", numbers, true, false, null; · `+` joins texts, always (a sum
 ///  of ids identifies nothing), and remembers the pieces: see `join_key`; · `c ? a : b`; `a ?: b` (b when a is null or
@@ -41,7 +51,8 @@ public:
 
     /// **Errors**: `rejected_input`. "key-missing" when the key or one of its pieces is null or blank, else
     /// "key-invalid"; names the piece by its source text, never by its value. Also those of `Body::document`.
-    Result<std::string> evaluate(const Request& request, Body& body, const HashLimits& limits) const;
+    Result<std::string> evaluate(const Request& request, Body& body, const HashLimits& limits,
+                                 const NoiseFilter& noise = {}, const HashOptions& options = {}) const;
 
     const std::string& text() const noexcept { return parsed_->text; }
     /// Names after '#', each once, in order of appearance.

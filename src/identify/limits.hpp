@@ -15,6 +15,8 @@ struct HashLimits {
     /// Canonical mode is the default. In raw mode JSON and form bodies are hashed byte for byte: members in another
     /// order differ, and noise paths don't apply.
     bool raw_bodies = false;
+    /// A compressed body that is larger than this when decompressed is hashed as it was sent.
+    std::size_t max_decoded_bytes = 1 << 20;
 };
 
 }  // namespace nebis::identify

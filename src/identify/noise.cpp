@@ -6,11 +6,14 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <charconv>
 
 namespace nebis::identify {
 
-Result<NoiseFilter> NoiseFilter::make(std::span<const std::string> pointers) {
+Result<NoiseFilter> NoiseFilter::make(std::span<const std::string> pointers,
+                                      std::vector<std::string> query_parameters) {
     NoiseFilter filter;
+    filter.query_parameters_ = std::move(query_parameters);
     for (const std::string& pointer : pointers) {
         auto segments = split_pointer(pointer);
         if (!segments) return std::move(segments).error();
@@ -64,15 +67,34 @@ NoiseFilter::Step NoiseFilter::element(Candidates candidates, std::size_t depth,
     return step(candidates, depth, [&text](const std::string& segment) { return segment == text; });
 }
 
-std::span<const std::string_view> default_noise_names() noexcept {
-    static constexpr std::array<std::string_view, 6> names{"clientRequestTime", "requestTime", "timestamp", "nonce",
-                                                           "traceId",           "requestId"};
-    return names;
+bool NoiseFilter::drops_query_parameter(std::string_view name) const {
+    std::string decoded;
+    if (name.find_first_of("%+") != name.npos) {
+        for (std::size_t i = 0; i < name.size(); ++i) {
+            unsigned char byte = name[i] == '+' ? ' ' : static_cast<unsigned char>(name[i]);
+            if (byte == '%') {
+                const char* const digits = name.data() + i + 1;
+                if (name.size() - i < 3 || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2)
+                    return false;
+                i += 2;
+            }
+            decoded.push_back(static_cast<char>(byte));
+        }
+        name = decoded;
+    }
+    return std::ranges::find(query_parameters_, name) != query_parameters_.end();
 }
 
-std::vector<std::string> default_noise() {
+std::span<const std::string_view> default_noise_names(DefaultNoise which) noexcept {
+    static constexpr std::array<std::string_view, 6> names{"clientRequestTime", "requestTime", "timestamp", "nonce",
+                                                           "traceId",           "requestId"};
+    if (which == DefaultNoise::none) return {};
+    return std::span<const std::string_view>(names).first(which == DefaultNoise::all ? names.size() : 1);
+}
+
+std::vector<std::string> default_noise(DefaultNoise which) {
     std::vector<std::string> pointers;
-    for (const std::string_view name : default_noise_names()) pointers.push_back("/" + std::string(name));
+    for (const std::string_view name : default_noise_names(which)) pointers.push_back("/" + std::string(name));
     return pointers;
 }
 

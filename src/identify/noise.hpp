@@ -21,7 +21,12 @@ public:
 
     NoiseFilter() = default;
     /// **Errors**: `misconfigured` for something that is no JSON pointer, for "" (everything), and for too many paths.
-    static Result<NoiseFilter> make(std::span<const std::string> pointers);
+    /// `query_parameters`: the names of the query parameters to leave out.
+    static Result<NoiseFilter> make(std::span<const std::string> pointers,
+                                    std::vector<std::string> query_parameters = {});
+
+    /// `name` is the name as it stands in the query, percent-encoded or not.
+    bool drops_query_parameter(std::string_view name) const;
 
     Candidates root() const noexcept { return root_; }
 
@@ -52,12 +57,19 @@ private:
 
     std::vector<std::vector<std::string>> paths_;
     std::vector<Candidates> by_first_;
+    std::vector<std::string> query_parameters_;
     Candidates root_ = 0;
 };
 
-/// What is left out unless the settings say otherwise: the client's own clock, its random numbers, and ids for tracing.
-/// For function calls they hold inside each argument ("/*/timestamp"), else at the top of the body ("/timestamp").
-std::span<const std::string_view> default_noise_names() noexcept;
-std::vector<std::string> default_noise();
+/// Which built-in fields are left out. For function calls they apply inside each argument ("/*/timestamp"), otherwise
+/// at the top of the body ("/timestamp").
+enum class DefaultNoise : std::uint8_t {
+    none,         ///< `default-noise: false`
+    client_time,  ///< `clientRequestTime`; the default
+    all,          ///< `default-noise: true`: also `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId`
+};
+std::span<const std::string_view> default_noise_names(DefaultNoise which) noexcept;
+/// As pointers into a body.
+std::vector<std::string> default_noise(DefaultNoise which = DefaultNoise::client_time);
 
 }  // namespace nebis::identify

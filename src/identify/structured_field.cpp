@@ -37,8 +37,29 @@ bool take_string(std::string_view& rest, std::string& out) {
     return false;
 }
 
-/// RFC 8941 §3.1.2, `;key=value` …: the names are checked, a value is anything without the characters that end it.
-bool are_parameters(std::string_view rest) {
+/// An Integer, Decimal, Token, Byte Sequence, Boolean or Date of RFC 9651, section 3.3.
+bool is_unquoted_item(std::string_view text) {
+    const auto made_of = [](std::string_view part, std::string_view symbols) {
+        return std::ranges::all_of(
+            part, [&](char c) { return is_alpha(c) || is_digit(c) || symbols.find(c) != symbols.npos; });
+    };
+    const auto digits = [](std::string_view part, std::size_t most) {
+        return !part.empty() && part.size() <= most && std::ranges::all_of(part, is_digit);
+    };
+    if (text.starts_with('?')) return text == "?0" || text == "?1";
+    if (text.starts_with(':'))
+        return text.size() > 1 && text.ends_with(':') && made_of(text.substr(1, text.size() - 2), "+/=");
+    if (is_alpha(text.front()) || text.front() == '*') return made_of(text, "!#$%&'*+-.^_`|~:/");
+    const bool date = text.starts_with('@');
+    if (date) text.remove_prefix(1);
+    if (text.starts_with('-')) text.remove_prefix(1);
+    const std::size_t point = text.find('.');
+    if (point == text.npos) return digits(text, 15);
+    return !date && digits(text.substr(0, point), 12) && digits(text.substr(point + 1), 3);
+}
+
+/// RFC 8941 §3.1.2, `;key=value` …. Unless `strict`, a value is anything without the characters that end it.
+bool are_parameters(std::string_view rest, bool strict) {
     while (!rest.empty()) {
         if (rest.front() != ';') return false;
         rest.remove_prefix(1);
@@ -54,12 +75,18 @@ bool are_parameters(std::string_view rest) {
         if (!rest.starts_with('=')) continue;
         rest.remove_prefix(1);
         std::string ignored;
+        if (rest.starts_with("%\"")) {  // a Display String, which has no backslash escapes
+            const std::size_t end = rest.find('"', 2);
+            if (end == rest.npos) return false;
+            rest.remove_prefix(end + 1);
+            continue;
+        }
         if (rest.starts_with('"')) {
             if (!take_string(rest, ignored)) return false;
             continue;
         }
         const auto size = std::min(rest.find_first_of("; ,\""), rest.size());
-        if (size == 0) return false;
+        if (size == 0 || (strict && !is_unquoted_item(rest.substr(0, size)))) return false;
         rest.remove_prefix(size);
     }
     return true;
@@ -69,9 +96,8 @@ Result<std::string> parse_quoted(std::string_view value, bool strict) {
     std::string key;
     if (!take_string(value, key)) return bad_key("has a quote without an end or a wrong escape");
     if (value.empty()) return key;
-    if (strict) return bad_key("is followed by something");
     if (value.front() == ',') return bad_key("is a list; send one");
-    if (!are_parameters(value)) return bad_key("is followed by something that is no parameter");
+    if (!are_parameters(value, strict)) return bad_key("is followed by something that is no parameter");
     return key;
 }
 

@@ -93,6 +93,8 @@ Action RequestMachine::atomic_ended(const Event& event) {
             if (event.begin == BeginOutcome::Kind::finished) return finished_row(event.row.status);
             if (event.begin == BeginOutcome::Kind::mismatch) return answer(Verdict::mismatch);
             if (event.begin == BeginOutcome::Kind::late) return answer(Verdict::unavailable);
+            // The store holds a record whose transaction could not be rolled back completely.
+            if (event.begin == BeginOutcome::Kind::unknown) return answer(Verdict::unknown);
             return in_progress(event.now, event.remaining);
     }
     unexpected(event);

@@ -334,7 +334,7 @@ std::optional<protocol::Event> Call::begun(Result<BeginOutcome> outcome) {
         if (auto error = hash_as(*outcome)) return not_begun(*std::move(error), false);
         return begin(action_);
     }
-    if (in_time_after_all(*outcome)) return begin(action_);
+    if (in_time_after_all(*outcome) || try_other_noise(*outcome)) return begin(action_);
     // With `claim: inside` a begin only finds out what became of an ambiguous commit.
     if (!operation_->rules.claim_inside && may_correct(*outcome)) return correct();
     if (outcome->kind == BeginOutcome::Kind::acquired) home_->store->begin_worked();
@@ -407,9 +407,9 @@ void Call::learn(Event& event, BeginOutcome& outcome) {
 /// The row was written under another hash scheme: from now on the request is compared under that one.
 std::optional<Error> Call::hash_as(const BeginOutcome& outcome) {
     NEBIS_MARK("hashed again under the row's scheme");
-    const std::uint8_t scheme = outcome.record ? outcome.record->request_hash.scheme : 0;
     if (!request_ || rehashed_++ > 0) return Error(ErrorKind::unavailable, "the record's hash scheme keeps changing");
-    auto hash = operation_->identifier.hash(*request_, scheme);
+    auto hash =
+        operation_->identifier.hash_like(*request_, outcome.record ? outcome.record->request_hash : RequestHash{});
     if (!hash) return std::move(hash).error();
     hash_ = *hash;
     return std::nullopt;
@@ -445,8 +445,9 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
 /// Our hash under the scheme of a stored one. False: that scheme isn't known here; then nothing is said about a
 /// mismatch.
 bool Call::same_scheme(const RequestHash& stored) {
-    if (stored.scheme == hash_.scheme || !request_) return true;
-    auto hash = operation_->identifier.hash(*request_, stored.scheme);
+    if (!request_ || stored == hash_) return true;
+    if (stored.scheme == hash_.scheme && !operation_->identifier.has_other_noise()) return true;
+    auto hash = operation_->identifier.hash_like(*request_, stored);
     if (!hash) return false;
     hash_ = *hash;
     return true;

@@ -115,7 +115,12 @@ Call::Admission Call::admit(Services& services, OperationState& operation, const
         return admission;
     }
     admission.identity = *std::move(identity);
+    if (!admission.identity.keyed) return admission;
+    if (operation.noise_watch.due(admission.at))
+        for (const std::string& pointer : who.look_for_noise(operation.noise_watch, admission.identity))
+            warn_of_noise(services, operation, pointer);
     if (near.result) admission.answer = from_cache(services, operation, request, admission.identity, *near.result);
+    if (!admission.answer) admission.previous_keys = who.previous_identities(admission.identity);
     return admission;
 }
 
@@ -242,6 +247,8 @@ void Call::identified(Admission admission) {
     trace_hash_ = admission.hash;
     keyed_ = identity.keyed;
     hash_ = identity.hash;
+    key_source_ = identity.source;
+    previous_keys_ = std::move(admission.previous_keys);
     execution_.request_id = identify::request_id_for(*request_, identity);
     execution_.key = std::move(identity.key);
     execution_.trace_id = std::move(identity.trace_id);
@@ -250,7 +257,12 @@ void Call::identified(Admission admission) {
     execution_.owner = fresh_owner();
 }
 
+void Call::count_call() {
+    if (!std::exchange(counted_, true)) services_->calls.fetch_add(1, std::memory_order_acq_rel);
+}
+
 void Call::begin_work() {
+    if (!previous_keys_.empty() && !home_->store->store()->waits_for_this_thread()) return reserve_previous_keys();
     Next first;
     try {
         first = first_step();
@@ -266,10 +278,7 @@ Call::Next Call::first_step() {
         end_with(std::move(answer));
         return std::nullopt;
     };
-    if (!counted_) {
-        counted_ = true;
-        services_->calls.fetch_add(1, std::memory_order_acq_rel);
-    }
+    count_call();
     if (services_->closed.load(std::memory_order_acquire))
         return end(refused(Error(ErrorKind::unavailable, "the engine is shutting down"), Outcome::unavailable));
     if (!keyed_ || operation_->settings.enforcement != Enforcement::enforce) return event(Event::Kind::start);

@@ -75,6 +75,7 @@ private:
     struct Admission {
         std::optional<Answer> answer;
         identify::Identity identity;
+        std::vector<identify::Identity> previous_keys;
         std::size_t hash = 0;  ///< of the trace id, for this process's tables
         Clock::time_point at{};
     };
@@ -87,6 +88,7 @@ private:
     static std::optional<Answer> from_cache(Services& services, OperationState& operation, const Request& request,
                                             const identify::Identity& identity, const CachedResult& hit);
     void identified(Admission admission);
+    void count_call();
     void begin_work();
     Next first_step();
     void drive(Event first);
@@ -107,6 +109,11 @@ private:
     TraceKey key() const noexcept { return {execution_.trace_id, trace_hash_}; }
     /// For the thread that drives: it changes when a blocking caller leaves.
     bool blocking() const noexcept { return !options_.executor && !left_; }
+
+    // ---- previous_keys.cpp: records of the previous release
+    class KeyReservation;
+    void reserve_previous_keys();
+    bool try_other_noise(const BeginOutcome& outcome);
 
     // ---- broken_off.cpp: when memory or threads run out
     Next broken_off(const std::exception& fault);
@@ -226,6 +233,7 @@ private:
     Event correction_failed(Error error);
 
     // ---- reporting.cpp: log lines
+    static void warn_of_noise(Services& services, const OperationState& operation, const std::string& pointer);
     static void warn_of_credentials(Services& services, OperationState& operation, const Request& request);
     void report(Answer& answer) const noexcept;
     void log_exception(const std::exception_ptr& failure, std::string_view request_id) const;
@@ -297,6 +305,9 @@ private:
 
     ExecutionState execution_;  ///< key, trace id, owner …; handed out through an aliasing pointer
     RequestHash hash_;
+    KeyRule::Kind key_source_ = KeyRule::Kind::automatic;
+    bool tried_other_noise_ = false;
+    std::vector<identify::Identity> previous_keys_;  ///< until they are reserved
     protocol::RequestMachine machine_;
     Budget budget_;
     Action action_;  ///< the one whose event is awaited

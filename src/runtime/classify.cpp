@@ -25,7 +25,12 @@ std::string demangled(const char* name) {
 
 /// The dynamic type first, then its bases.
 void add_types(const std::type_info* type, std::vector<std::string>& names) {
-    names.push_back(demangled(type->name()));
+    std::string name = demangled(type->name());
+    names.push_back(name);
+    // Users write std::filesystem::filesystem_error and std::ios_base::failure without the library's ABI tags.
+    for (const std::string_view tag : {"__cxx11::", "[abi:cxx11]"})
+        for (std::size_t at = name.find(tag); at != name.npos; at = name.find(tag)) name.erase(at, tag.size());
+    if (name != names.back()) names.push_back(std::move(name));
     if (const auto* single = dynamic_cast<const abi::__si_class_type_info*>(type)) {
         add_types(single->__base_type, names);
     } else if (const auto* many = dynamic_cast<const abi::__vmi_class_type_info*>(type)) {

@@ -1,9 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/codec.hpp"
 
+#include "identify/digest.hpp"
+
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <clocale>
+#include <cmath>
 #include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <limits>
 #include <system_error>
 
 namespace nebis {
@@ -41,18 +49,88 @@ bool read(std::string_view text, T& value) {
     return code == std::errc{} && end == text.data() + text.size();
 }
 
+/// The bytes of a floating-point number that are not padding.
+template <class T>
+constexpr std::size_t value_bytes = std::numeric_limits<T>::digits == 64 ? 10 : sizeof(T);
+constexpr std::string_view nan_prefix = "nan:";
+
+/// "nan" and "-nan" stand for the default NaN. Any other is written with its bytes.
+template <class T>
+std::string real_text(T value) {
+    if (!std::isnan(value)) return text_of(value);
+    std::array<unsigned char, value_bytes<T>> bytes, usual;
+    const T usual_nan = std::copysign(std::numeric_limits<T>::quiet_NaN(), value);
+    std::memcpy(bytes.data(), &value, bytes.size());
+    std::memcpy(usual.data(), &usual_nan, usual.size());
+    if (bytes == usual) return text_of(value);
+    return std::string(nan_prefix).append(identify::to_hex(bytes));
+}
+
+template <class T>
+bool read_real(std::string_view text, T& value) {
+    if (!text.starts_with(nan_prefix)) return read(text, value);
+    text.remove_prefix(nan_prefix.size());
+    std::array<unsigned char, sizeof(T)> bytes{};
+    if (text.size() != 2 * value_bytes<T>) return false;
+    for (std::size_t i = 0; i < value_bytes<T>; ++i) {
+        const char* const digits = text.data() + 2 * i;
+        if (std::from_chars(digits, digits + 2, bytes[i], 16).ptr != digits + 2) return false;
+    }
+    std::memcpy(&value, bytes.data(), sizeof value);
+    return std::isnan(value);
+}
+
+/// std::from_chars of libstdc++ 12 reports a subnormal long double as out of range.
+bool read_subnormal(std::string_view text, long double& value) {
+    static const locale_t c_locale = newlocale(LC_ALL_MASK, "C", nullptr);
+    const std::string terminated(text);
+    value = strtold_l(terminated.c_str(), nullptr, c_locale);
+    return std::fpclassify(value) == FP_SUBNORMAL && text_of(value) == text;
+}
+
 }  // namespace
 
 std::string number_text(long long value) { return text_of(value); }
 std::string number_text(unsigned long long value) { return text_of(value); }
-std::string number_text(float value) { return text_of(value); }
-std::string number_text(double value) { return text_of(value); }
-std::string number_text(long double value) { return text_of(value); }
+std::string number_text(float value) { return real_text(value); }
+std::string number_text(double value) { return real_text(value); }
+std::string number_text(long double value) { return real_text(value); }
 bool read_number(std::string_view text, long long& value) { return read(text, value); }
 bool read_number(std::string_view text, unsigned long long& value) { return read(text, value); }
-bool read_number(std::string_view text, float& value) { return read(text, value); }
-bool read_number(std::string_view text, double& value) { return read(text, value); }
-bool read_number(std::string_view text, long double& value) { return read(text, value); }
+bool read_number(std::string_view text, float& value) { return read_real(text, value); }
+bool read_number(std::string_view text, double& value) { return read_real(text, value); }
+bool read_number(std::string_view text, long double& value) {
+    return read_real(text, value) || read_subnormal(text, value);
+}
+
+#ifdef __SIZEOF_INT128__
+std::string number_text(Uint128 value) {
+    std::string text;
+    do text.push_back(static_cast<char>('0' + value % 10));
+    while ((value /= 10) != 0);
+    return {text.rbegin(), text.rend()};
+}
+
+std::string number_text(Int128 value) {
+    const auto bits = static_cast<Uint128>(value);
+    return value < 0 ? "-" + number_text(-bits) : number_text(bits);
+}
+
+bool read_number(std::string_view text, Uint128& value) {
+    value = 0;
+    for (const char digit : text) value = value * 10 + static_cast<unsigned char>(digit - '0');
+    return number_text(value) == text;  // fails for other characters and on overflow
+}
+
+bool read_number(std::string_view text, Int128& value) {
+    const bool negative = text.starts_with('-');
+    Uint128 magnitude = 0;
+    if (!read_number(text.substr(negative ? 1 : 0), magnitude)) return false;
+    value = static_cast<Int128>(negative ? -magnitude : magnitude);
+    return (value < 0) == negative;
+}
+#endif
+
 Error no_number() { return {ErrorKind::corrupt, "a kept result isn't a number of the expected type"}; }
 
 void append_item(std::string& out, std::string_view item) {
@@ -71,6 +149,22 @@ bool take_item(std::string_view& rest, std::string_view& item) {
 }
 
 Error no_list() { return {ErrorKind::corrupt, "a kept list of results is damaged"}; }
+
+JsonState& json_state() noexcept {
+    static constinit thread_local JsonState state;
+    return state;
+}
+
+bool looks_empty(std::string_view json) noexcept { return json == "null" || json.starts_with("{\"$some\":"); }
+
+void mark_engaged(std::string& out, std::size_t start) {
+    if (looks_empty(std::string_view(out).substr(start))) out.insert(start, "{\"$some\":").push_back('}');
+}
+
+void append_sorted(std::string& out, std::vector<std::string> texts) {
+    std::ranges::sort(texts);
+    for (const std::string& text : texts) out.append(&text == texts.data() ? "" : ",").append(text);
+}
 
 }  // namespace detail
 

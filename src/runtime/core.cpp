@@ -2,6 +2,7 @@
 #include "runtime/core.hpp"
 
 #include "config/load.hpp"
+#include "config/spellings.hpp"
 #include "nebis/split.hpp"
 #include "runtime/advice.hpp"
 #include "runtime/extensions.hpp"
@@ -239,29 +240,6 @@ Result<Place> Core::place(const std::string& data_source, const std::string& tab
 
 // ---- operations
 
-Result<identify::Identifier> Core::identifier(const config::OperationSettings& settings) const {
-    identify::IdentifyRules rules;
-    rules.operation = settings.operation;
-    rules.key = settings.key;
-    rules.key_required = settings.key_required;
-    rules.strict_key_header = settings.strict_key_header;
-    rules.noise = settings.noise;
-    rules.default_noise = settings.default_noise;
-    rules.scope = settings.scope;
-    rules.caller_required = settings.caller_required;
-    rules.limits.max_bytes = settings.max_request_bytes;
-    rules.limits.raw_bodies = settings.raw_bodies;
-    if (const auto scheme = services()->settings.request_hash_scheme)
-        rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
-    rules.tokens = tokens_;
-    rules.retention = settings.retention;
-    if (settings.key_generator) rules.key = generator("in code");
-    auto named = find_generator(services()->settings, settings, parts_.drivers);
-    if (!named) return std::move(named).error();
-    rules.generator = *std::move(named);
-    return identify::Identifier::make(std::move(rules));
-}
-
 Result<std::vector<Place>> Core::places(const config::OperationSettings& settings,
                                         const std::shared_ptr<GateLine>& gate) {
     std::vector<Place> all;
@@ -327,27 +305,6 @@ Result<std::vector<bool>> Core::guard_shards(const config::OperationSettings& se
     return split;
 }
 
-/// S64: an instance whose key rule differs from what the fleet agreed on would run requests a second time.
-Result<void> Core::guard_key_rule(const config::OperationSettings& settings, const identify::Identifier& identifier,
-                                  StoreLine& store) const {
-    if (!services()->settings.key_rule_guard || settings.enforcement != Enforcement::enforce) return {};
-    const std::string digest = identifier.rule_digest();
-    const bool accept = !settings.accept_key_rule.empty() && digest.starts_with(settings.accept_key_rule);
-    auto stands = agree(store, settings.operation, digest, accept);
-    if (!stands) return std::move(stands).error();
-    if (*stands == digest) return {};
-    services()->watch->log->write({.level = observe::Level::error,
-                                   .message = "the key rule differs from the fleet's; this operation is not served",
-                                   .operation = settings.operation,
-                                   .store = store.data_source()});
-    return Error(ErrorKind::misconfigured,
-                 "the key rule of operation '" + settings.operation + "' differs from what the fleet agreed on",
-                 "here " + digest.substr(0, 16) + ", there " + stands->substr(0, 16),
-                 "if the change is meant, set operations." + settings.operation +
-                     ".accept-key-rule: " + digest.substr(0, 16))
-        .with_code("key-rule-changed");
-}
-
 void Core::advise(const OperationState& operation) {
     const config::Settings& with = services()->settings;
     const auto warn = [&](const std::string& section, const std::string& warning) {
@@ -361,6 +318,11 @@ void Core::advise(const OperationState& operation) {
     for (const auto& [section, overrides] : with.operations)
         if (!works_->find(section))
             if (auto warning = check_section_name(with, section, *operation.name)) warn(section, *warning);
+    const Policy& policy = operation.policy;
+    for (const auto* list : {&policy.retryable_exceptions, &policy.final_exceptions, &policy.unknown_exceptions})
+        for (const std::string& name : list->value_or({}))
+            if (const auto typo = config::check_exception_spelling(name))
+                warn({}, "operation '" + *operation.name + "': " + typo->what + " (" + typo->hint + ")");
     // The limit for all operations was checked when the data source was opened.
     if (operation.settings.max_response_bytes == with.defaults.max_response_bytes) return;
     for (const Place& place : operation.shards.all())
@@ -397,17 +359,26 @@ Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const 
             return *std::move(wrong);
     auto split = guard_shards(*settings, *where);
     if (!split) return std::move(split).error();
-    if (auto same = guard_key_rule(*settings, *who, *where->front().store); !same) return std::move(same).error();
+    std::vector<std::string> upgrade_warnings;
+    who = agreed_identifier(*settings, *std::move(who), *where->front().store, upgrade_warnings);
+    if (!who) return std::move(who).error();
     auto& metrics = services()->watch->metrics.operation(settings->operation);
     auto state = std::make_shared<OperationState>(*std::move(settings), *std::move(who), *std::move(hides),
                                                   *std::move(where), *split, *gate, metrics);
-    advise(*state);
     state->policy = policy;
+    advise(*state);
     for (const std::string& warning : state->warnings)
         services()->watch->log->write({.level = observe::Level::warn,
                                        .message = "key rule looks unstable",
                                        .operation = policy.operation,
                                        .detail = warning});
+    for (std::string& warning : upgrade_warnings) {
+        services()->watch->log->write({.level = observe::Level::warn,
+                                       .message = "configuration",
+                                       .operation = policy.operation,
+                                       .detail = warning});
+        state->warnings.push_back(std::move(warning));
+    }
     return state;
 }
 

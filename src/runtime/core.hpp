@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "identify/upgrade.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/health.hpp"
 #include "nebis/token.hpp"
@@ -77,8 +78,12 @@ private:
     Result<std::shared_ptr<OperationState>> build(const Policy& policy, const Callee* callee);
     void advise(const OperationState& operation);
     Result<identify::Identifier> identifier(const config::OperationSettings& settings) const;
-    Result<void> guard_key_rule(const config::OperationSettings& settings, const identify::Identifier& identifier,
-                                StoreLine& store) const;
+    Result<identify::RuleAgreement> guard_key_rule(const config::OperationSettings& settings,
+                                                   const identify::IdentifyRules& configured, StoreLine& store) const;
+    /// The configured identifier, adjusted to what the store knows of the operation.
+    Result<identify::Identifier> agreed_identifier(const config::OperationSettings& settings,
+                                                   identify::Identifier configured, StoreLine& store,
+                                                   std::vector<std::string>& warnings) const;
 
     Engine::Parts parts_;
     std::shared_ptr<const TokenService> tokens_;

@@ -13,11 +13,6 @@ namespace {
 /// Other requests may fail under the same key between a purge and the next begin.
 constexpr std::uint8_t most_corrections = 3;
 
-bool brings_header(const Request& request, std::string_view name) {
-    const auto value = request.header(name);
-    return !value || *value != nullptr;
-}
-
 /// True if the key is free for a request with this hash.
 Result<bool> purge_if_failed(StoreSession& session, std::string_view trace_id, const RequestHash& hash,
                              Deadline deadline) {
@@ -40,13 +35,7 @@ bool Call::allows_correction() const {
     if (!request_) return false;
     if (settings.corrected_requests != CorrectedRequests::automatic)
         return settings.corrected_requests == CorrectedRequests::allow;
-    if (settings.key_generator) return false;
-    const KeyRule& rule = settings.key;
-    if (rule.kind() == KeyRule::Kind::expression || rule.kind() == KeyRule::Kind::fields) return true;
-    // By priority, the expression or the fields make the key of a request without a key header and without a token.
-    return rule.kind() == KeyRule::Kind::automatic && !(rule.text().empty() && rule.fields().empty()) &&
-           !brings_header(*request_, operation_->key_header) &&
-           !(operation_->identifier.rules().tokens && brings_header(*request_, "X-Idempotent-Token"));
+    return key_source_ == KeyRule::Kind::expression || key_source_ == KeyRule::Kind::fields;
 }
 
 bool Call::may_correct(const BeginOutcome& outcome) const {
@@ -81,13 +70,11 @@ Call::Next Call::corrected() {
         report.begun = std::move(mismatch);
         return atomic_ended(std::move(report));
     }
-    // The new record gets the hash scheme of new records, whatever the old one had.
-    if (const std::uint8_t scheme = operation_->identifier.rules().hash_scheme; hash_.scheme != scheme) {
-        auto hash = operation_->identifier.hash(*request_, scheme);
-        if (!hash) return correction_failed(std::move(hash).error());
-        hash_ = *hash;
-        rehashed_ = 0;
-    }
+    // The new record gets the hash of new records, whatever the old one was compared with.
+    auto hash = identify::Identification(operation_->identifier, *request_).hash();
+    if (!hash) return correction_failed(std::move(hash).error());
+    hash_ = *hash;
+    rehashed_ = 0;
     return inside ? run_atomic(action_) : begin(action_);
 }
 

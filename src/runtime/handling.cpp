@@ -278,6 +278,7 @@ std::optional<protocol::Event> Call::run_atomic(const Action& action) {
                 report = transact(action);
             }
         }
+        if (report.begun && try_other_noise(*report.begun)) report = transact(action);
         if (report.begun && may_correct(*report.begun)) return correct();
         return atomic_ended(std::move(report));
     });

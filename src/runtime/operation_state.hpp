@@ -37,11 +37,12 @@ public:
     const protocol::Rules rules;
     const protocol::LeaseBook::Terms terms;
     const std::string key_header;
-    const std::vector<std::string> warnings;
+    std::vector<std::string> warnings;  ///< complete once the operation is registered
     observe::OperationMetrics& metrics;
     ObserveBook observed;  ///< S50
     Policy policy;         ///< as it was first registered
 
+    identify::NoiseWatch noise_watch;
     std::atomic<bool> watches_credentials;  ///< until the warning about credentials without a principal is written
     /// One limit for each kind of log line, so that a flood of one kind does not hide the others.
     observe::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines;

@@ -27,16 +27,6 @@ struct Target {
     StoreLine& store() const { return *operation.shards.of(trace_id).store; }
 };
 
-Result<Target> target_of(const Core& core, const Operation& operation, const Request& request) {
-    if (core.inherited()) return runtime::forked_error();
-    auto identity = operation.state()->identifier.identify(request);
-    if (!identity) return std::move(identity).error();
-    if (!identity->keyed)
-        return Error(ErrorKind::rejected_input, "the request has no key, so there is no record")
-            .with_code("key-missing");
-    return Target{*operation.state(), std::move(identity->trace_id), soon()};
-}
-
 /// With `seen_version`, only the record of that version.
 Result<std::optional<Record>> look(const Target& target, std::optional<std::uint64_t> seen_version = {}) {
     auto key = std::make_shared<const std::string>(target.trace_id);
@@ -46,6 +36,26 @@ Result<std::optional<Record>> look(const Target& target, std::optional<std::uint
     if (!found) return found.error();
     if (seen_version && found->record && found->record->version != *seen_version) return std::optional<Record>();
     return std::move(found->record);
+}
+
+Result<Target> target_of(const Core& core, const Operation& operation, const Request& request) {
+    if (core.inherited()) return runtime::forked_error();
+    OperationState& state = *operation.state();
+    identify::Identification who(state.identifier, request);
+    auto identity = who.key();
+    if (!identity) return std::move(identity).error();
+    if (!identity->keyed)
+        return Error(ErrorKind::rejected_input, "the request has no key, so there is no record")
+            .with_code("key-missing");
+    // A record under a key of the previous release is the one that answers this request.
+    for (identify::Identity& previous : who.previous_identities(*identity)) {
+        Target target{state, std::move(previous.trace_id), soon()};
+        auto record = look(target);
+        if (!record) return std::move(record).error();
+        if (!*record || (is_final((*record)->status) && (*record)->expire_time <= (*record)->now)) continue;
+        if (state.identifier.hash_under_previous_key(request, **record)) return target;
+    }
+    return Target{state, std::move(identity->trace_id), soon()};
 }
 
 void audit(Core& core, const Target& target, const char* what, const Record& record, std::string_view reason) {

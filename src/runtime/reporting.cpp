@@ -66,6 +66,15 @@ void Call::warn_of_credentials(Services& services, OperationState& operation, co
                  "`scope-header: Authorization`; set `scope: public` if callers are meant to share keys"});
 }
 
+void Call::warn_of_noise(Services& services, const OperationState& operation, const std::string& pointer) {
+    services.watch->log->write(
+        {.level = observe::Level::warn,
+         .message = "two requests differ only in a field that looks like noise, so they count as different",
+         .operation = *operation.name,
+         .detail = "the field is " + pointer,
+         .hint = "if they are retries of one request, add the field to operations." + *operation.name + ".noise"});
+}
+
 /// Adds what leads to the record and to the request.
 void Call::log_request(observe::Event event, std::string_view request_id) const {
     const std::string key_hash = keyed_ ? observe::key_hash(execution_.trace_id) : "";

@@ -2,6 +2,7 @@
 #include "connection.hpp"
 
 #include "errors.hpp"
+#include "inherited_locks.hpp"
 #include "rows.hpp"
 
 #include <algorithm>
@@ -25,6 +26,7 @@ int step_once(Statement& statement, sqlite3* handle, const char* sql) {
 }  // namespace
 
 Result<std::unique_ptr<Connection>> Connection::open(const Options& options, bool create, Deadline deadline) {
+    if (auto locks = restore_inherited_locks(options.path); !locks) return std::move(locks).error();
     sqlite3* handle = nullptr;
     const int flags =
         SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE | (create ? SQLITE_OPEN_CREATE : 0);

@@ -9,3 +9,5 @@ if(NEBIS_BUILD_APPS)
             LABELS integration TIMEOUT 180 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
     endforeach()
 endif()
+
+add_subdirectory(upgrade)

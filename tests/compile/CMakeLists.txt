@@ -18,3 +18,15 @@ if(NEBIS_BUILD_TESTS)
     set_tests_properties(compile.no_json_is_told_in_a_sentence PROPERTIES PASS_REGULAR_EXPRESSION
                          "error: [^\n]*nebis: an argument of this wrapped function can't be written as JSON")
 endif()
+
+list(POP_BACK compile)
+list(APPEND compile -std=gnu++20 "${CMAKE_CURRENT_SOURCE_DIR}/shapes.cpp")
+nebis_script_test(compile.shapes_that_work_compile COMMAND ${compile} LABELS unit TIMEOUT 120)
+foreach(kind NESTED_ARGUMENT VIEW_IN_RESULT)
+    string(TOLOWER "compile.${kind}_is_one_error" name)
+    nebis_script_test(${name} COMMAND ${compile} -D${kind} LABELS unit TIMEOUT 120)
+    if(NEBIS_BUILD_TESTS)
+        set_tests_properties(${name} PROPERTIES PASS_REGULAR_EXPRESSION "error: [^\n]*nebis: "
+                                                FAIL_REGULAR_EXPRESSION "error: .*error: ")
+    endif()
+endforeach()

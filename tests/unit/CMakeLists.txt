@@ -1,4 +1,5 @@
 add_subdirectory(identify)
+add_subdirectory(codec)
 add_subdirectory(protocol)
 add_subdirectory(runtime)
 add_subdirectory(seal)

@@ -53,7 +53,7 @@ std::optional<HttpResponse> pay(shop::Ledger& ledger, const HttpRequest& request
     if (mode == "error") return answer(http::status::internal_server_error, {{"error", "something broke"}});
     if (mode == "busy") return answer(http::status::service_unavailable, {{"error", "later, please"}});
     if (mode == "refuse") return answer(http::status::payment_required, {{"error", "no cover"}});
-    json::error_code code;
+    boost::system::error_code code;
     json::value body = json::parse(request.body(), code);
     if (code || !body.is_object()) return answer(http::status::bad_request, {{"error", "no payment"}});
     wait_as_told(mode, "late:");

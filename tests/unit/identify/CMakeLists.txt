@@ -4,3 +4,4 @@ nebis_test(identify_test
             token_test.cpp trace_id_test.cpp words_test.cpp
     LINK nebis_identify
     LABELS unit)
+nebis_test(real_bodies_test SOURCES real_bodies_test.cpp LINK nebis_identify LABELS unit)

@@ -22,6 +22,8 @@ RequestHash json(std::string body, std::vector<std::string> noise = {}) {
     return hash(json_request(std::move(body)), std::move(noise));
 }
 auto refusal(const Request& request) { return hash_request(request, {}, limits); }
+/// Every byte counts, even a blank at the end.
+bool hashed_as_bytes(const std::string& body) { return json(body) == json(body) && json(body) != json(body + " "); }
 Request with(Request request, auto change) {
     change(request);
     return request;
@@ -106,10 +108,10 @@ TEST(Canonical, C04_B036_extreme_numbers_are_text_within_bounds) {
     EXPECT_EQ(json("1e400"), json("10e399"));
     const std::string long_number(400, '7');
     EXPECT_NE(json(long_number), json(long_number.substr(1) + "8"));
-    EXPECT_THAT(refusal(json_request("1e1001")), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request("[{\"n\":" + std::string(1001, '7') + "}]")), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request("NaN")), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request("+1")), Refuses("body-invalid"));
+    EXPECT_TRUE(hashed_as_bytes("1e1001"));
+    EXPECT_TRUE(hashed_as_bytes("[{\"n\":" + std::string(1001, '7') + "}]"));
+    EXPECT_TRUE(hashed_as_bytes("NaN"));
+    EXPECT_TRUE(hashed_as_bytes("+1"));
 }
 
 TEST(Canonical, structure_never_leaks_into_values) {
@@ -151,13 +153,13 @@ TEST(Canonical, structure_never_leaks_into_values) {
     EXPECT_NE(json(R"({")" + std::string(125, 'x') + R"(":1})"), json("{}"));
 }
 
-TEST(Canonical, B038_B039_B040_B041_broken_json_is_refused) {
-    EXPECT_THAT(refusal(json_request(std::string(100000, '['))), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request("\"\xff\"")), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request(R"("\ud800")")), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request("\xef\xbb\xbf{}")), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request("{} x")), Refuses("body-invalid"));
-    EXPECT_THAT(refusal(json_request("<order/>")), Refuses("body-invalid"));
+TEST(Canonical, B038_B039_B040_B041_broken_json_is_hashed_as_bytes) {
+    EXPECT_TRUE(hashed_as_bytes(std::string(100000, '[')));
+    EXPECT_TRUE(hashed_as_bytes("\"\xff\""));
+    EXPECT_TRUE(hashed_as_bytes(R"("\ud800")"));
+    EXPECT_EQ(json("\xef\xbb\xbf{}"), json("{}"));
+    EXPECT_TRUE(hashed_as_bytes("{} x"));
+    EXPECT_TRUE(hashed_as_bytes("<order/>"));
 }
 
 TEST(Canonical, B042_empty_missing_and_empty_object_are_three) {
@@ -231,10 +233,9 @@ TEST(Canonical, B043_B044_raw_bodies_are_bytes) {
     EXPECT_NE(raw("text/plain; charset=utf-8", "x"), raw("text/plain; charset=latin1", "x"));
     EXPECT_EQ(raw("text/plain; charset=UTF-8", "x"), raw("Text/Plain;charset=\"utf-8\"", "x"));
     Request packed = json_request("\x1f\x8bxx");
-    const auto plain = refusal(packed);
-    EXPECT_THAT(plain, Refuses("body-invalid"));
+    const auto plain = hash(packed);
     packed.headers = {{"Content-Encoding", "gzip"}};
-    EXPECT_TRUE(refusal(packed));
+    EXPECT_NE(hash(packed), plain);
 }
 
 TEST(Canonical, B048_B049_size_is_bounded_for_every_kind) {
@@ -261,8 +262,7 @@ TEST(Canonical, B053_form_pairs_by_name) {
     EXPECT_EQ(form("b=0&a=1&a=2&long-name=1&long-name=2"), form("a=1&long-name=1&a=2&long-name=2&b=0"));
     EXPECT_NE(form("a=1%26b=2"), form("a=1&b=2"));
     EXPECT_EQ(form("a=1&nonce=5", {"/nonce"}), form("nonce=6&a=1", {"/nonce"}));
-    EXPECT_THAT(refusal({.content_type = "application/x-www-form-urlencoded", .body = "a=%zz"}),
-                Refuses("body-invalid"));
+    EXPECT_NE(form("a=%zz&b=1"), form("b=1&a=%zz")) << "a broken form is hashed as bytes";
     EXPECT_NE(form("a=1"), hash({.method = "POST", .path = "/x", .content_type = "application/x-www-form-urlencoded"}));
 }
 
@@ -272,9 +272,10 @@ TEST(Canonical, schemes_differ_where_documented_and_unknown_ones_are_no_mismatch
     EXPECT_EQ(hash(one).scheme, current_scheme);
     EXPECT_EQ(hash(one, {}, previous_scheme).scheme, previous_scheme);
     EXPECT_EQ(hash(one), hash(other));
-    EXPECT_NE(hash(one, {}, previous_scheme), hash(other, {}, previous_scheme));
-    EXPECT_NE(hash(one, {}, previous_scheme).digest, hash(one).digest);
-    for (const int scheme : {0, 3, 255}) {
+    EXPECT_EQ(hash(one, {}, previous_scheme), hash(other, {}, previous_scheme));
+    EXPECT_NE(hash(one, {}, first_scheme), hash(other, {}, first_scheme));
+    EXPECT_NE(hash(one, {}, first_scheme).digest, hash(one).digest);
+    for (const int scheme : {0, 4, 255}) {
         const auto error = error_of(hash_request(one, {}, limits, static_cast<std::uint8_t>(scheme)));
         EXPECT_EQ(error.kind(), ErrorKind::unsupported);
         EXPECT_EQ(error.code(), "scheme-unknown");
@@ -343,7 +344,7 @@ TEST(Canonical, threads_and_repetition_change_nothing) {
     for (int t = 0; t < 4; ++t) {
         threads.emplace_back([&] {
             for (int i = 0; i < 500; ++i) {
-                EXPECT_FALSE(refusal(json_request("{\"x\":[[[")));
+                EXPECT_NE(json("{\"x\":[[["), expected);
                 EXPECT_EQ(json(R"({"a":2.5,"b":[1.0,{"c":"é"}]})"), expected);
             }
         });

@@ -97,7 +97,8 @@ TEST(Identify, S2_priority_of_the_automatic_rule) {
 
 TEST(Identify, S2_all_parameters_hash_without_noise) {
     const auto key = [](std::string body) {
-        return value_of(make(all_parameters()).identify(call(std::move(body)))).key;
+        const auto long_list = [](IdentifyRules& r) { r.default_noise = DefaultNoise::all; };
+        return value_of(make(all_parameters(), long_list).identify(call(std::move(body)))).key;
     };
     EXPECT_EQ(key(R"({"r":{"a":1,"b":"x","timestamp":1,"nonce":"n1"}})"),
               key(R"({"r":{"b":"x","nonce":"n2","timestamp":2,"a":1.0}})"));
@@ -110,7 +111,7 @@ TEST(Identify, S2_all_parameters_hash_without_noise) {
 }
 
 TEST(Identify, Z48_without_any_parameter_there_is_no_key) {
-    for (const char* body : {"{}", R"({"a":null})", R"({"r":{"nonce":1}})", ""}) {
+    for (const char* body : {"{}", R"({"a":null})", R"({"r":{"clientRequestTime":1}})", ""}) {
         EXPECT_THAT(make(all_parameters()).identify(call(body)), Refuses("key-missing")) << body;
         EXPECT_THAT(make().identify(call(body)), Refuses("key-missing")) << body;
     }
@@ -299,7 +300,7 @@ TEST(Identify, B046_S4_noise_of_settings_and_defaults) {
     };
     EXPECT_EQ(hash(identifier, R"({"clientRequestTime":1,"items":[{"seenAt":1,"n":1}]})"),
               hash(identifier, R"({"clientRequestTime":2,"items":[{"seenAt":2,"n":1}]})"));
-    const auto plain = make({}, [](IdentifyRules& r) { r.default_noise = false; });
+    const auto plain = make({}, [](IdentifyRules& r) { r.default_noise = DefaultNoise::none; });
     EXPECT_NE(hash(plain, R"({"clientRequestTime":1})"), hash(plain, R"({"clientRequestTime":2})"));
 }
 
@@ -322,12 +323,13 @@ TEST(Identify, hashes_again_under_the_scheme_of_the_row) {
     EXPECT_EQ(value_of(make().hash(request, previous_scheme)).scheme, previous_scheme);
     EXPECT_NE(value_of(make().hash(request, previous_scheme)), identity.hash);
     EXPECT_EQ(error_of(make().hash(request, 9)).kind(), ErrorKind::unsupported);
-    EXPECT_EQ(value_of(make().hash(call(R"({"r":{"nonce":1}})"))), value_of(make().hash(call(R"({"r":{"nonce":2}})"))));
+    EXPECT_EQ(value_of(make().hash(call(R"({"r":{"clientRequestTime":1}})"))),
+              value_of(make().hash(call(R"({"r":{"clientRequestTime":2}})"))));
 }
 
 TEST(Identify, bodies_that_cannot_be_hashed_are_refused_whatever_the_key) {
     EXPECT_THAT(make().identify(keyed("k", R"({"a":1,"a":2})")), Refuses("body-invalid"));
-    EXPECT_THAT(make(all_parameters()).identify(call("{")), Refuses("body-invalid"));
+    EXPECT_THAT(make(all_parameters()).identify(call(R"({"a":1,"a":2})")), Refuses("body-invalid"));
     EXPECT_THAT(make({}, [](IdentifyRules& r) { r.limits.max_bytes = 3; }).identify(keyed("k")),
                 Refuses("body-too-large"));
 }
@@ -336,7 +338,7 @@ TEST(Identify, C56_no_error_holds_key_token_or_body) {
     const auto strict = make(header("Idempotency-Key"), [](IdentifyRules& r) { r.strict_key_header = true; });
     for (const auto& error :
          {error_of(strict.identify(keyed("s3cret"))), error_of(make().identify(keyed("s3cret,s3cret"))),
-          error_of(make().identify(keyed("k", "s3cret"))),
+          error_of(make("#request.a").identify(json_request("s3cret"))),
           error_of(make(fields({"/a"})).identify(json_request(R"({"a":{"s3cret":1}})"))),
           error_of(make("#request.a.b").identify(json_request(R"({"a":"s3cret"})")))}) {
         EXPECT_THAT(error.text(), Not(HasSubstr("s3cret")));

@@ -30,7 +30,8 @@ TEST(KeyRuleDigest, S64_is_equal_for_equal_rules_and_pinned) {
     EXPECT_EQ(digest, make("#request.orderId").rule_digest());
     EXPECT_THAT(digest, SizeIs(64));
     // Stores of running fleets hold it.
-    EXPECT_EQ(digest, "9047517d9857850de5aa4c7ee6d60db82ed7555752c29e368372bd391206ab93");
+    EXPECT_EQ(make("#request.orderId", [](IdentifyRules& r) { r.default_noise = DefaultNoise::all; }).rule_digest(),
+              "9047517d9857850de5aa4c7ee6d60db82ed7555752c29e368372bd391206ab93");
 }
 
 TEST(KeyRuleDigest, S64_moves_with_all_that_decides_which_requests_meet) {
@@ -51,7 +52,10 @@ TEST(KeyRuleDigest, S64_moves_with_all_that_decides_which_requests_meet) {
     differs(make({}, [](IdentifyRules& r) { r.scope = Scope::tenant; }));
     differs(make({}, [](IdentifyRules& r) { r.scope = Scope::shared; }));
     differs(make({}, [](IdentifyRules& r) { r.noise = {"/ts"}; }));
-    differs(make({}, [](IdentifyRules& r) { r.default_noise = false; }));
+    differs(make({}, [](IdentifyRules& r) { r.default_noise = DefaultNoise::none; }));
+    differs(make({}, [](IdentifyRules& r) { r.default_noise = DefaultNoise::all; }));
+    differs(make({}, [](IdentifyRules& r) { r.hash_headers = {"X-Account"}; }));
+    differs(make({}, [](IdentifyRules& r) { r.scope_header = "X-Account"; }));
     differs(make({}, [](IdentifyRules& r) { r.limits.raw_bodies = true; }));
 }
 
@@ -66,7 +70,9 @@ TEST(KeyRuleDigest, S64_doesnt_move_with_anything_else) {
     EXPECT_EQ(make(header("Idempotency-Key")).rule_digest(), make({KeyRule::Kind::header, ""}).rule_digest())
         << "a default written out is the same rule";
     const auto two = make({}, [](IdentifyRules& r) { r.noise = {"/a", "/b"}; }).rule_digest();
-    EXPECT_EQ(two, make({}, [](IdentifyRules& r) { r.noise = {"/b", "/a", "/nonce", "/b"}; }).rule_digest());
+    EXPECT_EQ(two, make({}, [](IdentifyRules& r) {
+                       r.noise = {"/b", "/a", "/clientRequestTime", "/b"};
+                   }).rule_digest());
 }
 
 TEST(KeyRuleLint, S4_warns_about_time_chance_and_tracing) {

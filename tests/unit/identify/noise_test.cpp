@@ -75,7 +75,8 @@ TEST(Noise, refuses_what_would_drop_everything_or_nothing_sensible) {
 }
 
 TEST(Noise, S4_defaults_are_clocks_chance_and_tracing) {
-    EXPECT_THAT(identify::default_noise(),
+    EXPECT_THAT(identify::default_noise(), ElementsAre("/clientRequestTime"));
+    EXPECT_THAT(identify::default_noise(identify::DefaultNoise::all),
                 ElementsAre("/clientRequestTime", "/requestTime", "/timestamp", "/nonce", "/traceId", "/requestId"));
 }
 

@@ -49,7 +49,8 @@ TEST(KeyFieldRules, a_parameter_has_a_name_in_small_letters) {
         const std::string first = std::string("\"k\";") + c + "z", later = std::string("\"k\";a") + c + "z";
         EXPECT_EQ(taken(first, false), is_one_of(c, small) || is_one_of(c, "* "));
         EXPECT_EQ(taken(later, false), is_one_of(c, small) || is_one_of(c, "0123456789_-.*=;"));
-        EXPECT_FALSE(taken(first, true) || taken(later, true)) << "a strict key has none";
+        EXPECT_EQ(taken(first, true), taken(first, false));
+        EXPECT_EQ(taken(later, true), taken(later, false));
     });
 }
 
@@ -69,8 +70,8 @@ TEST(KeyFieldRules, whole_fields) {
         Vector{R"("a""b")", nullptr, nullptr},
         Vector{R"('a')", "'a'", nullptr},
         Vector{R"(("a" "b"))", nullptr, nullptr},
-        Vector{R"("a";q=1;q=2)", "a", nullptr},
-        Vector{R"("a";q="\"")", "a", nullptr},
+        Vector{R"("a";q=1;q=2)", "a", "a"},
+        Vector{R"("a";q="\"")", "a", "a"},
         Vector{R"("a";q="\x")", nullptr, nullptr},
         Vector{R"(;a)", ";a", nullptr},
         Vector{R"(%"f%c3%bc")", nullptr, nullptr},

@@ -67,7 +67,7 @@ TEST(KeyField, B013_parameters) {
     for (const char* value :
          {"\"a\";v=1", "\"a\"; v=1;w", "\"a\";v=\"x;y\"", "\"a\";*k=tok", "\"a\";a-b_c.d*=?1", "\"a\";v=:YQ==:"}) {
         EXPECT_EQ(lenient(value), "a") << value;
-        EXPECT_THAT(strictly(value), Refuses("key-invalid")) << value;
+        EXPECT_EQ(strict(value), "a") << value;
     }
     for (const char* value : {"\"a\"x", "\"a\" ;v=1", "\"a\";", "\"a\";V=1", "\"a\";1=2", "\"a\";v=", "\"a\";v=\"x",
                               "\"a\";v=1 x", "\"a\";v=\"x\"y", "\"a\" b", "\"a\";v=;w"}) {

@@ -97,6 +97,7 @@ TEST(CodecReplay, a_codec_that_throws_on_reading_is_an_answer_in_every_shape) {
         ASSERT_TRUE(called.answer.error);
         EXPECT_EQ(called.answer.error->message(), "the codec threw");
     };
+    EXPECT_TRUE(make.call(1).value) << "the first caller's value is not decoded";
     expect_told(make.call(1));
     int told = 0;
     make.async(

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <optional>
 
 namespace nebis::testkit {
@@ -125,6 +126,54 @@ TEST_F(Fork, an_engine_opened_in_the_child_works_and_has_its_own_owners) {
     const Answer childs = run_on(engine_on(sqlite::store(file)), "next");
     EXPECT_EQ(childs.outcome, Outcome::replayed);
     EXPECT_NE(childs.response.body, parents_owner);
+}
+
+TEST_F(Fork, a_childs_records_in_the_parents_file_survive_when_the_parent_closes_it) {
+    sqlite::Options file;
+    file.path = folder_.file("shared.db");
+    file.create_schema = true;
+    const Counting counting;
+    const auto run_on = [&](const Engine& engine, const char* key) {
+        return engine.run(engine.operation(policy_of("pay")).value(), request_with(key), counting.handler()).outcome;
+    };
+    const auto reached = [&](const char* step) {
+        return test::eventually([&] { return std::filesystem::exists(folder_.file(step)); });
+    };
+    std::optional<Engine> parents = engine_on(sqlite::store(file));
+    run_on(*parents, "parent");
+    const pid_t child = fork();
+    if (child == 0) {
+        alarm(40);
+        const Engine own = engine_on(sqlite::store(file));
+        EXPECT_EQ(run_on(own, "before"), Outcome::fresh);
+        std::filesystem::create_directory(folder_.file("opened"));
+        EXPECT_TRUE(reached("closed"));
+        EXPECT_EQ(run_on(own, "after"), Outcome::fresh);
+        end_child();
+    }
+    EXPECT_TRUE(reached("opened"));
+    parents.reset();
+    std::filesystem::create_directory(folder_.file("closed"));
+    ASSERT_EQ(exit_status_of(child), 0);
+    EXPECT_EQ(run_on(engine_on(sqlite::store(file)), "after"), Outcome::replayed);
+}
+
+TEST_F(Fork, a_file_that_the_parent_has_closed_since_the_fork_is_refused) {
+    sqlite::Options file;
+    file.path = folder_.file("shared.db");
+    file.create_schema = true;
+    std::optional<Engine> parents = engine_on(sqlite::store(file));
+    parents->run(parents->operation(policy_of("pay")).value(), request_with("key"), Counting().handler());
+    const pid_t child = fork();
+    if (child == 0) {
+        alarm(40);
+        EXPECT_TRUE(test::eventually([&] { return !std::filesystem::exists(file.path + "-shm"); }));
+        const auto verified = sqlite::store(file)->verify(test::soon());
+        EXPECT_TRUE(!verified && verified.error().code() == "forked");
+        end_child();
+    }
+    parents.reset();
+    EXPECT_EQ(exit_status_of(child), 0);
 }
 #endif
 

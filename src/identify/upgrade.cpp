@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "identify/upgrade.hpp"
+
+#include "identify/identifier_state.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace nebis::identify {
+namespace {
+
+constexpr std::string_view new_operation_suffix = "/3";
+
+bool writes_for_previous_release(const IdentifyRules& rules) { return rules.hash_scheme < current_scheme; }
+
+IdentifyRules with_long_noise_list(IdentifyRules rules) {
+    rules.default_noise = DefaultNoise::all;
+    return rules;
+}
+
+/// Without the pointers that users add to `noise` when they replace the long built-in list by their own.
+IdentifyRules without_built_in_names(IdentifyRules rules) {
+    std::erase_if(rules.noise, [](std::string_view pointer) {
+        const auto names = default_noise_names(DefaultNoise::all);
+        return std::ranges::find(names, pointer.substr(pointer.rfind('/') + 1)) != names.end();
+    });
+    return rules;
+}
+
+RuleAgreement inherited(const IdentifyRules& configured, bool noise_chosen) {
+    RuleAgreement agreed;
+    agreed.rules = noise_chosen ? configured : with_long_noise_list(configured);
+    agreed.inherits_noise = !noise_chosen;
+    agreed.digest = rule_digest(agreed.rules);
+    if (writes_for_previous_release(configured)) agreed.rules.key_scheme = previous_scheme;
+    agreed.rules.previous = PreviousRules{agreed.rules.noise, agreed.rules.default_noise, true};
+    return agreed;
+}
+
+RuleAgreement not_inherited(const IdentifyRules& configured) {
+    return {configured, rule_digest(configured).append(new_operation_suffix)};
+}
+
+}  // namespace
+
+RuleAgreement rules_for_new_operation(const IdentifyRules& configured, bool noise_chosen) {
+    return writes_for_previous_release(configured) ? inherited(configured, noise_chosen) : not_inherited(configured);
+}
+
+RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored) {
+    if (stored.ends_with(new_operation_suffix)) return not_inherited(configured);
+    RuleAgreement agreed = inherited(configured, noise_chosen);
+    // Giving up the long noise list needs no acceptance, as long as the keys made with that list are still looked up.
+    if (agreed.digest == stored || configured.default_noise != DefaultNoise::none || !configured.check_previous_keys)
+        return agreed;
+    for (const IdentifyRules& before :
+         {with_long_noise_list(configured), with_long_noise_list(without_built_in_names(configured))}) {
+        if (rule_digest(before) != stored) continue;
+        agreed.rules.previous = PreviousRules{before.noise, before.default_noise, true};
+        agreed.rules.key_scheme = current_scheme;  // 0.1.0 makes other keys anyway, and these cannot collide with them
+        agreed.digest = stored;
+        break;
+    }
+    return agreed;
+}
+
+RuleAgreement rules_without_guard(const IdentifyRules& configured, bool noise_chosen) {
+    if (writes_for_previous_release(configured)) return inherited(configured, noise_chosen);
+    RuleAgreement agreed = not_inherited(configured);
+    agreed.rules.previous =
+        PreviousRules{configured.noise, noise_chosen ? configured.default_noise : DefaultNoise::all, false};
+    return agreed;
+}
+
+// ---- requests
+
+Request in_previous_form(const Request& request) {
+    Request previous = request;
+    previous.body = std::exchange(previous.previous_body, {});
+    previous.partial_arguments = false;
+    return previous;
+}
+
+namespace {
+
+/// The current arguments, for a record of 0.1.0 that was written before their type gained an optional member.
+Request in_current_form(const Request& request) {
+    Request current = request;
+    current.previous_body.clear();
+    return current;
+}
+
+}  // namespace
+
+bool Identifier::has_other_noise() const noexcept {
+    return state_->other_noise && state_->rules.previous->used_with_current_scheme;
+}
+
+Result<RequestHash> Identifier::hash_like(const Request& request, const RequestHash& stored) const {
+    if (stored.scheme == reserved_key_hash.scheme)
+        return Error(ErrorKind::unsupported, "an instance with newer settings handles this request under another key",
+                     {}, "give all instances the same request-hash-scheme and default-noise")
+            .with_code("scheme-unknown");
+    auto own = hash(request, stored.scheme);
+    if (!own || *own == stored || stored.scheme == no_scheme) return own;
+    if (state_->rules.compare == Compare::key) return stored;
+
+    const auto matches = [&](const Identifier& rules, const Request& form) {
+        const auto made = rules.hash(form, stored.scheme);
+        return made && *made == stored;
+    };
+    if (stored.scheme == current_scheme)
+        return has_other_noise() && matches(*state_->other_noise, request) ? stored : *own;
+
+    const Identifier& previous = state_->other_noise ? *state_->other_noise : *this;
+    if (matches(previous, request)) return stored;
+    if (!request.previous_body.empty() && matches(previous, in_current_form(request))) return stored;
+    // The record's hash covers bytes that change with every try, so it cannot tell a retry from another request.
+    Body body(request, state_->rules.limits);
+    return varied_before_scheme_3(request, body, state_->noise(request)) ? stored : *own;
+}
+
+std::optional<RequestHash> Identifier::hash_with_other_noise(const Request& request, std::uint8_t scheme) const {
+    if (!has_other_noise()) return std::nullopt;
+    const auto made = state_->other_noise->hash(request, scheme);
+    return made ? std::optional(*made) : std::nullopt;
+}
+
+std::optional<RequestHash> Identifier::hash_under_previous_key(const Request& request, const Record& record) const {
+    const auto made = hash_like(request, record.request_hash);
+    if (!made || (made->scheme == current_scheme && *made != record.request_hash)) return std::nullopt;
+    return *made;
+}
+
+std::vector<Identity> Identification::previous_identities(const Identity& current) const {
+    using Kind = KeyRule::Kind;
+    std::vector<Identity> all;
+    const IdentifyRules& rules = state_.rules;
+    if (!rules.previous || !rules.check_previous_keys || rules.key_scheme < current_scheme) return all;
+    if (current.source == Kind::header || current.source == Kind::token) return all;
+    const bool hashed_key = current.source == Kind::all_parameters;
+    const bool key_may_differ = !request_.previous_body.empty() ||
+                                (hashed_key && !(made_ && made_->same_as_scheme_2)) ||
+                                (current.source == Kind::expression && state_.other_noise);
+    if (!key_may_differ) return all;
+
+    const Identifier::State& previous = state_.other_noise ? *state_.other_noise->state_ : state_;
+    const auto add = [&](const Request& form, std::uint8_t key_scheme) {
+        auto identity = Identification(previous, form, key_scheme).key();
+        if (!identity || !identity->keyed || identity->trace_id == current.trace_id) return;
+        if (std::ranges::find(all, identity->trace_id, &Identity::trace_id) == all.end())
+            all.push_back(*std::move(identity));
+    };
+    add(request_, previous_scheme);
+    if (!request_.previous_body.empty()) add(in_current_form(request_), previous_scheme);
+    if (state_.other_noise && rules.previous->used_with_current_scheme) add(request_, current_scheme);
+    return all;
+}
+
+}  // namespace nebis::identify

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "identify/identify.hpp"
+
+#include <string>
+#include <string_view>
+
+/// Decides how an operation identifies requests, given the key rule that its store remembers.
+///
+/// The store holds one digest for each operation. Release 0.1.0 wrote the bare digest; operations that a later release
+/// registered carry a suffix. An operation with a bare digest is "inherited": it may have records of 0.1.0, and
+/// instances of 0.1.0 may still serve it. Its digest stays bare, so that those instances can restart.
+namespace nebis::identify {
+
+struct RuleAgreement {
+    IdentifyRules rules;
+    std::string digest;  ///< the text that the store must hold for these rules; it starts with the rule's digest
+    /// The operation uses the noise list of 0.1.0 although its configuration does not ask for it.
+    bool inherits_noise = false;
+};
+
+/// For an operation that its store does not know yet. `noise_chosen`: the configuration sets `default-noise`.
+RuleAgreement rules_for_new_operation(const IdentifyRules& configured, bool noise_chosen);
+
+/// For an operation whose store holds `stored`. If the result's digest differs from that, the key rule has changed.
+RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored);
+
+/// Without the key-rule guard the store remembers nothing, so it may hold records of 0.1.0.
+RuleAgreement rules_without_guard(const IdentifyRules& configured, bool noise_chosen);
+
+}  // namespace nebis::identify
