@@ -21,8 +21,7 @@ constexpr ProblemType table[] = {
      "Send one header line with one key: a quoted string (Structured Fields) or, unless the server is strict, bare "
      "text."},
     {"body-invalid", 400, "Body can't be read",
-     "The body isn't what its Content-Type says, or says it ambiguously (a member twice, too deep, trailing bytes). "
-     "Nothing was executed.",
+     "The body has a JSON member twice, or the idempotency key cannot be read from it. Nothing was executed.",
      "Correct the body. The same key may be used again."},
     {"caller-missing", 400, "Caller unknown",
      "Keys of this operation belong to their callers, and this request names none. Nothing was executed.",
