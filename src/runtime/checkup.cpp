@@ -2,8 +2,11 @@
 #include "nebis/checkup.hpp"
 
 #include "nebis/extend.hpp"
+#include "runtime/advice.hpp"
 #include "runtime/configured_tables.hpp"
 
+#include <algorithm>
+#include <map>
 #include <utility>
 
 namespace nebis {
@@ -47,6 +50,47 @@ Result<void> look(Store& store, Checkup& found, Deadline deadline) {
     return {};
 }
 
+/// What the configured operations that use one table need.
+struct Needs {
+    std::size_t response_bytes = 0;
+    std::map<std::string, bool> locks;  ///< by name; true if an operation cannot run without that lock
+};
+
+Needs needs_of(const config::Settings& settings, const std::string& data_source, const std::string& table) {
+    Needs needs;
+    const auto add = [&](const config::OperationSettings& operation) {
+        if (std::ranges::none_of(config::record_tables_of(operation), [&](const config::TableName& one) {
+                return one.data_source == data_source && one.table == table;
+            }))
+            return;
+        needs.response_bytes = std::max(needs.response_bytes, operation.max_response_bytes);
+        needs.locks[operation.lock_name] |= !operation.fail_open;
+    };
+    add(settings.defaults);
+    for (const auto& [name, overrides] : settings.operations)
+        if (const auto operation = config::resolve(settings, Policy{.operation = name})) add(*operation);
+    return needs;
+}
+
+/// Logs in and renews a lock that nobody holds, which changes nothing.
+Result<void> probe_lock(const config::Settings& settings, const Drivers& drivers, const std::string& name,
+                        Deadline deadline) {
+    const config::DataSource& service = name.empty() ? settings.lock : settings.locks.at(name);
+    const auto factory = drivers.gates.find(service.driver);
+    if (factory == drivers.gates.end()) return {};  // `none`; the loader has refused unknown drivers
+    DriverSettings with{.data_source = name.empty() ? "lock" : "locks." + name, .values = service.values};
+    if (!settings.key_prefix.empty()) with.values["key-prefix"] = settings.key_prefix;
+    const auto gate = factory->second(with);
+    if (!gate) return gate.error();
+    deadline = std::min(deadline, std::chrono::steady_clock::now() + std::chrono::seconds(10));
+    const auto session = (*gate)->open(deadline);
+    if (!session) return session.error();
+    const LockRenewRequest request{"nebis-doctor", Owner{}, 1000, {}};
+    Result<bool> renewed = false;
+    (*session)->renew({&request, 1}, {&renewed, 1}, deadline);
+    return renewed ? Result<void>() : Result<void>(renewed.error());
+}
+
 }  // namespace
 
 Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& drivers, const OpenOptions& options,
@@ -57,10 +101,26 @@ Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& dr
     auto stores = runtime::stores_of(*configured, drivers, data_source);
     if (!stores) return std::move(stores).error();
     std::vector<Checkup> all;
+    std::map<std::string, Result<void>> probed;
     for (const auto& [name, store] : *stores) {
         Checkup& found = all.emplace_back();
         found.table = name;
-        if (auto well = look(*store, found, deadline); !well) found.trouble = std::move(well).error();
+        if (auto well = look(*store, found, deadline); !well) {
+            found.trouble = std::move(well).error();
+            continue;
+        }
+        const Needs needs = needs_of(configured->settings, data_source, name);
+        if (auto warning = runtime::check_response_limit(*store, needs.response_bytes))
+            found.cautions.push_back(*std::move(warning));
+        for (const auto& [lock, required] : needs.locks) {
+            if (!probed.contains(lock)) probed.emplace(lock, probe_lock(configured->settings, drivers, lock, deadline));
+            const Result<void>& usable = probed.at(lock);
+            if (usable) continue;
+            if (required)
+                found.trouble = usable.error();
+            else
+                found.cautions.push_back("requests run without the lock service: " + usable.error().text());
+        }
     }
     return all;
 }

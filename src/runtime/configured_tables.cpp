@@ -47,9 +47,11 @@ Result<std::map<std::string, std::shared_ptr<Store>>> stores_of(const Configured
     const auto make = drivers.stores.find(source.driver);
     if (make == drivers.stores.end())
         return Error(ErrorKind::misconfigured, "there is no store driver '" + source.driver + "'");
+    auto values = source.values;
+    if (!configured.settings.key_prefix.empty()) values.try_emplace("key-prefix", configured.settings.key_prefix);
     std::map<std::string, std::shared_ptr<Store>> stores;
     for (const std::string& name : configured.tables) {
-        auto store = make->second({data_source, name, source.values});
+        auto store = make->second({data_source, name, values});
         if (!store) return std::move(store).error();
         stores.emplace(name, *std::move(store));
     }

@@ -5,6 +5,7 @@
 #include "nebis/redis.hpp"
 #include "support/metric.hpp"
 #include "support/order_request.hpp"
+#include "support/redis_users.hpp"
 #include "support/sql_server.hpp"
 #include "way.hpp"
 
@@ -32,6 +33,7 @@ public:
         if (settings.redis) {
             redis::Options front;
             front.addresses = {to_redis.address()};
+            front.credentials = redis_lock_user();
             parts.gate = redis::gate(front).value();
         }
         // What replays comes from Redis or the table, not from the process's own memory.

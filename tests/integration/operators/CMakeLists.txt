@@ -10,7 +10,8 @@ nebis_test(checkup_test SOURCES checkup_test.cpp LINK nebis_test_sql Nebis::sqli
 nebis_test(doctor_test SOURCES doctor_test.cpp LINK Nebis::core Nebis::sqlite LABELS integration TIMEOUT 120)
 nebis_test(split_test SOURCES split_test.cpp LINK nebis_test_postgres nebis_test_mariadb Nebis::starter
            LABELS integration kill TIMEOUT 180)
-foreach(test IN ITEMS split_test checkup_test doctor_test v1_redis_test v1_cluster_test selftest_test drain_test)
+nebis_test(doctor_setups_test SOURCES doctor_setups_test.cpp LINK nebis_test_redis nebis_test_mariadb LABELS integration TIMEOUT 180)
+foreach(test IN ITEMS doctor_setups_test split_test checkup_test doctor_test v1_redis_test v1_cluster_test selftest_test drain_test)
     if(TARGET ${test})
         target_compile_definitions(${test} PRIVATE NEBIS_PROGRAM="$<TARGET_FILE:nebis>")
         target_link_libraries(${test} PRIVATE nebis_source_dir)
