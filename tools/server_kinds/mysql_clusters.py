@@ -85,7 +85,8 @@ def mysql_group(name: str, base: str, quick: bool, keep: Callable[..., object]) 
     second.seed_port = first.port
     keep(first, second)
     start = "START GROUP_REPLICATION USER='admin', PASSWORD='admin-secret'"
-    ask(first, f"SET GLOBAL group_replication_bootstrap_group=ON; {start}; SET GLOBAL group_replication_bootstrap_group=OFF")
+    bootstrap = "SET GLOBAL group_replication_bootstrap_group"
+    ask(first, f"{bootstrap}=ON; {start}; {bootstrap}=OFF")
     ask(second, start)
     online = ("SELECT COUNT(*) FROM performance_schema.replication_group_members "
               "WHERE member_state='ONLINE' AND NOT @@global.read_only")

@@ -3,10 +3,12 @@
 
 #include "nebis/engine.hpp"
 #include "nebis/mysql.hpp"
+#include "support/eventually.hpp"
 #include "support/record_table.hpp"
 
 #include <memory>
 #include <mutex>
+#include <stdexcept>
 #include <string>
 
 namespace nebis::test {
@@ -30,9 +32,12 @@ public:
     bool settle(const std::string& key, const Resolution& resolution) const {
         return engine_.settle(operation_, request_of(key, "{}"), resolution, "checked by the test").value();
     }
-    std::string log() const {
-        const std::lock_guard lock(log_->mutex);
-        return log_->text;
+    /// Waits until the log holds this text. Lines are written by another thread.
+    bool logs(const std::string& text) const {
+        return eventually([&] {
+            const std::lock_guard lock(log_->mutex);
+            return log_->text.find(text) != std::string::npos;
+        });
     }
 
 private:

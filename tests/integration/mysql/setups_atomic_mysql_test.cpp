@@ -67,7 +67,7 @@ TEST_P(MysqlAtomicSetup, an_incomplete_rollback_is_unknown_until_it_is_settled) 
         ASSERT_TRUE(first.failure);
         EXPECT_THAT([&] { std::rethrow_exception(first.failure); },
                     testing::ThrowsMessage<OutcomeUnknown>(HasSubstr("MyISAM table app.journal")));
-        EXPECT_THAT(orders.log(), HasSubstr("MyISAM table app.journal"));
+        EXPECT_TRUE(orders.logs("MyISAM table app.journal"));
         EXPECT_EQ(orders.record(ending).status, RecordStatus::unknown);
         const Answer retry = orders.run(ending, handler);
         EXPECT_FALSE(retry.handler_ran);

@@ -230,7 +230,7 @@ TEST_F(MysqlPacket, a_large_request_with_a_large_answer_runs_once_in_every_mode)
             const MysqlService service(
                 server().address(), RecordTable::fresh_name(),
                 "mode: " + mode + ", store-request: true, max-response-bytes: 1048576, " + sealing);
-            EXPECT_THAT(service.log(), HasSubstr("max_allowed_packet"));
+            EXPECT_TRUE(service.logs("max_allowed_packet"));
             int runs = 0;
             const auto answer = [&](auto&&...) { return ++runs, too_large_; };
             const Handler handler =
