@@ -71,6 +71,7 @@ TEST_P(MysqlAtomicSetup, an_incomplete_rollback_is_unknown_until_it_is_settled) 
         EXPECT_EQ(orders.record(ending).status, RecordStatus::unknown);
         const Answer retry = orders.run(ending, handler);
         EXPECT_FALSE(retry.handler_ran);
+        EXPECT_EQ(retry.outcome, Outcome::outcome_unknown);
         EXPECT_EQ(admin_.run("SELECT COUNT(*) FROM journal WHERE entry='" + ending + "'"), "1");
 
         repaired = true;
