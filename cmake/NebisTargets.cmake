@@ -12,6 +12,7 @@ function(nebis_core_room name)
     nebis_check_arguments_("nebis_core_room(${name})")
     set(target nebis_${name})
     add_library(${target} OBJECT ${arg_SOURCES})
+    nebis_position_independent_(${target})
     target_include_directories(${target} PUBLIC "${Nebis_SOURCE_DIR}/include" "${Nebis_SOURCE_DIR}/src")
     target_link_libraries(${target} PRIVATE nebis_flags PUBLIC Boost::json Threads::Threads ${arg_LINK})
     list(TRANSFORM arg_ROOMS PREPEND nebis_)
@@ -25,6 +26,7 @@ function(nebis_core)
     cmake_parse_arguments(PARSE_ARGV 0 arg "" "" "SOURCES")
     nebis_check_arguments_("nebis_core")
     add_library(nebis_core STATIC ${arg_SOURCES})
+    nebis_position_independent_(nebis_core)
     add_library(Nebis::core ALIAS nebis_core)
     set_target_properties(nebis_core PROPERTIES EXPORT_NAME core)
     target_include_directories(nebis_core PUBLIC "$<BUILD_INTERFACE:${Nebis_SOURCE_DIR}/include>"
@@ -55,6 +57,7 @@ function(nebis_driver name)
     nebis_check_arguments_("nebis_driver(${name})")
     set(target nebis_${name})
     add_library(${target} STATIC ${arg_SOURCES})
+    nebis_position_independent_(${target})
     add_library(Nebis::${arg_EXPORT} ALIAS ${target})
     set_target_properties(${target} PROPERTIES EXPORT_NAME ${arg_EXPORT})
     target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>"
@@ -198,6 +201,13 @@ macro(nebis_check_arguments_ who)
         message(FATAL_ERROR "${who}: nothing follows ${arg_KEYWORDS_MISSING_VALUES}")
     endif()
 endmacro()
+
+# Users link the static libraries into shared objects. Without the second option, -fPIC would keep the compiler from
+# inlining functions that have external linkage.
+function(nebis_position_independent_ target)
+    set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    target_compile_options(${target} PRIVATE -fno-semantic-interposition)
+endfunction()
 
 # Reading GoogleTest and the standard library is a quarter of compiling a test, so it is done once. None of our own
 # headers is among them: what is precompiled never changes, and clones share it.

@@ -19,6 +19,13 @@ target_link_libraries(by_hand PRIVATE Nebis::core Nebis::sqlite Nebis::http)
 if(TARGET Nebis::starter)
     add_executable(consumer main.cpp)
     target_link_libraries(consumer PRIVATE Nebis::core Nebis::sqlite Nebis::http Nebis::starter)
+
+    # The starter brings every driver into the shared object.
+    add_library(plugin MODULE plugin.cpp)
+    target_link_libraries(plugin PRIVATE Nebis::starter Nebis::http)
+    target_link_options(plugin PRIVATE LINKER:--no-undefined)
+    add_executable(plugin_host plugin_host.cpp)
+    target_link_libraries(plugin_host PRIVATE ${CMAKE_DL_LIBS})
 endif()
 
 if(TARGET Nebis::conformance)
