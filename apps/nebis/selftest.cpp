@@ -40,8 +40,8 @@ struct SelftestFlags {
 OpenOptions options_of(const SelftestFlags& flags) {
     OpenOptions options;
     options.sets = flags.sets;
-    for (const char* set :
-         {"local-cache-millis=0", "scheduler-enabled=false", "key-rule-guard=false", "quota.new-keys=0"})
+    for (const char* set : {"local-cache-millis=0", "scheduler-enabled=false", "key-rule-guard=false",
+                            "check-previous-keys=false", "quota.new-keys=0"})
         options.sets.emplace_back(set);
     return options;
 }

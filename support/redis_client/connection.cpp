@@ -43,12 +43,16 @@ void Commands::add(std::initializer_list<std::string_view> words) {
     for (const auto text : words) word(text);
 }
 
-Result<std::unique_ptr<Connection>> Connection::open(const Address& address, const Opening& how, Deadline deadline) {
+Result<std::unique_ptr<Connection>> Connection::open(const Address& address, const Opening& how, Deadline deadline,
+                                                     bool* closed_at_login) {
     auto stream = Stream::open(address, how.tls.get(), deadline);
     if (!stream) return std::move(stream).error();
     std::unique_ptr<Connection> made(new Connection(address, *std::move(stream), how.limits));
     // Nothing of the caller's was sent.
-    if (auto in = made->log_in(how, deadline); !in) return of_a_read(std::move(in).error());
+    if (auto in = made->log_in(how, deadline); !in) {
+        if (closed_at_login) *closed_at_login = in.error().code() == "redis-closed";
+        return of_a_read(std::move(in).error());
+    }
     return made;
 }
 

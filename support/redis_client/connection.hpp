@@ -43,7 +43,9 @@ struct Opening {
 class Connection {
 public:
     /// **Errors**: `unavailable`, `overloaded`, `misconfigured`.
-    static Result<std::unique_ptr<Connection>> open(const Address& address, const Opening& how, Deadline deadline);
+    /// `closed_at_login`: set if the server accepted the connection and then closed it on the first commands.
+    static Result<std::unique_ptr<Connection>> open(const Address& address, const Opening& how, Deadline deadline,
+                                                    bool* closed_at_login = nullptr);
 
     /// False: throw it away. Asked before each use.
     bool usable();

@@ -80,12 +80,13 @@ Result<std::unique_ptr<Connection>> Servers::open(const Address& address, const 
     const Deadline until = std::min(deadline, now + connect_timeout_);
     Opening attempt = how;
     attempt.set_name = !may_be_proxy_;
-    auto made = Connection::open(address, attempt, until);
+    bool closed_at_login = false;
+    auto made = Connection::open(address, attempt, until, &closed_at_login);
     // A proxy such as twemproxy closes the connection on CLIENT SETNAME. The name is optional, so stop sending it.
-    if (!made && attempt.set_name && made.error().code() == "redis-closed") {
-        may_be_proxy_ = true;
+    if (closed_at_login && attempt.set_name) {
         attempt.set_name = false;
         made = Connection::open(address, attempt, until);
+        if (made) may_be_proxy_ = true;
     }
     if (made)
         backoff_.succeeded(address);

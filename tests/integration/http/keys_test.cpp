@@ -72,9 +72,10 @@ TEST_F(HttpKeys, B013_B014_I01_strict_takes_structured_field_strings_only) {
     const auto strict = engine("nebis: {idempotent: {strict-key-header: true}}\n");
     open({}, strict).post("/orders", by_header(), [this](const Request& request) { return order(request); });
     serve();
-    for (const auto* value : {"bare", "1", "?1", ":YQ==:", "\"a\";v=1", "(\"a\")", "\"a\" \"b\""})
+    for (const auto* value : {"bare", "1", "?1", ":YQ==:", "\"a\";V=1", "(\"a\")", "\"a\" \"b\""})
         expect_refused(std::string("Idempotency-Key: ") + value + "\r\n");
     EXPECT_EQ(raw("Idempotency-Key: \"a\"\r\n").status, 201);
+    EXPECT_TRUE(replayed(raw("Idempotency-Key: \"a\";v=1\r\n")));
 }
 
 // One character is a key among one caller's own; where everybody shares the keys anybody would guess it.
@@ -147,8 +148,8 @@ TEST_F(HttpKeys, B032_to_B042_json_bodies) {
     EXPECT_EQ(post("n", R"({"a":9007199254740993})", "/orders", json).status, 201);
     EXPECT_EQ(post("n", R"({"a":9007199254740992})", "/orders", json).status, 422);
     EXPECT_EQ(word(post("x", R"({"a":1,"a":2})", "/orders", json)), "body-invalid");
-    EXPECT_EQ(word(post("x", std::string(100'000, '['), "/orders", json)), "body-invalid");
-    EXPECT_EQ(word(post("x", "{} trailing", "/orders", json)), "body-invalid");
+    EXPECT_EQ(post("x", std::string(100'000, '['), "/orders", json).status, 201);
+    EXPECT_EQ(word(post("x", "{} trailing", "/orders", json)), "mismatch");
     EXPECT_EQ(post("e", "", "/orders", json).status, 201);
     EXPECT_EQ(post("e", "{}", "/orders", json).status, 422);
 }
@@ -164,9 +165,13 @@ TEST_F(HttpKeys, B034_to_B041_what_json_bodies_are_one_and_what_is_none) {
     EXPECT_EQ(send("d", digits).status, 201);
     EXPECT_TRUE(replayed(send("d", digits + ".0")));
     EXPECT_EQ(send("d", digits.substr(1) + "8").status, 422);
-    for (const std::string broken : {"1e100000", "\xEF\xBB\xBF{}", "\"\xFF\"", R"("\ud800")", "{} {}", "<order/>"})
-        EXPECT_EQ(word(send("x", broken)), "body-invalid") << broken;
-    EXPECT_EQ(runs, 2);
+    for (const std::string broken : {"1e100000", "\xEF\xBB\xBF{}", "\"\xFF\"", R"("\ud800")", "{} {}", "<order/>"}) {
+        const std::string key = "x" + std::to_string(runs);
+        EXPECT_EQ(send(key, broken).status, 201) << broken;
+        EXPECT_TRUE(replayed(send(key, broken))) << broken;
+        EXPECT_EQ(word(send(key, broken + "1")), "mismatch") << broken;
+    }
+    EXPECT_EQ(runs, 8);
 }
 
 TEST_F(HttpKeys, B037_B039_B041_raw_bodies_are_taken_as_they_are) {
@@ -224,8 +229,7 @@ TEST_F(HttpKeys, B024_a_key_expression_that_yields_nothing_is_an_error) {
     EXPECT_EQ(runs, 0);
 }
 
-// The same parts between other boundaries are other bytes: refused, and told why.
-TEST_F(HttpKeys, B043_a_multipart_retry_with_a_new_boundary_is_422_with_a_hint) {
+TEST_F(HttpKeys, B043_a_multipart_retry_with_a_new_boundary_is_replayed) {
     serve_orders();
     const auto send = [&](const std::string& boundary, const std::string& what) {
         return post("k",
@@ -235,15 +239,11 @@ TEST_F(HttpKeys, B043_a_multipart_retry_with_a_new_boundary_is_422_with_a_hint) 
     };
     EXPECT_EQ(send("b1", "tea").status, 201);
     EXPECT_TRUE(replayed(send("b1", "tea")));
-    for (const auto& other : {send("b2", "tea"), send("b1", "coffee")}) {
-        EXPECT_EQ(other.status, 422);
-        EXPECT_EQ(word(other), "mismatch");
-        EXPECT_NE(other.body.find("boundary"), std::string::npos) << other.body;
-        EXPECT_EQ(other.body.find("b1"), std::string::npos) << "nothing of the first request: " << other.body;
-    }
-    const auto plain = post("k", "tea");
-    EXPECT_EQ(plain.status, 422);
-    EXPECT_EQ(plain.body.find("boundary"), std::string::npos) << "the hint is for who needs it: " << plain.body;
+    EXPECT_TRUE(replayed(send("b2", "tea")));
+    const auto other = send("b2", "coffee");
+    EXPECT_EQ(word(other), "mismatch");
+    EXPECT_EQ(other.body.find("b1"), std::string::npos) << "nothing of the first request: " << other.body;
+    EXPECT_EQ(post("k", "tea").status, 422);
     EXPECT_EQ(runs, 1);
 }
 

@@ -164,12 +164,20 @@ TEST_P(TwoReleases, C67_what_this_one_writes_for_it_the_one_before_replays_and_t
 
 TEST_P(TwoReleases, C67_a_record_of_the_new_scheme_is_refused_by_the_one_before_and_never_run_again) {
     const std::string key = fresh("too-new");
+    (void)before();  // it registers the operation
     ASSERT_EQ(today("enabled: true").order(key, "1", handler()).outcome, Outcome::fresh);
     EXPECT_EQ(before().order(key, "1", work()).told, Told::unavailable);
     EXPECT_EQ(before().order(key, "2", work()).told, Told::unavailable);
     EXPECT_EQ(today().order(key, "1", handler()).response.body, "order 1");
     EXPECT_EQ(today().order(key, "2", handler()).outcome, Outcome::mismatch);
     EXPECT_EQ(runs_, 1);
+}
+
+TEST_P(TwoReleases, the_one_before_does_not_start_an_operation_that_this_one_registered_first) {
+    fleet_.connect().run("DELETE FROM idempotent_key_rule");
+    (void)today("enabled: true");
+    EXPECT_THROW((void)before(), std::runtime_error);
+    fleet_.connect().run("DELETE FROM idempotent_key_rule");
 }
 
 // Found by the simulator: such a duplicate was told "in progress" for ever.

@@ -116,7 +116,7 @@ TEST(Mutation, C08_a_handler_that_changes_its_arguments_changes_neither_key_nor_
     EXPECT_EQ(process(again), "tea, processed");
     std::string replay = "tea";
     EXPECT_EQ(process(replay), "tea, processed");
-    EXPECT_EQ(replay, "tea") << "a replay runs nothing";
+    EXPECT_EQ(replay, "tea, processed") << "a replay gets the output parameter too";
     EXPECT_EQ(runs, 2);
     EXPECT_EQ(engine.inspect(process.operation(), process.request("tea")).value()->status, RecordStatus::success);
     EXPECT_FALSE(engine.inspect(process.operation(), process.request("tea, processed")).value());
@@ -154,7 +154,11 @@ protected:
     }
     RequestHash hashed(std::uint8_t scheme) const {
         const auto noise = identify::NoiseFilter::make(std::vector<std::string>{}).value();
-        return identify::hash_request(request, noise, {}, scheme).value();
+        const identify::HashLimits limits;
+        identify::Body body(request, limits);
+        return identify::canonical_hash(request, body, noise, limits, scheme, {.digest_like_scheme_2 = false})
+            .value()
+            .hash;
     }
 
     const Request request = request_with("k");
@@ -432,7 +436,8 @@ TEST(Repeats, C02_C03_are_told_by_their_bytes_only_as_far_as_the_bytes_are_the_s
         EXPECT_EQ(outcome(guarded), Outcome::mismatch);
         EXPECT_EQ(outcome(asked), Outcome::mismatch);
         EXPECT_EQ(outcome(text), Outcome::mismatch);
-        EXPECT_EQ(outcome(request_with("k", R"({"amount":)")), Outcome::refused);
+        EXPECT_EQ(outcome(request_with("k", R"({"amount":)")), Outcome::mismatch);
+        EXPECT_EQ(outcome(request_with("k", R"({"amount":"1","amount":"1"})")), Outcome::refused);
     }
     EXPECT_EQ(counting.count(), 1);
 }

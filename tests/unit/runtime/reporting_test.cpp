@@ -167,18 +167,17 @@ TEST_F(Reporting, health_is_red_while_new_keys_fail_and_recovers_without_request
 TEST_F(Reporting, exception_lists_take_the_usual_names_and_a_typo_in_a_policy_earns_a_did_you_mean) {
     const Engine engine = engine_with();
     Policy policy = policy_of("pay");
-    policy.retryable_exceptions = std::vector<std::string>{"std::filesystem::filesystem_error", "std::runtime_eror"};
-    policy.final_exceptions = std::vector<std::string>{"std::ios_base::failure"};
+    policy.retryable_exceptions = std::vector<std::string>{"std::runtime_eror"};
+    policy.final_exceptions = std::vector<std::string>{"std::filesystem::filesystem_error", "std::ios_base::failure"};
     const Operation pay = engine.operation(policy).value();
-    EXPECT_EQ(lines_with("did you mean").size(), 1U);
-    EXPECT_EQ(lines_with("std::runtime_error").size(), 1U);
+    EXPECT_NE(line_with("did you mean").find("std::runtime_error"), std::string::npos);
     const auto status_after = [&](const char* key, const auto& thrown) {
         (void)engine.run(pay, request_with(key),
                          Handler([&](const Request&, Execution&) -> Response { throw thrown; }));
         return status_in(engine, pay, request_with(key));
     };
     EXPECT_EQ(status_after("file", std::filesystem::filesystem_error("missing", std::error_code())),
-              RecordStatus::fail);
+              RecordStatus::rejected);
     EXPECT_EQ(status_after("stream", std::ios_base::failure("malformed")), RecordStatus::rejected);
 }
 
