@@ -25,9 +25,11 @@ void wrap_and_call(const nebis::Engine& engine, Function function, auto argument
 }
 
 void wrap(const nebis::Engine& engine) {
+#ifndef __STRICT_ANSI__
     __extension__ using Wide = __int128;
     wrap_and_call(
         engine, [](Wide wide) { return wide; }, Wide(1));
+#endif
     wrap_and_call(
         engine, [](View& view) { return view.text.size(); }, View());
 #ifdef NESTED_ARGUMENT

@@ -26,6 +26,7 @@ TEST_F(BatchOrder, handlers_run_in_item_order_although_the_store_answers_in_key_
     std::iota(expected.begin(), expected.end(), 0);
     for (int round = 0; round < 5; ++round) {
         std::vector<BatchItem> items;
+        items.reserve(expected.size());
         for (const std::size_t i : expected)
             items.push_back({request_with(std::to_string(round) + "-" + std::to_string(999 - i))});
         EXPECT_EQ(handler_order(engine, pay, items), expected);
