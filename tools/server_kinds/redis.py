@@ -5,6 +5,7 @@ import socket
 import ssl
 
 from .base import HOST, Server, need, wait_until
+from .redis_users import documented_users
 
 
 class Redis(Server):
@@ -16,6 +17,7 @@ class Redis(Server):
         # Only loopback reaches it; protected mode would refuse the other addresses of that, as networks of their own have.
         command = [self.program, "--bind", HOST, "--protected-mode", "no", "--dir", self.dir, "--save", "",
                    "--appendonly", "yes", "--appendfsync", "no" if self.quick else "always"]
+        command += [word for user in documented_users(self.program) for word in ("--user", *user)]
         if not self.tls:
             return command + ["--port", str(self.port)]
         return command + ["--port", "0", "--tls-port", str(self.port), "--tls-cert-file", self.ca,
@@ -65,6 +67,7 @@ class RedisNode(Redis):
         if not sentinel:
             lines += ['save ""', "appendonly yes", f"appendfsync {'no' if quick else 'always'}",
                       "repl-diskless-sync-delay 0"]
+            lines += [" ".join(("user", *user)) for user in documented_users(self.program, "cluster-enabled yes" in lines)]
         with open(self.file, "w") as file:
             file.write("\n".join(lines) + "\n")
 

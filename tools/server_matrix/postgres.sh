@@ -11,15 +11,7 @@ newer_pgbouncer() {
         rm -rf "$folder"
         (
             umask 022
-            # shellcheck disable=SC2016  # apt expands it
-            mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
-            # Lists of its own, so that the system's package sources stay as they are.
-            apt=(apt-get -qq -o "Dir::Etc::SourceList=$folder/sources.list" -o Dir::Etc::SourceParts=-
-                -o "Dir::State::Lists=$folder/lists" -o "Dir::Cache=$folder/cache")
-            mkdir -p "$folder"/{lists/partial,cache,source} && cd "$folder" &&
-                echo "deb-src [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]" \
-                    "$mirror trixie main" >sources.list &&
-                "${apt[@]}" update && "${apt[@]}" source --download-only pgbouncer &&
+            debian_download "$folder" trixie source --download-only pgbouncer && cd "$folder" && mkdir source &&
                 tar -xf pgbouncer_*.orig.tar.gz -C source --strip-components=1 && cd source &&
                 ./configure --quiet --without-cares CFLAGS=-O0 && make -s -j2 pgbouncer && mv pgbouncer ..
         ) >&2 || return 3

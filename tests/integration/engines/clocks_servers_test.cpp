@@ -2,6 +2,7 @@
 #include "nebis/redis.hpp"
 #include "nebis/redis_store.hpp"
 #include "support/crowd.hpp"
+#include "support/redis_users.hpp"
 #include "support/sql_server.hpp"
 
 #include <gtest/gtest.h>
@@ -25,6 +26,7 @@ protected:
         for (int instance = 0; instance < 2; ++instance) {
             redis::Options front;
             front.addresses = {redis.address()};
+            front.credentials = redis_lock_user();
             crowd.join(database->store(database->server().address(), table), redis::gate(front).value(), {},
                        [&crowd, takes](const std::string& name, std::size_t key) {
                            return Handler([&crowd, takes, name, key](const Request&, Execution& execution) {
@@ -96,6 +98,7 @@ TEST_P(Clocks, C46_fault_46_summer_time_a_leap_second_and_2038_change_nothing) {
 TEST_P(Clocks, a_server_whose_clock_was_never_set_is_refused_at_the_start) {
     redis::StoreOptions alone;
     alone.servers.addresses = {redis.address()};
+    alone.servers.credentials = redis_store_user();
     const std::shared_ptr<Store> stores[] = {database->store(database->server().address(), "idempotent_record"),
                                              redis::store(alone).value()};
     const auto verified = [](Store& store) { return store.verify(std::chrono::steady_clock::now() + seconds(20)); };

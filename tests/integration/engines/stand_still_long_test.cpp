@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/redis.hpp"
 #include "support/crowd.hpp"
+#include "support/redis_users.hpp"
 #include "support/sql_server.hpp"
 
 #include <gtest/gtest.h>
@@ -27,6 +28,7 @@ protected:
         for (int instance = 0; instance < 2; ++instance) {
             redis::Options front;
             front.addresses = {redis.address()};
+            front.credentials = redis_lock_user();
             crowd.join(database->store(database->server().address(), "standing"), redis::gate(front).value());
         }
         crowd.run([&] {

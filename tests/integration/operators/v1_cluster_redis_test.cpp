@@ -28,7 +28,8 @@ TEST(V1Cluster, S40_every_master_is_asked) {
     ASSERT_EQ(std::system(cli.c_str()), 0);
     std::ofstream(folder.file("nebis.yaml"))
         << "nebis:\n  idempotent:\n    datasources: {primary: {driver: memory}}\n    scope: public\n"
-        << "    lock: {driver: redis, topology: cluster, address: \"" << cluster.address(first) << "\"}\n";
+        << "    lock: {driver: redis, topology: cluster, username: nebis-v1, password: v1-secret, address: \""
+        << cluster.address(first) << "\"}\n";
     const auto v1 = [&](std::vector<std::string> arguments) {
         arguments.insert(arguments.begin(), "v1");
         arguments.insert(arguments.end(), {"--config", folder.file("nebis.yaml")});
@@ -60,6 +61,7 @@ TEST(V1Cluster, S40_keys_with_braces_find_their_master_and_version_1_s_lock) {
     redis::Options options;
     options.addresses = {cluster.address(first)};
     options.topology = redis::Topology::cluster;
+    options.credentials = {"nebis-lock", "lock-secret", {}};
     options.connect_timeout = std::chrono::seconds(5);
     options.v1_compat = true;
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);

@@ -8,6 +8,7 @@
 #include "support/mariadb_server.hpp"
 #include "support/postgres_server.hpp"
 #include "support/redis_server.hpp"
+#include "support/redis_users.hpp"
 
 #include <gtest/gtest.h>
 
@@ -125,6 +126,8 @@ TEST(GuessesOnRedis, C56_how_long_a_mismatch_takes_says_nothing_of_the_first_req
     front.addresses = {server.address()};
     redis::StoreOptions behind;
     behind.servers = front;
+    front.credentials = test::redis_lock_user();
+    behind.servers.credentials = test::redis_store_user();
     for (const Echo& echo :
          {Echo(redis::store(behind).value(), nullptr), Echo(memory::store(), redis::gate(front).value())})
         expect_that_guesses_tell_nothing(

@@ -47,7 +47,8 @@ private:
         OpenOptions options;
         options.use_environment = false;
         options.sets = {"datasources.primary.address=" + Server::shared("postgres").address(),
-                        "lock.address=" + Server::shared("redis").address()};
+                        "lock.address=" + Server::shared("redis").address(), "lock.username=nebis-lock",
+                        "lock.password=lock-secret"};
         return options;
     }
 
