@@ -84,9 +84,9 @@ Result<std::unique_ptr<Connection>> Servers::open(const Address& address, const 
     auto made = Connection::open(address, attempt, until, &closed_at_login);
     // A proxy such as twemproxy closes the connection on CLIENT SETNAME. The name is optional, so stop sending it.
     if (closed_at_login && attempt.set_name) {
+        may_be_proxy_ = true;
         attempt.set_name = false;
         made = Connection::open(address, attempt, until);
-        if (made) may_be_proxy_ = true;
     }
     if (made)
         backoff_.succeeded(address);
