@@ -134,6 +134,7 @@ void Instance::live() {
         const auto operations = operations_of(*engine);
         if (!operations) continue;
         trace([] { return std::string("is up"); });
+        up_since_ = schedule.now();
         serve(*engine, *operations);
         last_words(*engine);
         break;
@@ -203,7 +204,9 @@ void Instance::compare_backlog(const Engine& engine) {
     const std::string metrics = engine.metrics();
     // A pass of upkeep may keep its session for 5 s; then the next one counts. Who can't count says nothing.
     const Nanos calm_since = std::max(since, world_.evidence.trouble_until);
-    const Nanos counted_by = calm_since + (2 * world_.plan.scheduler + 5'000) * milli;
+    // An instance counts for the first time one interval after its start.
+    const Nanos counted_by = std::max(calm_since + (2 * world_.plan.scheduler + 5'000) * milli,
+                                      up_since_ + 2 * world_.plan.scheduler * milli);
     if (records.last_change() != since || Schedule::the().now() < counted_by) return;
     const auto compare = [&](const char* gauge, RecordStatus status) {
         const auto there = static_cast<std::int64_t>(records.count(status));

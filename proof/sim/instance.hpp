@@ -65,6 +65,7 @@ private:
     const Node node_;
     const Configuration configuration_;
     std::deque<Job> jobs_, tasks_;
+    Nanos up_since_ = 0;
     bool up_ = false, stopping_ = false, closed_ = false, at_rest_ = false, ended_ = false;
     std::int64_t answers_ = 0;
 };
