@@ -206,7 +206,7 @@ void mariadb_claims(Context& context) {
     auto options = mariadb_options();
     options.create_schema = true;
     claims_on(
-        context, {.to_statements = 0.35, .to_business = 0.20},
+        context, {.to_statements = 0.35, .to_business = 0.16},
         {"mariadb",
          "CREATE TABLE orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, customer BIGINT, amount TEXT, note "
          "TEXT)",

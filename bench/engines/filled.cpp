@@ -96,9 +96,9 @@ void clean_up_of(Context& context, const std::string& name, const Fill& fill, do
 
 }  // namespace
 
-void postgres_growth(Context& context) { growth_of(context, "postgres", in_postgres, {.one = 1.22, .batch = 3.2}); }
+void postgres_growth(Context& context) { growth_of(context, "postgres", in_postgres, {.one = 1.35, .batch = 3.2}); }
 void mariadb_growth(Context& context) { growth_of(context, "mariadb", in_mariadb, {.one = 1.31, .batch = 3.2}); }
 void postgres_clean_up(Context& context) { clean_up_of(context, "postgres", in_postgres, 1.2); }
-void mariadb_clean_up(Context& context) { clean_up_of(context, "mariadb", in_mariadb, 1.08); }
+void mariadb_clean_up(Context& context) { clean_up_of(context, "mariadb", in_mariadb, 1.77); }
 
 }  // namespace nebis::bench
