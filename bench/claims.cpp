@@ -123,7 +123,7 @@ void claims(Context& context) {
         },
         rounds);
     context.at_least("claim-inside-to-before", ratio(figures[2], figures[3]), {.bound = 1.52, .aim = 1.6});
-    // Adding the record's row makes SQLite flush five pages instead of one, whoever adds it. So the bound compares with
+    // Adding the record's row makes SQLite flush five pages instead of one, in any design. So the bound compares with
     // the transaction that has that row.
     context.figure({"claim: inside, to the business alone", "x", ratios(figures[2], figures[0])});
     context.figure({"  of which bare SQLite could reach", "x", ratios(figures[1], figures[0])});

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-/// Five typical operations, each put into six situations (S66), and on SQL stores two `atomic` operations in five.
+/// Five typical operations, each put into six situations, and on SQL stores two `atomic` operations in five.
 namespace nebis::app {
 
 /// What one operation did in one situation.

@@ -18,7 +18,7 @@ bool serves(const OperationState& operation) {
     const protocol::Rules& rules = operation.rules;
     if (operation.gate && !rules.fail_open && is_away(operation.gate->state())) return false;
     return std::ranges::any_of(operation.shards.all(), [&](const Place& one) {
-        // `on-store-failure: allow` covers a store that is away, not one that refuses.
+        // `on-store-failure: allow` covers an unavailable store, not one that refuses.
         const StoreLine::NewKeys new_keys = one.store->new_keys();
         if (rules.allow_unprotected) return new_keys != StoreLine::NewKeys::refused;
         return new_keys == StoreLine::NewKeys::work && !is_away(one.store->state());
