@@ -11,7 +11,7 @@ set(NEBIS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(NebisBuild)    # flags, ccache, mold, output folders
-include(NebisTargets)  # nebis_core_room, nebis_driver, nebis_program, nebis_test, nebis_script_test, nebis_fuzz
+include(NebisTargets)  # nebis_core_part, nebis_driver, nebis_program, nebis_test, nebis_script_test, nebis_fuzz
 include(NebisParts)    # NEBIS_WITH_… and NEBIS_BUILD_…: what is built, and the libraries that takes
 
 if(NEBIS_BUILD_TESTS)
@@ -19,17 +19,12 @@ if(NEBIS_BUILD_TESTS)
     include(GoogleTest)
 endif()
 
+nebis_core()
 add_subdirectory(src)
-add_subdirectory(support)
-add_subdirectory(stores)
-add_subdirectory(locks)
-add_subdirectory(transports)
-add_subdirectory(starter)
+add_subdirectory(drivers)
+add_subdirectory(adapters)
 if(NEBIS_BUILD_APPS)
     add_subdirectory(apps/nebis)
-endif()
-if(NEBIS_BUILD_CONFORMANCE)
-    add_subdirectory(conformance)
 endif()
 if(NEBIS_BUILD_EXAMPLES)
     add_subdirectory(examples)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/settings.hpp"
 #include "filled.hpp"
-#include "upkeep/cleanup.hpp"
+#include "runtime/maintenance/cleanup_schedule.hpp"
 
 #include <atomic>
 #include <chrono>

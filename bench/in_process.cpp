@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cases.hpp"
 #include "filled.hpp"
-#include "identify/canonical.hpp"
-#include "identify/digest.hpp"
+#include "identify/body/canonical.hpp"
+#include "base/digest.hpp"
 #include "identify/noise.hpp"
 #include "identify/trace_id.hpp"
 #include "nebis/memory.hpp"

@@ -21,10 +21,10 @@ std::int64_t now_millis() {
 }
 
 std::string schema() {
-    std::ifstream file(NEBIS_SOURCE_DIR "/stores/sqlite/schema.sql");
+    std::ifstream file(NEBIS_SOURCE_DIR "/drivers/stores/sqlite/schema.sql");
     std::ostringstream text;
     text << file.rdbuf();
-    if (!file) give_up("stores/sqlite/schema.sql can't be read");
+    if (!file) give_up("drivers/stores/sqlite/schema.sql can't be read");
     return std::move(text).str();
 }
 

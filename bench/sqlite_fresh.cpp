@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cases.hpp"
 #include "group_commit.hpp"
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "in_flight.hpp"
 #include "sqlite_ours.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sqlite_ours.hpp"
 
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 
 namespace nebis::bench {
 namespace {

@@ -1,57 +1,41 @@
-# The words the rooms' CMakeLists.txt are written in. CONTRIBUTING.md shows each with an example.
+# The functions that every CMakeLists.txt uses. CONTRIBUTING.md shows each with an example.
 
 set(NEBIS_CMAKE_DIR "${CMAKE_CURRENT_LIST_DIR}")
 set(NEBIS_INSTALL_CMAKE_DIR "${CMAKE_INSTALL_LIBDIR}/cmake/Nebis")
+set(NEBIS_PRIVATE_INCLUDES "${Nebis_SOURCE_DIR}/src" "${Nebis_SOURCE_DIR}/drivers/common")
 
-# nebis_core_room(<name> SOURCES <cpp>... [LINK <library>...] [ROOMS <other room>...])
-# Makes the OBJECT library nebis_<name>; all of them together become Nebis::core.
-# LINK: outside libraries. ROOMS: other core rooms whose code this one calls; a test that links
-# nebis_<name> alone gets their objects too.
-function(nebis_core_room name)
-    cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINK;ROOMS")
-    nebis_check_arguments_("nebis_core_room(${name})")
+# nebis_core_part(<name> SOURCES <cpp>... [LINK <third-party library>...])
+# Compiles one folder as the object library nebis_<name> and adds it to Nebis::core.
+function(nebis_core_part name)
+    cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINK")
+    nebis_check_arguments_("nebis_core_part(${name})")
     set(target nebis_${name})
     add_library(${target} OBJECT ${arg_SOURCES})
     nebis_position_independent_(${target})
-    target_include_directories(${target} PUBLIC "${Nebis_SOURCE_DIR}/include" "${Nebis_SOURCE_DIR}/src")
-    target_link_libraries(${target} PRIVATE nebis_flags PUBLIC Boost::json Threads::Threads ${arg_LINK})
-    list(TRANSFORM arg_ROOMS PREPEND nebis_)
-    set_property(TARGET ${target} PROPERTY NEBIS_ROOMS "${arg_ROOMS}")
-    set_property(GLOBAL APPEND PROPERTY NEBIS_CORE_ROOMS ${target})
-    set_property(GLOBAL APPEND PROPERTY NEBIS_CORE_LINK ${arg_LINK})
+    target_include_directories(${target} PRIVATE "${Nebis_SOURCE_DIR}/include" ${NEBIS_PRIVATE_INCLUDES})
+    target_link_libraries(${target} PRIVATE nebis_flags Boost::json Threads::Threads ${arg_LINK})
+    target_sources(nebis_core PRIVATE $<TARGET_OBJECTS:${target}>)
+    target_link_libraries(nebis_core PRIVATE ${arg_LINK})
 endfunction()
 
-# nebis_core([SOURCES <cpp>...]): merges the rooms into the one library; called once, by src/CMakeLists.txt.
+# nebis_core(): declares Nebis::core. Called once, before its parts.
 function(nebis_core)
-    cmake_parse_arguments(PARSE_ARGV 0 arg "" "" "SOURCES")
-    nebis_check_arguments_("nebis_core")
-    add_library(nebis_core STATIC ${arg_SOURCES})
-    nebis_position_independent_(nebis_core)
+    add_library(nebis_core STATIC)
     add_library(Nebis::core ALIAS nebis_core)
     set_target_properties(nebis_core PROPERTIES EXPORT_NAME core)
     target_include_directories(nebis_core PUBLIC "$<BUILD_INTERFACE:${Nebis_SOURCE_DIR}/include>"
-                                                 "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>"
-                                          PRIVATE "${Nebis_SOURCE_DIR}/src")
+                                                 "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
     target_compile_features(nebis_core PUBLIC cxx_std_20)
-    target_compile_definitions(nebis_core PRIVATE NEBIS_VERSION="${Nebis_VERSION}")
-    get_property(rooms GLOBAL PROPERTY NEBIS_CORE_ROOMS)
-    foreach(room IN LISTS rooms)
-        target_sources(nebis_core PRIVATE $<TARGET_OBJECTS:${room}>)
-    endforeach()
-    get_property(libraries GLOBAL PROPERTY NEBIS_CORE_LINK)
-    list(REMOVE_DUPLICATES libraries)
-    list(REMOVE_ITEM libraries Boost::json Threads::Threads)
-    target_link_libraries(nebis_core PRIVATE $<BUILD_INTERFACE:nebis_flags> ${libraries}
-                                     PUBLIC Boost::json Threads::Threads)
+    target_link_libraries(nebis_core PUBLIC Boost::json Threads::Threads)
     nebis_install_component_(core nebis_core "${Nebis_SOURCE_DIR}/include" ""
                              "Threads;Boost 1.81 CONFIG COMPONENTS json;OpenSSL;ZLIB;EXPAT;yaml-cpp CONFIG;prometheus-cpp CONFIG")
 endfunction()
 
 # nebis_driver(<name> EXPORT <component> SOURCES <cpp>... [LINK <library>...] [PRIVATE_LINK <library>...]
 #              [NEEDS <component>...] [PACKAGES <find_package arguments, one quoted string each>...])
-# Makes the static library nebis_<name>, exported as Nebis::<component>: a store, lock, transport, what several of
-# them share (support/), the starter or the conformance suites. Its public headers lie in include/ beside its
-# CMakeLists.txt. It links Nebis::core; NEEDS links other components too: for the starter, and support/ for drivers.
+# Makes the static library nebis_<name>, exported as Nebis::<component>: a store, lock, adapter, a client that
+# several of them share, the starter or the conformance suites. Its public headers are in include/ beside its
+# CMakeLists.txt. It links Nebis::core; NEEDS links other components too: any for the starter, drivers/common/ for drivers.
 function(nebis_driver name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "EXPORT" "SOURCES;LINK;PRIVATE_LINK;NEEDS;PACKAGES")
     nebis_check_arguments_("nebis_driver(${name})")
@@ -62,8 +46,7 @@ function(nebis_driver name)
     set_target_properties(${target} PROPERTIES EXPORT_NAME ${arg_EXPORT})
     target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>"
                                                 "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>"
-                                         PRIVATE "${Nebis_SOURCE_DIR}/src" "${Nebis_SOURCE_DIR}/support"
-                                                 "${CMAKE_CURRENT_SOURCE_DIR}")
+                                         PRIVATE ${NEBIS_PRIVATE_INCLUDES} "${CMAKE_CURRENT_SOURCE_DIR}")
     list(TRANSFORM arg_NEEDS PREPEND Nebis:: OUTPUT_VARIABLE needs)
     target_link_libraries(${target} PUBLIC nebis_core ${needs} ${arg_LINK}
                                     PRIVATE $<BUILD_INTERFACE:nebis_flags> ${arg_PRIVATE_LINK})
@@ -76,9 +59,8 @@ function(nebis_program name)
     cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINK")
     nebis_check_arguments_("nebis_program(${name})")
     add_executable(${name} ${arg_SOURCES})
-    target_include_directories(${name} PRIVATE "${Nebis_SOURCE_DIR}/include" "${Nebis_SOURCE_DIR}/src")
-    nebis_with_rooms_(libraries ${arg_LINK})
-    target_link_libraries(${name} PRIVATE nebis_flags ${libraries})
+    target_include_directories(${name} PRIVATE "${Nebis_SOURCE_DIR}/include" ${NEBIS_PRIVATE_INCLUDES})
+    target_link_libraries(${name} PRIVATE nebis_flags ${arg_LINK})
 endfunction()
 
 # nebis_test(<name> SOURCES <cpp>... [LINK <library>...] LABELS <unit|parser|race|kill|integration|regress|golden|long>...
@@ -97,6 +79,7 @@ function(nebis_test name)
     nebis_program(${name} SOURCES ${arg_SOURCES} LINK ${arg_LINK} GTest::gmock_main GTest::gmock GTest::gtest)
     # A test's own code is compiled more often than it runs, above all instrumented: twice as quick without optimization.
     target_compile_options(${name} PRIVATE $<$<CONFIG:Debug>:-O0>)
+    target_include_directories(${name} PRIVATE "${Nebis_SOURCE_DIR}/tests")
     nebis_share_test_headers_(${name})
     set_property(GLOBAL APPEND PROPERTY NEBIS_ALL_TESTS ${name})
     nebis_built_by_presets_(${name})
@@ -165,7 +148,7 @@ function(nebis_fuzz name)
     endif()
 endfunction()
 
-# nebis_finish(): what needs to know all rooms; the last line of the root.
+# nebis_finish(): the steps that need every target; the last line of the root CMakeLists.txt.
 function(nebis_finish)
     foreach(kind IN ITEMS sanitize race parser coverage fuzz)  # the targets of the build presets
         string(TOUPPER ${kind} upper)
@@ -272,25 +255,6 @@ macro(nebis_add_test_)
         set_tests_properties(${name} PROPERTIES PROCESSORS ${arg_PROCESSORS})
     endif()
 endmacro()
-
-# The objects of an OBJECT library don't travel, so name those of the rooms it needs. Nebis::core has them all.
-function(nebis_with_rooms_ out)
-    set(libraries ${ARGN})
-    set(pending ${ARGN})
-    while(pending)
-        list(POP_FRONT pending one)
-        if(TARGET ${one})
-            get_target_property(rooms ${one} NEBIS_ROOMS)
-            if(rooms)
-                list(REMOVE_ITEM rooms ${libraries})
-                list(APPEND libraries ${rooms})
-                list(APPEND pending ${rooms})
-            endif()
-        endif()
-    endwhile()
-    list(REMOVE_DUPLICATES libraries)
-    set(${out} "${libraries}" PARENT_SCOPE)
-endfunction()
 
 # One component of the installed package: library, headers, its export file, and the file that finds what it needs.
 function(nebis_install_component_ component target headers needs packages)

@@ -1,10 +1,4 @@
-add_subdirectory(identify)
-add_subdirectory(protocol)
-add_subdirectory(seal)
-add_subdirectory(runtime)
-add_subdirectory(upkeep)
-add_subdirectory(config)
-add_subdirectory(observe)
-add_subdirectory(driver)
-
-nebis_core(SOURCES version.cpp)
+# The layers of Nebis::core, lowest first. A layer includes only those before it; tools/lint/arrows checks that.
+foreach(layer IN ITEMS base public protocol telemetry identify payload config runtime admin)
+    add_subdirectory(${layer})
+endforeach()

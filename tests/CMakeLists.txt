@@ -16,8 +16,8 @@ add_subdirectory(tooling)
 
 # These two files also belong to large programs, which CI does not build under AddressSanitizer.
 if(NEBIS_SANITIZE MATCHES "address")
-    nebis_test(stored_results_test SOURCES unit/runtime/codec_test.cpp unit/stores/snapshot_test.cpp
+    nebis_test(stored_results_test SOURCES unit/public/codec_test.cpp unit/payload/response_format_test.cpp
                LINK Nebis::core Nebis::memory Nebis::local LABELS parser TOGETHER)
     target_include_directories(stored_results_test PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}")
-    nebis_compile_alone(unit/stores/snapshot_test.cpp)
+    nebis_compile_alone(unit/payload/response_format_test.cpp)
 endif()

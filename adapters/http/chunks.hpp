@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "message.hpp"
+#include "net/message.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "service.hpp"
+#include "dispatcher.hpp"
 
 #include "headers.hpp"
 #include "problems.hpp"

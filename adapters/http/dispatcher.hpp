@@ -2,10 +2,10 @@
 #pragma once
 
 #include "failure_log.hpp"
-#include "handler_pool.hpp"
+#include "net/handler_pool.hpp"
 #include "nebis/http.hpp"
 #include "router.hpp"
-#include "site.hpp"
+#include "net/request_sink.hpp"
 
 #include <atomic>
 #include <memory>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "failure_log.hpp"
 
-#include "runtime/classify.hpp"
-#include "runtime/core.hpp"
-#include "runtime/credentials.hpp"
+#include "runtime/attempt/classify_exception.hpp"
+#include "runtime/engine/core.hpp"
+#include "runtime/call/credential_headers.hpp"
 
 #include <new>
 

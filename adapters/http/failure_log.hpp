@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/engine.hpp"
-#include "observe/log_limit.hpp"
+#include "telemetry/log_limit.hpp"
 
 #include <exception>
 #include <string_view>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "headers.hpp"
 
-#include "identify/digest.hpp"
-#include "runtime/owner.hpp"
+#include "base/digest.hpp"
+#include "base/owner_id.hpp"
 
 #include <algorithm>
 #include <array>

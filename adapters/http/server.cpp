@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/health.hpp"
 #include "nebis/http.hpp"
-#include "service.hpp"
-#include "wire.hpp"
+#include "dispatcher.hpp"
+#include "net/listener.hpp"
 
 #include <charconv>
 #include <utility>

@@ -2,7 +2,7 @@
 #include "doctor.hpp"
 
 #include "nebis/lease_advice.hpp"
-#include "tables.hpp"
+#include "doctor_tables.hpp"
 
 #include <boost/json.hpp>
 

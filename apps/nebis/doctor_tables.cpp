@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tables.hpp"
+#include "doctor_tables.hpp"
 
 #include "nebis/checkup.hpp"
 #include "nebis/engine.hpp"

@@ -5,7 +5,7 @@
 #include "nebis/engine.hpp"
 #include "nebis/migrate.hpp"
 #include "nebis/starter.hpp"
-#include "typical.hpp"
+#include "selftest_cases.hpp"
 
 #include <boost/json.hpp>
 

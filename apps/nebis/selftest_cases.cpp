@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "typical.hpp"
+#include "selftest_cases.hpp"
 
 #include <atomic>
 #include <cstdint>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "cases.hpp"
 #include "engines.hpp"
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "links.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 #include "workload.hpp"
 
 #include <chrono>

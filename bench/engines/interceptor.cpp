@@ -2,7 +2,7 @@
 #include "interceptor.hpp"
 
 #include "harness.hpp"
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "workload.hpp"
 
 #include <hiredis/hiredis.h>

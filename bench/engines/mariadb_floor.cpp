@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engines.hpp"
 #include "harness.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 #include "table_floor.hpp"
 #include "workload.hpp"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engines.hpp"
 #include "harness.hpp"
-#include "postgres/connection.hpp"
-#include "postgres/schema.hpp"
-#include "runtime/snapshot.hpp"
+#include "postgres/client/connection.hpp"
+#include "postgres/schema/schema.hpp"
+#include "payload/response_format.hpp"
 #include "table_floor.hpp"
 #include "workload.hpp"
 

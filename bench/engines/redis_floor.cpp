@@ -2,8 +2,8 @@
 #include "redis_floor.hpp"
 
 #include "harness.hpp"
-#include "identify/digest.hpp"
-#include "runtime/snapshot.hpp"
+#include "base/digest.hpp"
+#include "payload/response_format.hpp"
 #include "workload.hpp"
 
 #include <hiredis/hiredis.h>
@@ -36,7 +36,7 @@ RedisFloor::RedisFloor(std::uint16_t port) : context_(redisConnect("127.0.0.1", 
 }
 
 std::string RedisFloor::load(const char* name) {
-    std::ifstream file(NEBIS_SOURCE_DIR "/locks/redis/lua/" + std::string(name) + ".lua");
+    std::ifstream file(NEBIS_SOURCE_DIR "/drivers/locks/redis/lua/" + std::string(name) + ".lua");
     const std::string text(std::istreambuf_iterator<char>(file), {});
     const std::unique_ptr<redisReply, FreeReply> reply(
         static_cast<redisReply*>(redisCommand(context_.get(), "SCRIPT LOAD %b", text.data(), text.size())));

@@ -12,7 +12,7 @@ struct redisContext;
 
 namespace nebis::bench {
 
-/// What a request costs at Redis, without Nebis: the very scripts of `locks/redis/lua`, sent by hiredis in pipelines
+/// What a request costs at Redis, without Nebis: the very scripts of `drivers/locks/redis/lua`, sent by hiredis in pipelines
 /// over one connection, names and values as long as the product's.
 class RedisFloor {
 public:

@@ -2,7 +2,7 @@
 #include "redis_store_floor.hpp"
 
 #include "harness.hpp"
-#include "redis/calls.hpp"
+#include "redis/script_calls.hpp"
 #include "redis/scripts.hpp"
 #include "workload.hpp"
 

@@ -15,7 +15,7 @@ struct redisReply;
 
 namespace nebis::bench {
 
-/// What a request costs when its record lies in Redis, without Nebis: the scripts of `stores/redis` with the product's
+/// What a request costs when its record lies in Redis, without Nebis: the scripts of `drivers/stores/redis` with the product's
 /// names and arguments, sent by hiredis over one connection.
 class RedisStoreFloor {
 public:

@@ -1,3 +1,7 @@
+# These two become part of libnebis_core.a, so that a program which names its libraries by hand needs no further one.
+add_subdirectory(toolkit)
+add_subdirectory(sql)
+
 if(NEBIS_WITH_REDIS)
     add_subdirectory(redis_client)
 endif()

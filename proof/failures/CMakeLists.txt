@@ -6,7 +6,7 @@ nebis_test(nth_failure_test
     LABELS unit
     TIMEOUT 60)
 if(TARGET nth_failure_test)
-    target_include_directories(nth_failure_test PRIVATE "${Nebis_SOURCE_DIR}/tests" "${Nebis_SOURCE_DIR}/transports/http")
+    target_include_directories(nth_failure_test PRIVATE "${Nebis_SOURCE_DIR}/tests" "${Nebis_SOURCE_DIR}/adapters/http")
     if(NEBIS_SANITIZE MATCHES "thread")
         # clang's runtime comes with an operator new that doesn't step back: the program takes the runtime without it.
         execute_process(COMMAND "${CMAKE_CXX_COMPILER}" -print-file-name=libclang_rt.tsan-x86_64.a

@@ -6,7 +6,7 @@
 #include "scarce_memory.hpp"
 #include "support/eventually.hpp"
 #include "till.hpp"
-#include "unit/stores/temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gtest/gtest.h>
 

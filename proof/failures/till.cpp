@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "till.hpp"
 
-#include "driver/atomic.hpp"
+#include "sql/atomic_reports.hpp"
 #include "scarce_memory.hpp"
 
 #include <stdexcept>

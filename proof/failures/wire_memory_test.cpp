@@ -4,7 +4,7 @@
 #include "scarce_memory.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
-#include "unit/http/wire_fixture.hpp"
+#include "unit/adapters/http/wire_fixture.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Bodies of any kind. The first byte chooses the kind, the rest is the body.
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 
 #include "claim.hpp"
 

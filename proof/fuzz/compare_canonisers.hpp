@@ -2,7 +2,7 @@
 #pragma once
 
 #include "claim.hpp"
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 #include "slow_canonical.hpp"
 
 #include <array>

@@ -3,9 +3,9 @@
 // back as an answer's.
 #include "claim.hpp"
 #include "nebis/http.hpp"
-#include "transports/http/headers.hpp"
-#include "transports/http/message.hpp"
-#include "transports/http/problems.hpp"
+#include "adapters/http/headers.hpp"
+#include "adapters/http/net/message.hpp"
+#include "adapters/http/problems.hpp"
 
 #include <algorithm>
 #include <cstdint>

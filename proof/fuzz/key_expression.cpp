@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A key expression, a line feed, and the body it is evaluated on, once as a call's arguments and once as a request.
-#include "identify/key_expression.hpp"
+#include "identify/expression/key_expression.hpp"
 
 #include "claim.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Bytes where a sealed snapshot should be. The first byte chooses: the rest as it is, or laid over a real one.
 #include "claim.hpp"
-#include "seal/key_ring.hpp"
+#include "payload/key_ring.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -2,7 +2,7 @@
 // A configuration file. A secret beside it must show nowhere, whatever the file says.
 #include "claim.hpp"
 #include "config/load.hpp"
-#include "config/yaml.hpp"
+#include "config/input/yaml.hpp"
 
 #include <cstdint>
 #include <string>

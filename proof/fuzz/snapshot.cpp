@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Bytes where a record's answer should be. The first byte chooses: the rest as it is, or with the checksum that lets it
 // pass on to the parser.
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 
 #include "claim.hpp"
 

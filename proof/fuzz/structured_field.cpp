@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The value of an Idempotency-Key field.
-#include "identify/structured_field.hpp"
+#include "identify/key_header.hpp"
 
 #include "claim.hpp"
 

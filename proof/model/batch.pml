@@ -74,33 +74,33 @@ inline leave_behind(key) {
 
 proctype instance(byte me) {
     do
-    // code: src/runtime/batch_queue.cpp arrange
+    // code: src/runtime/backend/batch_queue.cpp arrange
     :: d_step { place[me] > KEYS && (ready(me, 0) || ready(me, 1)) -> place[me] = 0 }
-    // code: stores/postgres/statements.cpp "insert_new"
-    // code: stores/postgres/statements.cpp "lock"
+    // code: drivers/stores/postgres/statements.cpp "insert_new"
+    // code: drivers/stores/postgres/statements.cpp "lock"
     :: d_step { place[me] < KEYS && (!wanted(me, key_at(me, place[me])) || held[key_at(me, place[me])] && passes_by) ->
         place[me]++ }
-    // code: stores/postgres/statements.cpp "insert_new"
-    // code: stores/postgres/statements.cpp "lock"
+    // code: drivers/stores/postgres/statements.cpp "insert_new"
+    // code: drivers/stores/postgres/statements.cpp "lock"
     :: d_step { place[me] < KEYS && wanted(me, key_at(me, place[me])) && !held[key_at(me, place[me])] ->
         held[key_at(me, place[me])] = me;
         place[me]++ }
-    // code: stores/postgres/session.cpp Session::write
-    // code: src/runtime/store_line.cpp StoreLine::carry
+    // code: drivers/stores/postgres/session.cpp Session::write
+    // code: src/runtime/backend/store_client.cpp StoreLine::carry
     :: d_step { place[me] == KEYS ->
         if :: held[0] == me -> serve(0); hear(0); held[0] = NOBODY :: else -> skip fi;
         if :: held[1] == me -> serve(1); hear(1); held[1] = NOBODY :: else -> skip fi;
         place[me]++ }
     // fault: the reply is lost: the whole batch is ambiguous, and sent again
-    // code: src/runtime/store_line.cpp StoreLine::carry
+    // code: src/runtime/backend/store_client.cpp StoreLine::carry
     :: d_step { place[me] == KEYS && faults ->
         faults--;
         if :: held[0] == me -> serve(0); held[0] = NOBODY :: else -> skip fi;
         if :: held[1] == me -> serve(1); held[1] = NOBODY :: else -> skip fi;
         place[me]++ }
-    // code: src/runtime/handling.cpp Call::call_handler
+    // code: src/runtime/call/handler_runner.cpp Call::call_handler
     :: d_step { at[all_of(me)] == QUEUED -> run_handler(0) }
-    // code: src/runtime/handling.cpp Call::call_handler
+    // code: src/runtime/call/handler_runner.cpp Call::call_handler
     :: d_step { at[all_of(me) + 1] == QUEUED -> run_handler(1) }
     // fault: the instance is killed, in the middle of its transaction perhaps; its clients ask again
     :: d_step { faults -> faults--; leave_behind(0); leave_behind(1); place[me] = KEYS + 1 }
@@ -112,17 +112,17 @@ active proctype world() {
 end:
     do
     // time: the server rolls back what a killed process had begun
-    // code: stores/postgres/connection.cpp pinned
+    // code: drivers/stores/postgres/client/connection.cpp pinned
     :: d_step { held[0] == STRANGER -> held[0] = NOBODY }
     // time: the same
     :: d_step { held[1] == STRANGER -> held[1] = NOBODY }
-    // code: stores/postgres/statements.cpp "recover"
+    // code: drivers/stores/postgres/statements.cpp "recover"
     :: d_step { row[0] == PROCESSING && owner[0] == STRANGER && !held[0] -> row[0] = UNKNOWN }
-    // code: stores/postgres/statements.cpp "recover"
+    // code: drivers/stores/postgres/statements.cpp "recover"
     :: d_step { row[1] == PROCESSING && owner[1] == STRANGER && !held[1] -> row[1] = UNKNOWN }
 #ifndef BODY_STAYS
     // client: its body ends, and with it the transaction
-    // code: stores/postgres/atomic.cpp roll_back
+    // code: drivers/stores/postgres/atomic.cpp roll_back
     :: d_step { held[0] == BODY -> held[0] = NOBODY }
 #endif
     od

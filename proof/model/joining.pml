@@ -45,7 +45,7 @@ inline answer() {
 
 proctype request(byte me) {
     do
-    // code: src/runtime/flights.cpp Flights::enter
+    // code: src/runtime/duplicates/single_flight.cpp Flights::enter
     :: d_step { at[me] == ENTERING ->
         if
         :: !leader -> leader = me; at[me] = LEADING
@@ -57,40 +57,40 @@ proctype request(byte me) {
 #endif
         :: else -> joined[me] = true; at[me] = JOINED
         fi }
-    // code: src/runtime/actions.cpp Call::begin
+    // code: src/runtime/call/backend_steps.cpp Call::begin
     :: d_step { at[me] == ALONE ->
         if
         :: recorded -> answer()
         :: else -> at[me] = WAITING
         fi }
-    // code: src/runtime/joining.cpp Call::mark_running
-    // code: src/runtime/flights.cpp Flights::running
+    // code: src/runtime/call/flight_member.cpp Call::mark_running
+    // code: src/runtime/duplicates/single_flight.cpp Flights::running
     :: d_step { at[me] == LEADING && !recorded -> running = true; tell(BUSY, false); at[me] = RUNNING }
-    // code: src/runtime/joining.cpp Call::shared_kind
+    // code: src/runtime/call/flight_member.cpp Call::shared_kind
     :: d_step { at[me] == LEADING && recorded -> outcome = ANSWER; at[me] = LANDING }
     // fault: it is fenced off, never starts, or its caller leaves
-    // code: src/runtime/joining.cpp Call::shared_kind
+    // code: src/runtime/call/flight_member.cpp Call::shared_kind
     :: d_step { (at[me] == LEADING || at[me] == RUNNING) && faults -> faults--; outcome = AGAIN; at[me] = LANDING }
-    // code: src/runtime/handling.cpp Call::call_handler
+    // code: src/runtime/call/handler_runner.cpp Call::call_handler
     :: d_step { at[me] == RUNNING ->
         effects++;
         assert(effects == 1);  // I1: no double effect
         ending = true;
         at[me] = ENDING }
-    // code: src/runtime/actions.cpp Call::finish
+    // code: src/runtime/call/backend_steps.cpp Call::finish
     :: d_step { at[me] == ENDING -> recorded = true; at[me] = WRITTEN }
     // fault: the store refuses; it is asked again
-    // code: src/runtime/actions.cpp Call::failed
+    // code: src/runtime/call/backend_steps.cpp Call::failed
     :: d_step { at[me] == ENDING && faults -> faults--; ending = false; tell(BUSY, false); at[me] = REFUSED }
-    // code: src/runtime/actions.cpp Call::finish
+    // code: src/runtime/call/backend_steps.cpp Call::finish
     :: d_step { at[me] == REFUSED -> ending = true; at[me] = ENDING }
-    // code: src/runtime/actions.cpp Call::finished
+    // code: src/runtime/call/backend_steps.cpp Call::finished
     :: d_step { at[me] == WRITTEN -> outcome = ANSWER; at[me] = LANDING }
-    // code: src/runtime/joining.cpp Call::land
-    // code: src/runtime/flights.cpp Flights::landed
+    // code: src/runtime/call/flight_member.cpp Call::land
+    // code: src/runtime/duplicates/single_flight.cpp Flights::landed
 #ifdef WRONG_LANDING  // the flight ends only after its joiners were told: who joins in between is forgotten
     :: d_step { at[me] == LANDING && outcome != NOTHING -> tell(outcome, true); told[me] = outcome; outcome = NOTHING }
-    // code: src/runtime/joining.cpp Call::land
+    // code: src/runtime/call/flight_member.cpp Call::land
     :: d_step { at[me] == LANDING && outcome == NOTHING ->
 #else
     :: d_step { at[me] == LANDING -> tell(outcome, true); told[me] = outcome; outcome = NOTHING;
@@ -103,7 +103,7 @@ proctype request(byte me) {
         :: else -> at[me] = WAITING
         fi;
         told[me] = NOTHING }
-    // code: src/runtime/joining.cpp Call::heard
+    // code: src/runtime/call/flight_member.cpp Call::heard
     :: d_step { at[me] == JOINED && told[me] != NOTHING ->
         if
         :: told[me] == ANSWER -> answer()
@@ -112,7 +112,7 @@ proctype request(byte me) {
         fi;
         told[me] = NOTHING }
     // time: it has waited long enough
-    // code: src/runtime/flights.cpp Flights::leave
+    // code: src/runtime/duplicates/single_flight.cpp Flights::leave
     :: d_step { at[me] == JOINED && leader && joined[me] && faults -> faults--; joined[me] = false; at[me] = WAITING }
     // client: was told "in progress", and asks again once that attempt is over
     :: d_step { at[me] == WAITING && !leader -> at[me] = ENTERING }

@@ -1,7 +1,7 @@
 // Step 4 in a transaction of the store's own database.
 
 // code: src/protocol/request_begin.cpp RequestMachine::acquired
-// code: stores/postgres/statements.cpp "lock_mine"
+// code: drivers/stores/postgres/statements.cpp "lock_mine"
 #ifdef WRONG_FENCE
 :: d_step { at[me] == QUEUED -> at[me] = STARTED }
 #else
@@ -11,7 +11,7 @@
     :: else -> at[me] = LEAVING  // fenced off: the body doesn't run
     fi }
 #endif
-// code: stores/postgres/atomic.cpp finish
+// code: drivers/stores/postgres/atomic.cpp finish
 // code: src/protocol/request_finish.cpp RequestMachine::atomic_ended
 :: d_step { at[me] == STARTED -> held = NOBODY; commit(); answer_result(result) }
 // fault: the body throws, or the commit meets a conflict: rolled back
@@ -21,7 +21,7 @@
 // code: src/protocol/request_finish.cpp RequestMachine::disprove
 :: d_step { at[me] == STARTED && faults -> faults--; held = STRANGER; at[me] = DISPROVING }
 // code: src/protocol/request_finish.cpp RequestMachine::disproved
-// code: stores/postgres/statements.cpp "finish_waiting"
+// code: drivers/stores/postgres/statements.cpp "finish_waiting"
 #ifdef WRONG_DISPROOF
 :: d_step { at[me] == DISPROVING -> applied = (row == PROCESSING);  // a plain read doesn't see a commit under way
 #else

@@ -1,8 +1,8 @@
 // Step 3, in a commit of its own.
 
 // code: src/protocol/request_begin.cpp RequestMachine::begun
-// code: src/runtime/row_rules.cpp judge_begin
-// code: stores/postgres/statements.cpp "insert_new"
+// code: src/protocol/record_rules.cpp judge_begin
+// code: drivers/stores/postgres/statements.cpp "insert_new"
 :: d_step { at[me] == BEGINNING ->
     begin(me);
     if
@@ -29,7 +29,7 @@
     late[me] = true;
     at[me] = (resent[me] -> LEAVING : READING_BACK) }
 // fault: and arrives after all, before its not-after
-// code: src/runtime/row_rules.cpp late
+// code: src/protocol/record_rules.cpp late
 :: d_step { late[me] -> late[me] = false; begin(me) }
 // code: src/protocol/request_begin.cpp RequestMachine::read_back
 :: d_step { at[me] == READING_BACK ->

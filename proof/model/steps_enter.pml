@@ -9,7 +9,7 @@
 // client: asks again, once the time is over that it was told, or something has changed
 :: d_step { at[me] == WAITING && (decided || !lock && !held && !(row == PROCESSING && !over)) -> at[me] = ENTERING }
 // code: src/protocol/request_begin.cpp RequestMachine::entered
-// code: locks/redis/lua/enter.lua
+// code: drivers/locks/redis/lua/enter.lua
 :: d_step { at[me] == ENTERING ->
     if
     :: cached -> answer_result(cached)

@@ -4,8 +4,8 @@
 // code: src/protocol/request_finish.cpp RequestMachine::finish_ended
 :: d_step { at[me] == FINISHING && faults -> faults--; finish(me, token[me], ends[me]) }
 // code: src/protocol/request_finish.cpp RequestMachine::finish_ended
-// code: src/runtime/row_rules.cpp may_finish
-// code: stores/postgres/statements.cpp "finish"
+// code: src/protocol/record_rules.cpp may_finish
+// code: drivers/stores/postgres/statements.cpp "finish"
 :: d_step { at[me] == FINISHING ->
     finish(me, token[me], ends[me]);
     if

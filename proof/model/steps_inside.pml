@@ -1,7 +1,7 @@
 // Steps 3 to 5 in one transaction of the store's own database.
 
 // code: src/protocol/request_begin.cpp RequestMachine::begin
-// code: stores/postgres/atomic.cpp claim_inside
+// code: drivers/stores/postgres/atomic.cpp claim_inside
 :: d_step { at[me] == BEGINNING && !held ->
     if
     :: row == SUCCESS -> answer_result(result)
@@ -9,9 +9,9 @@
     :: else -> held = me; at[me] = STARTED
     fi }
 // time: it has waited long enough for whoever inserts the same key
-// code: stores/postgres/atomic.cpp held_too_long
+// code: drivers/stores/postgres/atomic.cpp held_too_long
 :: d_step { at[me] == BEGINNING && held -> at[me] = LEAVING }
-// code: stores/postgres/atomic.cpp finish
+// code: drivers/stores/postgres/atomic.cpp finish
 // code: src/protocol/request_finish.cpp RequestMachine::atomic_ended
 :: d_step { at[me] == STARTED -> held = NOBODY; commit(); answer_result(result) }
 // fault: the body throws, or the commit meets a conflict: nothing is left
@@ -21,7 +21,7 @@
 // code: src/protocol/request_finish.cpp RequestMachine::disprove
 :: d_step { at[me] == STARTED && faults -> faults--; held = STRANGER; at[me] = DISPROVING }
 // code: src/protocol/request_finish.cpp RequestMachine::inside_disproved
-// code: stores/postgres/statements.cpp "insert_mine"
+// code: drivers/stores/postgres/statements.cpp "insert_mine"
 #ifdef WRONG_DISPROOF
 :: d_step { at[me] == DISPROVING -> applied = (row == NONE);  // a plain read doesn't see a commit under way
 #else

@@ -1,10 +1,10 @@
 // The end of step 5, and what is given back because nobody works on it.
 
 // code: src/protocol/request_finish.cpp RequestMachine::gave_back
-// code: src/runtime/row_rules.cpp may_finish
+// code: src/protocol/record_rules.cpp may_finish
 :: d_step { at[me] == GIVING_BACK -> finish(me, token[me], FAIL); at[me] = LEAVING }
 // code: src/protocol/request_machine.cpp RequestMachine::leave
-// code: locks/redis/lua/leave.lua
+// code: drivers/locks/redis/lua/leave.lua
 :: d_step { at[me] == LEAVING ->
     if
     :: lock == me && !(own(me) && row == MARKED) -> lock = NOBODY; cached = (keeps[me] -> told : cached)

@@ -4,30 +4,30 @@ active proctype world() {
 end:
     do
     // time: a lease that nobody renews ends
-    // code: src/runtime/row_rules.cpp lease_over
+    // code: src/protocol/record_rules.cpp lease_over
     :: d_step { row == PROCESSING && !over && !held && !renewed(owner) -> over = true }
     // fault: the owner is paused, or cut off from the store, for longer than its lease
-    // code: src/protocol/lease_book.cpp LeaseBook::collect_ended
+    // code: src/protocol/lease_schedule.cpp LeaseBook::collect_ended
     :: d_step { row == PROCESSING && !over && renewed(owner) && faults -> faults--; over = true }
-    // code: src/runtime/row_rules.cpp may_recover
-    // code: stores/postgres/statements.cpp "recover"
+    // code: src/protocol/record_rules.cpp may_recover
+    // code: drivers/stores/postgres/statements.cpp "recover"
     :: d_step { row == PROCESSING && over && !held -> write(RECOVERED) }
 #ifndef WRONG_LOCK
     // time: a lock whose owner is gone ends by its time limit
-    // code: locks/redis/lua/enter.lua
+    // code: drivers/locks/redis/lua/enter.lua
     :: d_step { lock == STRANGER -> lock = NOBODY }
 #endif
     // fault: the gate forgets everything: a restart, a failover, a lock that ended early
     :: d_step { (lock || cached) && faults -> faults--; lock = NOBODY; cached = 0 }
     // fault: the delayed begin of a killed process arrives
-    // code: src/runtime/row_rules.cpp late
+    // code: src/protocol/record_rules.cpp late
     :: d_step { late[STRANGER] -> late[STRANGER] = false; begin(STRANGER) }
 #ifdef TRANSACTIONS
     // time: the server ends the transaction of a lost client; what had reached it counts
-    // code: stores/postgres/atomic.cpp finish
+    // code: drivers/stores/postgres/atomic.cpp finish
     :: d_step { held == STRANGER -> held = NOBODY; assert(!denied); commit() }
     // time: or nothing of it
-    // code: stores/postgres/atomic.cpp roll_back
+    // code: drivers/stores/postgres/atomic.cpp roll_back
     :: d_step { held == STRANGER -> held = NOBODY; denied = false }
 #endif
     od

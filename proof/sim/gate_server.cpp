@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gate_server.hpp"
 
-#include "runtime/sealing.hpp"
+#include "payload/sealer.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// `atomic` on the model store: the steps that stores/postgres/atomic.cpp takes, on the same wire as everything else.
+// `atomic` on the model store: the steps that drivers/stores/postgres/atomic.cpp takes, on the same wire as everything else.
 #include "copies.hpp"
-#include "driver/atomic.hpp"
-#include "driver/begin_outcomes.hpp"
+#include "sql/atomic_reports.hpp"
+#include "toolkit/begin_outcomes.hpp"
 #include "model_store.hpp"
 
 #include <algorithm>

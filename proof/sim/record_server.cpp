@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "record_server.hpp"
 
-#include "driver/backlog.hpp"
-#include "driver/begin_outcomes.hpp"
-#include "runtime/snapshot.hpp"
+#include "toolkit/backlog.hpp"
+#include "toolkit/begin_outcomes.hpp"
+#include "payload/response_format.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "evidence.hpp"
 #include "nebis/backlog.hpp"
 #include "nebis/store.hpp"
-#include "runtime/row_rules.hpp"
+#include "protocol/record_rules.hpp"
 
 #include <cstdint>
 #include <deque>

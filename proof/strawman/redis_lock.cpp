@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "on_servers.hpp"
-#include "redis_client/line.hpp"
+#include "redis_client/router.hpp"
 
 #include <stdexcept>
 #include <utility>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "diary.hpp"
 
-#include "identify/per_thread.hpp"
+#include "base/per_thread.hpp"
 
 #include <fcntl.h>
 #include <sys/uio.h>

@@ -71,7 +71,7 @@ public:
     }
 
 private:
-    using Row = std::string;  ///< as stores/redis/row.hpp describes it; read here without the store's own code
+    using Row = std::string;  ///< as drivers/stores/redis/row.hpp describes it; read here without the store's own code
 
     static std::int64_t number(const Row& row, std::size_t at, std::size_t size = 8) {
         std::int64_t value = 0;

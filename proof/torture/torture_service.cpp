@@ -11,7 +11,7 @@
 #include "operators_door.hpp"
 #include "order_book.hpp"
 #include "parts.hpp"
-#include "runtime/probe.hpp"
+#include "base/failpoint.hpp"
 #include "service.hpp"
 
 #include <boost/asio/io_context.hpp>

@@ -2,8 +2,8 @@
 #include "nebis/checkup.hpp"
 
 #include "nebis/extend.hpp"
-#include "runtime/advice.hpp"
-#include "runtime/configured_tables.hpp"
+#include "runtime/engine/startup_advice.hpp"
+#include "admin/configured_tables.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/configured_tables.hpp"
+#include "admin/configured_tables.hpp"
 
 #include "config/load.hpp"
 

@@ -2,7 +2,7 @@
 #include "nebis/drain.hpp"
 
 #include "nebis/extend.hpp"
-#include "runtime/configured_tables.hpp"
+#include "admin/configured_tables.hpp"
 
 #include <algorithm>
 #include <thread>

@@ -2,7 +2,7 @@
 #include "nebis/migrate.hpp"
 
 #include "nebis/engine.hpp"
-#include "runtime/configured_tables.hpp"
+#include "admin/configured_tables.hpp"
 
 #include <utility>
 

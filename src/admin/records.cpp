@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/engine.hpp"
-#include "runtime/core.hpp"
-#include "runtime/owner.hpp"
+#include "runtime/engine/core.hpp"
+#include "base/owner_id.hpp"
 
 #include <utility>
 

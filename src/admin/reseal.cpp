@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/reseal.hpp"
+#include "admin/reseal.hpp"
 
 #include "nebis/extend.hpp"
 #include "nebis/rewrite.hpp"
-#include "runtime/configured_tables.hpp"
+#include "admin/configured_tables.hpp"
 
 #include <algorithm>
 #include <deque>

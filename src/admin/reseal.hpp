@@ -3,8 +3,8 @@
 
 #include "nebis/reseal.hpp"
 #include "nebis/store.hpp"
-#include "runtime/answer_files.hpp"
-#include "runtime/sealing.hpp"
+#include "payload/spill_files.hpp"
+#include "payload/sealer.hpp"
 
 namespace nebis::runtime {
 

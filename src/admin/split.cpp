@@ -4,7 +4,7 @@
 #include "config/load.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/extend.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/context/shard_map.hpp"
 
 #include <algorithm>
 #include <thread>

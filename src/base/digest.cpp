@@ -2,7 +2,7 @@
 // The plain functions of SHA-256 are marked as deprecated in favour of EVP, which allocates, locks and looks up for
 // each hash: a fifth of the whole cost for a body of 300 bytes. The name must stand before OpenSSL's headers.
 #define OPENSSL_SUPPRESS_DEPRECATED
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/probe.hpp"
+#include "base/failpoint.hpp"
 
 #include <memory>
 #include <mutex>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/fork.hpp"
+#include "base/fork.hpp"
 
 #include <atomic>
 #include <cstdlib>

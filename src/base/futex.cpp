@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/futex.hpp"
+#include "base/futex.hpp"
 
 #include <linux/futex.h>
 #include <sys/syscall.h>

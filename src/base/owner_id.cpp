@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/owner.hpp"
+#include "base/owner_id.hpp"
 
-#include "runtime/fork.hpp"
+#include "base/fork.hpp"
 
 #include <sys/random.h>
 

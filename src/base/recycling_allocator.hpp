@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/per_thread.hpp"
+#include "base/per_thread.hpp"
 
 #include <cstddef>
 #include <memory>

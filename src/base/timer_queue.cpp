@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/timers.hpp"
+#include "base/timer_queue.hpp"
 
-#include "runtime/own_thread.hpp"
+#include "base/this_thread.hpp"
 
 namespace nebis::runtime {
 

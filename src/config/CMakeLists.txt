@@ -1,6 +1,7 @@
-nebis_core_room(config
-    SOURCES checks.cpp contradictions.cpp cron.cpp describe.cpp drivers.cpp fault.cpp instance_rows.cpp load.cpp names.cpp
-            operation_rows.cpp reference.cpp resolve.cpp schema.cpp table.cpp value.cpp writer.cpp yaml.cpp
-            cors_and_log_rows.cpp connections.cpp file_root.cpp placeholders.cpp spellings.cpp url.cpp
-    LINK yaml-cpp
-    ROOMS identify observe seal)
+nebis_core_part(config
+    SOURCES cors_and_log_keys.cpp cron.cpp cross_checks.cpp diagnostics.cpp dump.cpp instance_keys.cpp json_schema.cpp
+            key_names.cpp key_table.cpp load.cpp operation_keys.cpp reference_page.cpp resolve.cpp value.cpp
+            value_checks.cpp
+            input/connections.cpp input/file_root.cpp input/placeholders.cpp input/sources.cpp input/url.cpp
+            input/value_spellings.cpp input/yaml.cpp
+    LINK yaml-cpp)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "config/fault.hpp"
-#include "config/table.hpp"
+#include "config/diagnostics.hpp"
+#include "config/key_table.hpp"
 
 #include <functional>
 #include <string_view>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/fault.hpp"
+#include "config/diagnostics.hpp"
 
 #include <algorithm>
 

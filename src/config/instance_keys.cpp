@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/checks.hpp"
-#include "config/table.hpp"
-#include "identify/canonical.hpp"
-#include "observe/messages.hpp"
+#include "config/value_checks.hpp"
+#include "config/key_table.hpp"
+#include "identify/body/canonical.hpp"
+#include "telemetry/messages.hpp"
 
 /// The rows that hold for the whole instance.
 namespace nebis::config {
@@ -482,7 +482,7 @@ std::vector<Row> http_rows() {
          .check = check_header_name,
          .reload = true,
          .about = "Further headers of an answer that are kept and replayed, `X-Signature` say. Those without which it "
-                  "can't be read always are (Content-Type, Content-Encoding, Location …: transports/http/README.md "
+                  "can't be read always are (Content-Type, Content-Encoding, Location …: adapters/http/README.md "
                   "lists them); Set-Cookie never is."},
         {.path = "http.in-progress-status",
          .field = [](T& t) -> Field { return reinterpret_cast<unsigned char*>(&t.settings.http.in_progress_status); },

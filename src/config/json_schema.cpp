@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/names.hpp"
-#include "config/reference.hpp"
-#include "config/writer.hpp"
-#include "observe/messages.hpp"
+#include "config/key_names.hpp"
+#include "config/reference_page.hpp"
+#include "config/input/sources.hpp"
+#include "telemetry/messages.hpp"
 
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>

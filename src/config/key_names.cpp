@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/names.hpp"
+#include "config/key_names.hpp"
 
-#include "config/table.hpp"
+#include "config/key_table.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/table.hpp"
+#include "config/key_table.hpp"
 
-#include "config/checks.hpp"
+#include "config/value_checks.hpp"
 
 #include <algorithm>
 

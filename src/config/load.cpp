@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/load.hpp"
 
-#include "config/connections.hpp"
-#include "config/contradictions.hpp"
-#include "config/names.hpp"
-#include "config/spellings.hpp"
-#include "config/writer.hpp"
+#include "config/input/connections.hpp"
+#include "config/cross_checks.hpp"
+#include "config/key_names.hpp"
+#include "config/input/value_spellings.hpp"
+#include "config/input/sources.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "config/fault.hpp"
+#include "config/diagnostics.hpp"
 #include "config/settings.hpp"
 #include "nebis/extend.hpp"
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/reference.hpp"
+#include "config/reference_page.hpp"
 
 #include "config/load.hpp"
-#include "config/names.hpp"
-#include "config/table.hpp"
-#include "observe/messages.hpp"
-#include "observe/metrics.hpp"
+#include "config/key_names.hpp"
+#include "config/key_table.hpp"
+#include "telemetry/messages.hpp"
+#include "telemetry/metrics.hpp"
 
 #include <array>
 
@@ -228,7 +228,7 @@ std::string reference_page(const Drivers& drivers) {
 
 std::string metrics_page() {
     std::string out =
-        "# Metrics\n\n<!-- Made by nebis-settings from the table of metrics; edit src/observe/metrics.cpp instead. "
+        "# Metrics\n\n<!-- Made by nebis-settings from the table of metrics; edit src/telemetry/metrics.cpp instead. "
         "-->\n\n"
         "Prometheus text format. All labels are bounded: operations, data sources and fixed words. Every counter of an "
         "operation is there with 0 from "

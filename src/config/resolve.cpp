@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/checks.hpp"
-#include "config/contradictions.hpp"
-#include "config/fault.hpp"
+#include "config/value_checks.hpp"
+#include "config/cross_checks.hpp"
+#include "config/diagnostics.hpp"
 #include "config/settings.hpp"
-#include "config/table.hpp"
+#include "config/key_table.hpp"
 
 #include <algorithm>
 #include <array>

@@ -3,8 +3,8 @@
 
 #include "nebis/policy.hpp"
 #include "nebis/token.hpp"
-#include "observe/messages.hpp"
-#include "seal/key_ring.hpp"
+#include "telemetry/messages.hpp"
+#include "payload/key_ring.hpp"
 
 #include <chrono>
 #include <cstddef>

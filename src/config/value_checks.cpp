@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/checks.hpp"
+#include "config/value_checks.hpp"
 
 #include "config/cron.hpp"
-#include "identify/key_expression.hpp"
+#include "identify/expression/key_expression.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,7 @@
-nebis_core_room(identify
-    SOURCES body.cpp canonical.cpp decimal.cpp digest.cpp expression_lexer.cpp expression_parser.cpp identify.cpp json_tape.cpp
-            key_expression.cpp key_parts.cpp key_rule_lint.cpp noise.cpp pointer.cpp request.cpp structured_field.cpp
-            token.cpp trace_id.cpp words.cpp content_encoding.cpp multipart.cpp noise_watch.cpp upgrade.cpp xml.cpp
+nebis_core_part(identify
+    SOURCES identify.cpp key_header.cpp noise.cpp noise_watch.cpp request.cpp token.cpp trace_id.cpp upgrade.cpp
+            body/body.cpp body/canonical.cpp body/content_encoding.cpp body/decimal.cpp body/json_pointer.cpp
+            body/json_tape.cpp body/multipart.cpp body/xml.cpp
+            expression/expression_lexer.cpp expression/expression_parser.cpp expression/key_expression.cpp
+            expression/key_parts.cpp expression/key_rule_lint.cpp
     LINK OpenSSL::Crypto ZLIB::ZLIB EXPAT::EXPAT)

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "identify/identify.hpp"
-#include "identify/key_expression.hpp"
+#include "identify/expression/key_expression.hpp"
 
 #include <optional>
 #include <string>

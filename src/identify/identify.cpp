@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/identify.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "identify/identifier_state.hpp"
-#include "identify/key_expression.hpp"
-#include "identify/key_parts.hpp"
-#include "identify/key_rule_lint.hpp"
-#include "identify/load.hpp"
-#include "identify/pointer.hpp"
-#include "identify/structured_field.hpp"
-#include "identify/text.hpp"
+#include "identify/expression/key_expression.hpp"
+#include "identify/expression/key_parts.hpp"
+#include "identify/expression/key_rule_lint.hpp"
+#include "base/big_endian.hpp"
+#include "identify/body/json_pointer.hpp"
+#include "identify/key_header.hpp"
+#include "base/ascii.hpp"
 #include "identify/trace_id.hpp"
 
 #include <algorithm>

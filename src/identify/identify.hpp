@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 #include "identify/limits.hpp"
 #include "identify/noise_watch.hpp"
 #include "nebis/extend.hpp"

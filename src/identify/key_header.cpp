@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/structured_field.hpp"
+#include "identify/key_header.hpp"
 
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 

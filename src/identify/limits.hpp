@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/decimal.hpp"
+#include "identify/body/decimal.hpp"
 
 #include <cstddef>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/noise.hpp"
 
-#include "identify/pointer.hpp"
+#include "identify/body/json_pointer.hpp"
 
 #include <algorithm>
 #include <array>

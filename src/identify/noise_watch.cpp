@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/noise_watch.hpp"
 
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <functional>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/body.hpp"
+#include "identify/body/body.hpp"
 #include "identify/noise.hpp"
 #include "nebis/request.hpp"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/request.hpp"
 
-#include "identify/body.hpp"
-#include "identify/pointer.hpp"
-#include "identify/text.hpp"
+#include "identify/body/body.hpp"
+#include "identify/body/json_pointer.hpp"
+#include "base/ascii.hpp"
 
 #include <limits>
 

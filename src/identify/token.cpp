@@ -5,8 +5,8 @@
 // forged one, and keyed so that nobody reads the caller out of it.
 #include "nebis/token.hpp"
 
-#include "identify/digest.hpp"
-#include "identify/text.hpp"
+#include "base/digest.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <array>

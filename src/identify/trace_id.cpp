@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/trace_id.hpp"
 
-#include "identify/digest.hpp"
-#include "identify/text.hpp"
+#include "base/digest.hpp"
+#include "base/ascii.hpp"
 
 namespace nebis::identify {
 namespace {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "seal/aead.hpp"
+#include "payload/aead.hpp"
 
-#include "identify/per_thread.hpp"
+#include "base/per_thread.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>

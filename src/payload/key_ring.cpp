@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "seal/key_ring.hpp"
+#include "payload/key_ring.hpp"
 
-#include "identify/digest.hpp"
-#include "seal/aead.hpp"
+#include "base/digest.hpp"
+#include "payload/aead.hpp"
 
 #include <openssl/crypto.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/redaction.hpp"
+#include "payload/redaction.hpp"
 
-#include "identify/json_tape.hpp"
+#include "identify/body/json_tape.hpp"
 #include "nebis/codec.hpp"
 
 namespace nebis::runtime {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 
-#include "seal/key_ring.hpp"
+#include "payload/key_ring.hpp"
 
 #include <boost/crc.hpp>
 

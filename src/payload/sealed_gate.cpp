@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/sealed_gate.hpp"
+#include "payload/sealed_gate.hpp"
 
-#include "observe/mark.hpp"
+#include "base/coverage_point.hpp"
 
 #include <algorithm>
 #include <deque>

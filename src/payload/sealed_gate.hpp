@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/gate.hpp"
-#include "runtime/sealing.hpp"
+#include "payload/sealer.hpp"
 
 #include <memory>
 

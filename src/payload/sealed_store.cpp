@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/sealed_store.hpp"
+#include "payload/sealed_store.hpp"
 
 #include "nebis/backlog.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "runtime/sealing.hpp"
+#include "payload/sealer.hpp"
 
 #include <memory>
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/sealing.hpp"
+#include "payload/sealer.hpp"
 
-#include "identify/digest.hpp"
-#include "runtime/execution_state.hpp"
-#include "runtime/refusals.hpp"
-#include "runtime/response_size.hpp"
-#include "runtime/snapshot.hpp"
+#include "base/digest.hpp"
+#include "runtime/attempt/execution_state.hpp"
+#include "public/refusals.hpp"
+#include "payload/response_size.hpp"
+#include "payload/response_format.hpp"
 
 namespace nebis::runtime {
 namespace {

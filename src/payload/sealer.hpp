@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "seal/key_ring.hpp"
+#include "payload/key_ring.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/answer_files.hpp"
+#include "payload/spill_files.hpp"
 
-#include "identify/digest.hpp"
-#include "runtime/execution_state.hpp"
-#include "runtime/snapshot.hpp"
+#include "base/digest.hpp"
+#include "runtime/attempt/execution_state.hpp"
+#include "payload/response_format.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/answer.hpp"
-#include "runtime/sealing.hpp"
+#include "payload/sealer.hpp"
 
 #include <chrono>
 #include <cstddef>

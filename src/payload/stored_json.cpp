@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/detail/stored_json.hpp"
 
-#include "identify/json_tape.hpp"
+#include "identify/body/json_tape.hpp"
 
 #include <boost/json/serialize.hpp>
 

@@ -1,1 +1,3 @@
-nebis_core_room(protocol SOURCES request_machine.cpp request_begin.cpp request_finish.cpp lease_book.cpp)
+nebis_core_part(protocol
+    SOURCES lease_schedule.cpp record_rules.cpp request_begin.cpp request_finish.cpp request_machine.cpp)
+nebis_compile_alone(record_rules.cpp)  # `make mutate` recompiles it twenty times

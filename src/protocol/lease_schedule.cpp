@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "protocol/lease_book.hpp"
+#include "protocol/lease_schedule.hpp"
 
 #include <algorithm>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/row_rules.hpp"
+#include "protocol/record_rules.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/idempotent.hpp"
-#include "runtime/inner_failures.hpp"
-#include "runtime/refusals.hpp"
+#include "public/inner_failures.hpp"
+#include "public/refusals.hpp"
 
 namespace nebis {
 namespace {

@@ -3,9 +3,9 @@
 // later, it would apply to the next exception at that address. Standard C++ cannot watch the lifetime of an exception
 // of unknown type. The Itanium C++ ABI (section 2.2.1) stores its destructor in a header before the object, so the mark
 // replaces that destructor with one that removes the mark first.
-#include "runtime/inner_failures.hpp"
+#include "public/inner_failures.hpp"
 
-#include "runtime/fork.hpp"
+#include "base/fork.hpp"
 
 #include <cxxabi.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/refusals.hpp"
+#include "public/refusals.hpp"
 
 #include "nebis/refusals.hpp"
-#include "runtime/classify.hpp"
-#include "runtime/fork.hpp"
+#include "runtime/attempt/classify_exception.hpp"
+#include "base/fork.hpp"
 
 #include <algorithm>
 #include <map>

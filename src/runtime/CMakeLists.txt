@@ -1,11 +1,13 @@
-nebis_core_room(runtime
-    SOURCES actions.cpp answer_files.cpp answering.cpp batch.cpp batch_queue.cpp broken_off.cpp call.cpp caller_quota.cpp caretaker.cpp change_watch.cpp checkup.cpp classify.cpp
-            codec.cpp completion.cpp compose.cpp configured_tables.cpp core.cpp drain.cpp engine.cpp eviction_list.cpp execution.cpp extensions.cpp flights.cpp flood.cpp futex.cpp
-            gate_line.cpp handling.cpp health.cpp
-            job.cpp joining.cpp local_cache.cpp migrate.cpp observe_book.cpp operation_state.cpp operators.cpp owner.cpp probe.cpp redaction.cpp relay.cpp renewer.cpp reseal.cpp row_rules.cpp
-            schema_text.cpp scrape.cpp sealed_gate.cpp sealed_store.cpp sealing.cpp seen_keys.cpp shards.cpp snapshot.cpp split.cpp store_defaults.cpp store_line.cpp throw_for.cpp timers.cpp unprotected.cpp wiring.cpp
-            advice.cpp correction.cpp fork.cpp inner_failures.cpp refusals.cpp reporting.cpp
-            key_rule_guard.cpp previous_keys.cpp stored_json.cpp
-    LINK bloom
-    ROOMS config identify observe protocol seal upkeep)
-nebis_compile_alone(row_rules.cpp)  # `make mutate` changes it twenty times
+nebis_core_part(runtime
+    SOURCES admission/caller_quota.cpp admission/dry_run_table.cpp admission/key_filter.cpp
+            attempt/classify_exception.cpp attempt/execution.cpp attempt/lease_renewer.cpp
+            backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
+            call/answer_builder.cpp call/backend_steps.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
+            call/correction.cpp call/flight_member.cpp call/handler_runner.cpp call/out_of_resources.cpp
+            call/previous_keys.cpp call/quota_ticket.cpp call/request_log.cpp call/unprotected.cpp
+            context/handler_checks.cpp context/operation_state.cpp context/shard_map.cpp
+            duplicates/local_cache.cpp duplicates/remote_waiters.cpp duplicates/single_flight.cpp
+            engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp engine/gauges.cpp
+            engine/health.cpp engine/run_batch.cpp engine/startup_advice.cpp
+            maintenance/eviction_retries.cpp maintenance/scheduler.cpp
+    LINK bloom)

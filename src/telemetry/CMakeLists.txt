@@ -1,3 +1,3 @@
-nebis_core_room(observe
-    SOURCES json_line.cpp lease_advice.cpp lease_rule.cpp log.cpp messages.cpp metrics.cpp
+nebis_core_part(telemetry
+    SOURCES lease_advice.cpp lease_rule.cpp log.cpp log_format.cpp messages.cpp metrics.cpp
     LINK prometheus-cpp::core OpenSSL::Crypto)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/lease_advice.hpp"
 
-#include "observe/lease_rule.hpp"
+#include "telemetry/lease_rule.hpp"
 
 #include <charconv>
 #include <cmath>

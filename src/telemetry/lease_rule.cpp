@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/lease_rule.hpp"
+#include "telemetry/lease_rule.hpp"
 
 #include <algorithm>
 #include <cmath>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/lease_advice.hpp"
-#include "observe/instruments.hpp"
+#include "telemetry/instruments.hpp"
 
 #include <cstdint>
 #include <map>

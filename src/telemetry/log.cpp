@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/log.hpp"
+#include "telemetry/log.hpp"
 
 #include <poll.h>
 #include <pthread.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "observe/instruments.hpp"
+#include "telemetry/instruments.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/log.hpp"
-#include "observe/utf8.hpp"
+#include "telemetry/log.hpp"
+#include "base/utf8.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/string.hpp>

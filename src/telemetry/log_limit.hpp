@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "observe/log.hpp"
+#include "telemetry/log.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/messages.hpp"
+#include "telemetry/messages.hpp"
 
 #include <algorithm>
 #include <utility>

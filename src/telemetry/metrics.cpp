@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/metrics.hpp"
+#include "telemetry/metrics.hpp"
 
-#include "observe/lease_rule.hpp"
+#include "telemetry/lease_rule.hpp"
 
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>

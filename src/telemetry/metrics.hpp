@@ -3,7 +3,7 @@
 
 #include "nebis/answer.hpp"
 #include "nebis/store.hpp"
-#include "observe/instruments.hpp"
+#include "telemetry/instruments.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/batch_queue.hpp"
+#include "runtime/backend/batch_queue.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "support/crowd.hpp"
-#include "support/eventually.hpp"
+#include "crowd.hpp"
+#include "eventually.hpp"
 
 #include <gtest/gtest.h>
 

@@ -3,8 +3,8 @@
 
 #include "nebis/archive.hpp"
 #include "nebis/nebis.hpp"
-#include "support/eventually.hpp"
-#include "support/record_table.hpp"
+#include "eventually.hpp"
+#include "record_table.hpp"
 
 #include <gtest/gtest.h>
 

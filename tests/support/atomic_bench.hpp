@@ -3,9 +3,9 @@
 
 #include "nebis/execution.hpp"
 #include "nebis/extend.hpp"
-#include "runtime/execution_state.hpp"
-#include "support/eventually.hpp"
-#include "support/record_table.hpp"
+#include "runtime/attempt/execution_state.hpp"
+#include "eventually.hpp"
+#include "record_table.hpp"
 
 #include <memory>
 #include <stdexcept>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/nebis.hpp"
-#include "support/eventually.hpp"
+#include "eventually.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "support/atomic_race.hpp"
-#include "support/order_request.hpp"
-#include "support/witness.hpp"
+#include "atomic_race.hpp"
+#include "order_request.hpp"
+#include "witness.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "faultproxy/fault_proxy.hpp"
-#include "support/record_table.hpp"
+#include "record_table.hpp"
 
 #include <gtest/gtest.h>
 

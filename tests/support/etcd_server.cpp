@@ -3,7 +3,7 @@
 
 #include "base64.hpp"
 #include "http.hpp"
-#include "wire.hpp"
+#include "gateway_json.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "support/eventually.hpp"
-#include "support/two_engines.hpp"
+#include "eventually.hpp"
+#include "two_engines.hpp"
 
 #include <gtest/gtest.h>
 

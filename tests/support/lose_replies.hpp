@@ -2,7 +2,7 @@
 #pragma once
 
 #include "faultproxy/fault_proxy.hpp"
-#include "support/crowd.hpp"
+#include "crowd.hpp"
 
 #include <chrono>
 #include <string>

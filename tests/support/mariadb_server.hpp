@@ -2,9 +2,9 @@
 #pragma once
 
 #include "nebis/mysql.hpp"
-#include "support/eventually.hpp"
-#include "support/mysql_dialect.hpp"
-#include "support/servers.hpp"
+#include "eventually.hpp"
+#include "mysql_dialect.hpp"
+#include "servers.hpp"
 
 #include <chrono>
 #include <string>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/request.hpp"
-#include "support/planted.hpp"
+#include "planted.hpp"
 
 #include <string>
 

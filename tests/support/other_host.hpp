@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "support/servers.hpp"
+#include "servers.hpp"
 
 #include <cstdlib>
 #include <stdexcept>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/backlog.hpp"
-#include "support/record_table.hpp"
+#include "record_table.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "redis_client/slots.hpp"
-#include "support/redis_server.hpp"
-#include "support/redis_users.hpp"
+#include "redis_server.hpp"
+#include "redis_users.hpp"
 
 #include <array>
 #include <chrono>

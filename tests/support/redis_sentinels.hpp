@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "support/redis_server.hpp"
-#include "support/redis_users.hpp"
+#include "redis_server.hpp"
+#include "redis_users.hpp"
 
 #include <algorithm>
 #include <array>

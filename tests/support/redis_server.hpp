@@ -3,7 +3,7 @@
 
 #include "nebis/redis_options.hpp"
 #include "redis_client/connection.hpp"
-#include "support/eventually.hpp"
+#include "eventually.hpp"
 
 #include <sys/types.h>
 

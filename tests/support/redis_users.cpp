@@ -54,13 +54,13 @@ redis::Credentials redis_sentinel_user() {
 }
 
 std::vector<std::vector<std::string>> documented_redis_users(const std::vector<std::string>& options, bool sentinel) {
-    const std::string client = "support/redis_client/README.md";
+    const std::string client = "drivers/common/redis_client/README.md";
     if (sentinel) {
         if (is_redis_6_0()) return {};
         return {user_with(redis_sentinel_user(), client, "user nebis ")};
     }
-    std::vector users{user_with(redis_store_user(), "stores/redis/README.md", "user nebis "),
-                      user_with(redis_lock_user(), "locks/redis/README.md", "user nebis ")};
+    std::vector users{user_with(redis_store_user(), "drivers/stores/redis/README.md", "user nebis "),
+                      user_with(redis_lock_user(), "drivers/locks/redis/README.md", "user nebis ")};
     if (std::ranges::find(options, "--cluster-enabled") != options.end())
         for (auto& user : users) add_rights(user, client, "+cluster");
     return users;

@@ -3,8 +3,8 @@
 
 #include "nebis/archive.hpp"
 #include "nebis/rewrite.hpp"
-#include "runtime/reseal.hpp"
-#include "runtime/sealed_store.hpp"
+#include "admin/reseal.hpp"
+#include "payload/sealed_store.hpp"
 
 #include <gtest/gtest.h>
 

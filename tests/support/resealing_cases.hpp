@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/reseal.hpp"
-#include "runtime/sealed_store.hpp"
-#include "support/sealed_cases.hpp"
+#include "admin/reseal.hpp"
+#include "payload/sealed_store.hpp"
+#include "sealed_cases.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>

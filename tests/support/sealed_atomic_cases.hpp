@@ -3,8 +3,8 @@
 
 #include "nebis/local.hpp"
 #include "nebis/nebis.hpp"
-#include "runtime/sealing.hpp"
-#include "unit/stores/temporary_folder.hpp"
+#include "payload/sealer.hpp"
+#include "temporary_folder.hpp"
 
 #include <gtest/gtest.h>
 

@@ -4,8 +4,8 @@
 #include "nebis/local.hpp"
 #include "nebis/nebis.hpp"
 #include "nebis/store.hpp"
-#include "runtime/sealing.hpp"
-#include "support/planted.hpp"
+#include "payload/sealer.hpp"
+#include "planted.hpp"
 
 #include <gtest/gtest.h>
 

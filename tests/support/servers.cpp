@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "support/servers.hpp"
+#include "servers.hpp"
 
 #include <fcntl.h>
 #include <poll.h>

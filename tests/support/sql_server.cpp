@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql_server.hpp"
 
-#include "support/mariadb_server.hpp"
-#include "support/postgres_server.hpp"
+#include "mariadb_server.hpp"
+#include "postgres_server.hpp"
 
 #include <mysql.h>
 #include <pwd.h>

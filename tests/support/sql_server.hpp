@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "support/servers.hpp"
+#include "servers.hpp"
 
 #include <memory>
 #include <string>

@@ -3,7 +3,7 @@
 
 #include "nebis/execution.hpp"
 #include "nebis/sqlite.hpp"
-#include "runtime/execution_state.hpp"
+#include "runtime/attempt/execution_state.hpp"
 #include "temporary_folder.hpp"
 
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "support/atomic_bench.hpp"
-#include "support/atomic_race.hpp"
+#include "atomic_bench.hpp"
+#include "atomic_race.hpp"
 
 #include <gtest/gtest.h>
 

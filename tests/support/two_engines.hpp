@@ -3,7 +3,7 @@
 
 #include "nebis/nebis.hpp"
 #include "nebis/sqlite.hpp"
-#include "support/eventually.hpp"
+#include "eventually.hpp"
 
 #include <algorithm>
 #include <atomic>

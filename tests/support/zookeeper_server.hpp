@@ -2,8 +2,8 @@
 #pragma once
 
 #include "nebis/zookeeper.hpp"
-#include "support/lock_calls.hpp"
-#include "support/servers.hpp"
+#include "lock_calls.hpp"
+#include "servers.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -68,7 +68,7 @@ def known_tests():
             text = path.read_text()
             cases |= dict.fromkeys(CASE.findall(text), name)
             drivers |= set(re.findall(r'\bregister_(store|gate)\("(\w+)"', text))
-            if found := re.fullmatch(r"conformance/(\w+)_cases\.cpp", name):
+            if found := re.fullmatch(r"drivers/conformance/(\w+)_cases\.cpp", name):
                 kind = "gate" if found.group(1) == "gate" else "store"
                 shared |= {(kind, case): name for case in re.findall(r'\{"(\w+)",\s*\w+\}', text)}
             if name == EXPLORED:

@@ -21,12 +21,12 @@ def has_channel_rights(program: str) -> bool:
 
 def documented_users(program: str, cluster: bool = False) -> list[list[str]]:
     """The arguments of one `user` directive for each user."""
-    lock = documented_rights("locks/redis/README.md", "user nebis ")
-    users = [["nebis-store", "on", ">store-secret", *documented_rights("stores/redis/README.md", "user nebis ")],
+    lock = documented_rights("drivers/locks/redis/README.md", "user nebis ")
+    users = [["nebis-store", "on", ">store-secret", *documented_rights("drivers/stores/redis/README.md", "user nebis ")],
              ["nebis-lock", "on", ">lock-secret", *lock],
              ["nebis-v1", "on", ">v1-secret", "~idempotent:*", "+scan", "+type", "+pttl", "+getrange", "+eval", "+del"]]
     if cluster:
-        users = [user + documented_rights("support/redis_client/README.md", "+cluster") for user in users]
+        users = [user + documented_rights("drivers/common/redis_client/README.md", "+cluster") for user in users]
     if has_channel_rights(program):
         return users
     return [[word for word in user if word[0] != "&" and word != "resetchannels"] for user in users]

@@ -2,7 +2,7 @@
 #include "connection.hpp"
 
 #include "headers.hpp"
-#include "step.hpp"
+#include "net/coroutine.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>

@@ -3,8 +3,8 @@
 
 #include "chunks.hpp"
 #include "message.hpp"
-#include "site.hpp"
-#include "wire.hpp"
+#include "net/request_sink.hpp"
+#include "net/listener.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "handler_pool.hpp"
 
-#include "runtime/thread_end.hpp"
+#include "base/this_thread.hpp"
 
 #include <algorithm>
 #include <condition_variable>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "wire.hpp"
+#include "net/listener.hpp"
 
 #include "connection.hpp"
-#include "step.hpp"
+#include "net/coroutine.hpp"
 
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/post.hpp>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "message.hpp"
-#include "site.hpp"
+#include "net/request_sink.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "address.hpp"
+#include "redis_client/address.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "address.hpp"
+#include "redis_client/address.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "errors.hpp"
-#include "line.hpp"
+#include "redis_client/errors.hpp"
+#include "redis_client/router.hpp"
 
 #include <algorithm>
 #include <chrono>

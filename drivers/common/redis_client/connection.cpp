@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "connection.hpp"
+#include "redis_client/connection.hpp"
 
-#include "driver/password_file.hpp"
-#include "errors.hpp"
+#include "toolkit/password_file.hpp"
+#include "redis_client/errors.hpp"
 
 #include <array>
 #include <utility>

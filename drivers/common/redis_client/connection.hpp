@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "reply.hpp"
-#include "stream.hpp"
+#include "redis_client/reply.hpp"
+#include "redis_client/stream.hpp"
 
 #include <cstddef>
 #include <initializer_list>

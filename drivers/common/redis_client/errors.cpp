@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "errors.hpp"
+#include "redis_client/errors.hpp"
 
 #include <algorithm>
 #include <array>

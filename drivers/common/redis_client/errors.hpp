@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/error.hpp"
-#include "reply.hpp"
+#include "redis_client/reply.hpp"
 
 #include <string_view>
 

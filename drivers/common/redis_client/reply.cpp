@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "reply.hpp"
+#include "redis_client/reply.hpp"
 
 #include <hiredis/read.h>
 

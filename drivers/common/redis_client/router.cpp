@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "line.hpp"
+#include "redis_client/router.hpp"
 
-#include "errors.hpp"
+#include "redis_client/errors.hpp"
 
 #include <algorithm>
 #include <numeric>

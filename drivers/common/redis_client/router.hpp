@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "script.hpp"
-#include "servers.hpp"
+#include "redis_client/script.hpp"
+#include "redis_client/topology.hpp"
 
 #include <chrono>
 #include <cstddef>

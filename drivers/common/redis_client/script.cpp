@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "script.hpp"
+#include "redis_client/script.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 #include <openssl/evp.h>
 

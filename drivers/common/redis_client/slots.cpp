@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "slots.hpp"
+#include "redis_client/slots.hpp"
 
 #include <boost/crc.hpp>
 

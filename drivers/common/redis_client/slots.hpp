@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "address.hpp"
-#include "reply.hpp"
+#include "redis_client/address.hpp"
+#include "redis_client/reply.hpp"
 
 #include <array>
 #include <cstdint>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "socket.hpp"
+#include "redis_client/socket.hpp"
 
 #include <netdb.h>
 #include <netinet/in.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "stream.hpp"
+#include "redis_client/stream.hpp"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/redis_options.hpp"
-#include "socket.hpp"
+#include "redis_client/socket.hpp"
 
 #include <memory>
 #include <string>

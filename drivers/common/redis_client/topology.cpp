@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "servers.hpp"
+#include "redis_client/topology.hpp"
 
-#include "errors.hpp"
+#include "redis_client/errors.hpp"
 
 #include <algorithm>
 #include <charconv>

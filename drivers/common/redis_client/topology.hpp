@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "backoff.hpp"
-#include "connection.hpp"
-#include "periodic_task.hpp"
-#include "slots.hpp"
+#include "redis_client/backoff.hpp"
+#include "redis_client/connection.hpp"
+#include "redis_client/periodic_task.hpp"
+#include "redis_client/slots.hpp"
 
 #include <atomic>
 #include <map>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/archive.hpp"
+#include "sql/archive_options.hpp"
 
 #include <charconv>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "driver/settings_reader.hpp"
+#include "toolkit/settings_reader.hpp"
 #include "nebis/archive.hpp"
 
 #include <cstdint>

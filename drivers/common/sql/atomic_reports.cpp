@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/atomic.hpp"
+#include "sql/atomic_reports.hpp"
 
-#include "runtime/answer_files.hpp"
-#include "runtime/execution_state.hpp"
-#include "runtime/sealing.hpp"
-#include "runtime/thread_end.hpp"
+#include "payload/spill_files.hpp"
+#include "runtime/attempt/execution_state.hpp"
+#include "payload/sealer.hpp"
+#include "base/this_thread.hpp"
 
 #include <utility>
 

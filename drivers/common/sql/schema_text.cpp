@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/schema_text.hpp"
+#include "sql/schema_text.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 namespace nebis::runtime {
 

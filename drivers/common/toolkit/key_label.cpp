@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/shown_key.hpp"
+#include "toolkit/key_label.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 namespace nebis::driver {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/lock_mark.hpp"
+#include "toolkit/lock_value.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 #include <algorithm>
 #include <limits>

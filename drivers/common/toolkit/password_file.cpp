@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/password_file.hpp"
+#include "toolkit/password_file.hpp"
 
 #include <sys/stat.h>
 

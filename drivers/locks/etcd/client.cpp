@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client.hpp"
 
-#include "driver/password_file.hpp"
+#include "toolkit/password_file.hpp"
 #include "errors.hpp"
 
 #include <utility>

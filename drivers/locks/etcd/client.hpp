@@ -2,7 +2,7 @@
 #pragma once
 
 #include "http.hpp"
-#include "wire.hpp"
+#include "gateway_json.hpp"
 
 #include <atomic>
 #include <memory>

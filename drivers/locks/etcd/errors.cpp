@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "errors.hpp"
 
-#include "wire.hpp"
+#include "gateway_json.hpp"
 
 #include <algorithm>
 #include <array>

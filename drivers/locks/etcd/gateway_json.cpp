@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "wire.hpp"
+#include "gateway_json.hpp"
 
 #include "base64.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client.hpp"
-#include "driver/lock_mark.hpp"
+#include "toolkit/lock_value.hpp"
 #include "nebis/etcd.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/settings_reader.hpp"
+#include "toolkit/settings_reader.hpp"
 #include "nebis/etcd.hpp"
 
 #include <utility>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "entry.hpp"
 
-#include "identify/digest.hpp"
-#include "runtime/snapshot.hpp"
+#include "base/digest.hpp"
+#include "payload/response_format.hpp"
 
 #include <boost/crc.hpp>
 

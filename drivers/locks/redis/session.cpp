@@ -2,7 +2,7 @@
 #include "session.hpp"
 
 #include "entry.hpp"
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "scripts.hpp"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/gate.hpp"
-#include "redis_client/line.hpp"
+#include "redis_client/router.hpp"
 
 #include <memory>
 #include <string>

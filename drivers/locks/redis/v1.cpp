@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/shown_key.hpp"
+#include "toolkit/key_label.hpp"
 #include "nebis/redis_v1.hpp"
 #include "redis_client/errors.hpp"
-#include "redis_client/servers.hpp"
+#include "redis_client/topology.hpp"
 #include "scripts.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "v1_compat.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "redis_client/errors.hpp"
 #include "scripts.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "address.hpp"
-#include "driver/lock_mark.hpp"
-#include "leftovers.hpp"
+#include "toolkit/lock_value.hpp"
+#include "orphan_nodes.hpp"
 #include "names.hpp"
 #include "nodes.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "names.hpp"
 
-#include "driver/lock_mark.hpp"
+#include "toolkit/lock_value.hpp"
 
 namespace nebis::zookeeper {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "leftovers.hpp"
+#include "orphan_nodes.hpp"
 
-#include "driver/lock_mark.hpp"
+#include "toolkit/lock_value.hpp"
 #include "nodes.hpp"
 
 namespace nebis::zookeeper {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "driver/password_file.hpp"
+#include "toolkit/password_file.hpp"
 #include "errors.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "table.hpp"
 
-#include "driver/backlog.hpp"
-#include "runtime/snapshot.hpp"
+#include "toolkit/backlog.hpp"
+#include "payload/response_format.hpp"
 
 #include <chrono>
 #include <limits>

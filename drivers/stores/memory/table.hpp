@@ -3,7 +3,7 @@
 
 #include "nebis/backlog.hpp"
 #include "nebis/memory.hpp"
-#include "runtime/row_rules.hpp"
+#include "protocol/record_rules.hpp"
 
 #include <boost/unordered/unordered_flat_set.hpp>
 

@@ -4,8 +4,8 @@ file(READ archive.sql NEBIS_MYSQL_ARCHIVE)
 configure_file(schema_text.cpp.in schema_text.cpp @ONLY)
 
 nebis_driver(store_mysql EXPORT mysql
-    SOURCES atomic.cpp begins.cpp body_watch.cpp catalogue.cpp codec.cpp commit_locks.cpp connection.cpp errors.cpp finish_in.cpp finishes.cpp key_check.cpp migrations.cpp
-            opening.cpp pool.cpp replication.cpp requests.cpp rewrites.cpp schema.cpp script.cpp settings.cpp shard_table.cpp store.cpp takeover.cpp transaction.cpp
-            upkeep.cpp "${CMAKE_CURRENT_BINARY_DIR}/schema_text.cpp" incomplete_rollback.cpp primary.cpp rights.cpp tls.cpp
+    SOURCES atomic.cpp begins.cpp statement_monitor.cpp schema/introspection.cpp client/codec.cpp commit_locks.cpp client/connection.cpp client/errors.cpp finish_in.cpp finishes.cpp schema/key_check.cpp schema/migrations.cpp
+            client/connect_options.cpp client/pool.cpp client/replication.cpp requests.cpp schema/row_rewriter.cpp schema/schema.cpp client/script.cpp settings.cpp schema/shard_table.cpp store.cpp schema/adopt_table.cpp transaction.cpp
+            session.cpp "${CMAKE_CURRENT_BINARY_DIR}/schema_text.cpp" incomplete_rollback.cpp client/primary.cpp client/rights.cpp client/tls.cpp
     PRIVATE_LINK mariadb)
 target_include_directories(nebis_store_mysql SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")

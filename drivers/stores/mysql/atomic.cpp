@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/atomic.hpp"
+#include "sql/atomic_reports.hpp"
 
 #include "commit_locks.hpp"
-#include "driver/begin_outcomes.hpp"
-#include "errors.hpp"
-#include "holding.hpp"
+#include "toolkit/begin_outcomes.hpp"
+#include "client/errors.hpp"
+#include "idle_timeout.hpp"
 #include "incomplete_rollback.hpp"
 #include "mysql_store.hpp"
-#include "pool.hpp"
+#include "client/pool.hpp"
 #include "requests.hpp"
 #include "transaction.hpp"
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commit_locks.hpp"
-#include "driver/begin_outcomes.hpp"
-#include "driver/one_or_each.hpp"
-#include "errors.hpp"
-#include "holding.hpp"
+#include "toolkit/begin_outcomes.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "client/errors.hpp"
+#include "idle_timeout.hpp"
 #include "requests.hpp"
 #include "session.hpp"
 

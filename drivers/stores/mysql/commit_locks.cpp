@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commit_locks.hpp"
 
-#include "codec.hpp"
-#include "holding.hpp"
-#include "identify/digest.hpp"
+#include "client/codec.hpp"
+#include "idle_timeout.hpp"
+#include "base/digest.hpp"
 
 namespace nebis::mysql {
 namespace {

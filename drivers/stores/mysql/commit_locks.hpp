@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "script.hpp"
+#include "client/script.hpp"
 
 #include <span>
 #include <string>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commit_locks.hpp"
-#include "driver/one_or_each.hpp"
-#include "errors.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "client/errors.hpp"
 #include "held_rows.hpp"
-#include "holding.hpp"
+#include "idle_timeout.hpp"
 #include "requests.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 #include "session.hpp"
 
 #include <utility>

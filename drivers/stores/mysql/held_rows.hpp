@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "codec.hpp"
-#include "identify/text.hpp"
-#include "script.hpp"
+#include "client/codec.hpp"
+#include "base/ascii.hpp"
+#include "client/script.hpp"
 
 #include <algorithm>
 #include <charconv>

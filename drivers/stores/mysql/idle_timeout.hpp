@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "script.hpp"
+#include "client/script.hpp"
 
 #include <string_view>
 

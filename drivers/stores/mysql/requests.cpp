@@ -3,8 +3,8 @@
 
 #include "commit_locks.hpp"
 #include "held_rows.hpp"
-#include "identify/digest.hpp"
-#include "runtime/snapshot.hpp"
+#include "base/digest.hpp"
+#include "payload/response_format.hpp"
 
 #include <algorithm>
 #include <utility>

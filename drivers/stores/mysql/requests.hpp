@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "codec.hpp"
-#include "runtime/row_rules.hpp"
-#include "script.hpp"
+#include "client/codec.hpp"
+#include "protocol/record_rules.hpp"
+#include "client/script.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "body_watch.hpp"
+#include "statement_monitor.hpp"
 
 #include <algorithm>
 #include <array>

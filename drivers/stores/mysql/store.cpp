@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/archive.hpp"
-#include "errors.hpp"
+#include "sql/archive_options.hpp"
+#include "client/errors.hpp"
 #include "mysql_store.hpp"
-#include "replication.hpp"
+#include "client/replication.hpp"
 #include "requests.hpp"
-#include "schema.hpp"
+#include "schema/schema.hpp"
 #include "session.hpp"
 
 namespace nebis::mysql {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transaction.hpp"
 
-#include "driver/atomic.hpp"
-#include "errors.hpp"
-#include "holding.hpp"
-#include "identify/digest.hpp"
+#include "sql/atomic_reports.hpp"
+#include "client/errors.hpp"
+#include "idle_timeout.hpp"
+#include "base/digest.hpp"
 #include "requests.hpp"
 
 #include <algorithm>

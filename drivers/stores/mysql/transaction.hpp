@@ -2,7 +2,7 @@
 #pragma once
 
 #include "commit_locks.hpp"
-#include "connection.hpp"
+#include "client/connection.hpp"
 
 /// The transaction around the body of an `atomic` attempt: XA with one phase. While it is active the server refuses
 /// whatever would end it, a COMMIT as well as DDL that commits by itself; after a deadlock it refuses further writes.

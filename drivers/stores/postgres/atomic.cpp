@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/atomic.hpp"
+#include "sql/atomic_reports.hpp"
 
-#include "driver/begin_outcomes.hpp"
-#include "errors.hpp"
-#include "pool.hpp"
+#include "toolkit/begin_outcomes.hpp"
+#include "client/errors.hpp"
+#include "client/pool.hpp"
 #include "postgres_store.hpp"
 #include "requests.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 
 #include <algorithm>
 #include <limits>

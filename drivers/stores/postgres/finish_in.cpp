@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "connection.hpp"
-#include "driver/atomic.hpp"
-#include "errors.hpp"
+#include "client/connection.hpp"
+#include "sql/atomic_reports.hpp"
+#include "client/errors.hpp"
 #include "requests.hpp"
-#include "schema.hpp"
+#include "schema/schema.hpp"
 
 #include <array>
 #include <vector>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "requests.hpp"
 
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 #include "statements.hpp"
 
 #include <utility>

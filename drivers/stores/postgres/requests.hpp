@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "codec.hpp"
+#include "client/codec.hpp"
 #include "nebis/rewrite.hpp"
-#include "runtime/row_rules.hpp"
+#include "protocol/record_rules.hpp"
 
 #include <span>
 

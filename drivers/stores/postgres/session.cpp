@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "driver/archive.hpp"
-#include "driver/backlog.hpp"
-#include "driver/begin_outcomes.hpp"
-#include "driver/leases.hpp"
-#include "driver/one_or_each.hpp"
-#include "driver/recovery.hpp"
-#include "errors.hpp"
+#include "sql/archive_options.hpp"
+#include "toolkit/backlog.hpp"
+#include "toolkit/begin_outcomes.hpp"
+#include "sql/lease_counts.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "toolkit/recovery_cutoff.hpp"
+#include "client/errors.hpp"
 #include "requests.hpp"
 
 #include <algorithm>

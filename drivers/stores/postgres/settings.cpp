@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/archive.hpp"
-#include "migrations.hpp"
+#include "sql/archive_options.hpp"
+#include "schema/migrations.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/postgres.hpp"
-#include "opening.hpp"
-#include "schema.hpp"
-#include "shard_table.hpp"
+#include "client/connect_options.hpp"
+#include "schema/schema.hpp"
+#include "schema/shard_table.hpp"
 
 #include <string>
 #include <utility>

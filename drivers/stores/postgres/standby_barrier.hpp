@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "connection.hpp"
-#include "errors.hpp"
+#include "client/connection.hpp"
+#include "client/errors.hpp"
 
 #include <atomic>
 #include <cstdint>

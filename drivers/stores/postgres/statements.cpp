@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "statements.hpp"
 
-#include "codec.hpp"
-#include "driver/archive.hpp"
+#include "client/codec.hpp"
+#include "sql/archive_options.hpp"
 
 #include <array>
 #include <string_view>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "errors.hpp"
+#include "client/errors.hpp"
 #include "postgres_store.hpp"
-#include "schema.hpp"
+#include "schema/schema.hpp"
 #include "session.hpp"
 
 namespace nebis::postgres {

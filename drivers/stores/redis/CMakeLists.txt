@@ -5,5 +5,5 @@ endforeach()
 configure_file(scripts.cpp.in scripts.cpp @ONLY)
 
 nebis_driver(store_redis EXPORT redis_store
-    SOURCES answers.cpp asking.cpp batches.cpp calls.cpp census.cpp names.cpp row.cpp session.cpp settings.cpp store.cpp upkeep.cpp "${CMAKE_CURRENT_BINARY_DIR}/scripts.cpp"
+    SOURCES script_replies.cpp round_trip.cpp batches.cpp script_calls.cpp backlog.cpp names.cpp row.cpp session.cpp settings.cpp store.cpp maintenance.cpp "${CMAKE_CURRENT_BINARY_DIR}/scripts.cpp"
     NEEDS redis_client)

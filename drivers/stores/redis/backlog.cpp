@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "census.hpp"
+#include "backlog.hpp"
 
-#include "answers.hpp"
-#include "calls.hpp"
-#include "driver/backlog.hpp"
+#include "script_replies.hpp"
+#include "script_calls.hpp"
+#include "toolkit/backlog.hpp"
 #include "redis_client/errors.hpp"
 
 #include <algorithm>

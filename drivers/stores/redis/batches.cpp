@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "batches.hpp"
 
-#include "answers.hpp"
-#include "calls.hpp"
+#include "script_replies.hpp"
+#include "script_calls.hpp"
 #include "redis_client/errors.hpp"
 
 #include <algorithm>

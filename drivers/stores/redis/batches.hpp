@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "asking.hpp"
+#include "round_trip.hpp"
 #include "names.hpp"
 #include "nebis/store.hpp"
 

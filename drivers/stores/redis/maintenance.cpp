@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "upkeep.hpp"
+#include "maintenance.hpp"
 
-#include "calls.hpp"
+#include "script_calls.hpp"
 #include "redis_client/errors.hpp"
 
 #include <algorithm>

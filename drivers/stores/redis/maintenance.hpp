@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "answers.hpp"
-#include "asking.hpp"
+#include "script_replies.hpp"
+#include "round_trip.hpp"
 #include "names.hpp"
 
 #include <atomic>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "names.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 namespace nebis::redis::records {
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "asking.hpp"
+#include "round_trip.hpp"
 
 namespace nebis::redis::records {
 namespace {

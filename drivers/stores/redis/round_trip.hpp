@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "redis_client/line.hpp"
+#include "redis_client/router.hpp"
 
 #include <exception>
 #include <memory>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "row.hpp"
 
-#include "driver/shown_key.hpp"
-#include "identify/digest.hpp"
+#include "toolkit/key_label.hpp"
+#include "base/digest.hpp"
 #include "names.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 
 #include <algorithm>
 #include <limits>

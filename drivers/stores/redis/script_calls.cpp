@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "calls.hpp"
+#include "script_calls.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "row.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 #include "scripts.hpp"
 
 #include <algorithm>

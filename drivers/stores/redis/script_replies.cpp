@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "answers.hpp"
+#include "script_replies.hpp"
 
-#include "driver/begin_outcomes.hpp"
+#include "toolkit/begin_outcomes.hpp"
 #include "redis_client/errors.hpp"
 #include "row.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "driver/shown_key.hpp"
+#include "toolkit/key_label.hpp"
 #include "nebis/store.hpp"
 #include "redis_client/reply.hpp"
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "answers.hpp"
-#include "asking.hpp"
+#include "script_replies.hpp"
+#include "round_trip.hpp"
 #include "batches.hpp"
-#include "calls.hpp"
-#include "census.hpp"
-#include "driver/one_or_each.hpp"
-#include "driver/recovery.hpp"
+#include "script_calls.hpp"
+#include "backlog.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "toolkit/recovery_cutoff.hpp"
 #include "redis_client/errors.hpp"
 #include "row.hpp"
-#include "upkeep.hpp"
+#include "maintenance.hpp"
 
 #include <utility>
 #include <vector>

@@ -3,7 +3,7 @@
 
 #include "names.hpp"
 #include "nebis/store.hpp"
-#include "redis_client/line.hpp"
+#include "redis_client/router.hpp"
 
 #include <atomic>
 #include <memory>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "asking.hpp"
-#include "calls.hpp"
+#include "round_trip.hpp"
+#include "script_calls.hpp"
 #include "nebis/redis_store.hpp"
 #include "redis_client/errors.hpp"
 #include "session.hpp"

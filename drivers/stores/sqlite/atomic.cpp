@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/atomic.hpp"
+#include "sql/atomic_reports.hpp"
 
 #include "errors.hpp"
 #include "rows.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "errors.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 namespace nebis::sqlite {
 

@@ -3,8 +3,8 @@
 
 #include "connection.hpp"
 #include "nebis/sqlite.hpp"
-#include "runtime/row_rules.hpp"
-#include "write_turn.hpp"
+#include "protocol/record_rules.hpp"
+#include "writer_queue.hpp"
 
 #include <condition_variable>
 #include <memory>

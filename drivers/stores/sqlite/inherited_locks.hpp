@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/error.hpp"
-#include "runtime/fork.hpp"
+#include "base/fork.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

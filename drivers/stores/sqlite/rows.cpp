@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rows.hpp"
 
-#include "driver/backlog.hpp"
-#include "driver/leases.hpp"
+#include "toolkit/backlog.hpp"
+#include "sql/lease_counts.hpp"
 #include "errors.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 
 #include <array>
 #include <cstring>

@@ -5,8 +5,8 @@
 #include "nebis/lease_census.hpp"
 #include "nebis/rewrite.hpp"
 #include "nebis/store.hpp"
-#include "runtime/row_rules.hpp"
-#include "stall_book.hpp"
+#include "protocol/record_rules.hpp"
+#include "stall_history.hpp"
 #include "statement.hpp"
 
 #include <span>

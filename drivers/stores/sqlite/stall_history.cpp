@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "stall_book.hpp"
+#include "stall_history.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "change_watch.hpp"
 #include "errors.hpp"
-#include "identify/digest.hpp"
-#include "migrations.hpp"
+#include "base/digest.hpp"
+#include "schema/migrations.hpp"
 #include "nebis/engine.hpp"
-#include "schema.hpp"
+#include "schema/schema.hpp"
 #include "session.hpp"
 #include "sqlite_store.hpp"
 

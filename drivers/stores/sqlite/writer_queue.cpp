@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "write_turn.hpp"
+#include "writer_queue.hpp"
 
 #include "errors.hpp"
 

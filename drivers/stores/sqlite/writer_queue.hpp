@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "stall_book.hpp"
+#include "stall_history.hpp"
 
 #include <chrono>
 #include <condition_variable>

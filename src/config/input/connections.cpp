@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/connections.hpp"
+#include "config/input/connections.hpp"
 
-#include "config/spellings.hpp"
-#include "config/url.hpp"
+#include "config/input/value_spellings.hpp"
+#include "config/input/url.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "config/writer.hpp"
+#include "config/input/sources.hpp"
 
 #include <map>
 #include <string>

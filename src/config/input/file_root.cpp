@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/names.hpp"
-#include "config/writer.hpp"
+#include "config/key_names.hpp"
+#include "config/input/sources.hpp"
 
 #include <algorithm>
 #include <array>

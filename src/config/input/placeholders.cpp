@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/placeholders.hpp"
+#include "config/input/placeholders.hpp"
 
-#include "config/names.hpp"
+#include "config/key_names.hpp"
 
 #include <algorithm>
 #include <cstdlib>

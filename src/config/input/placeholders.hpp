@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "config/table.hpp"
+#include "config/key_table.hpp"
 
 #include <map>
 #include <string>

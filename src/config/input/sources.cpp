@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/writer.hpp"
+#include "config/input/sources.hpp"
 
-#include "config/checks.hpp"
-#include "config/names.hpp"
-#include "config/placeholders.hpp"
-#include "config/spellings.hpp"
-#include "observe/messages.hpp"
+#include "config/value_checks.hpp"
+#include "config/key_names.hpp"
+#include "config/input/placeholders.hpp"
+#include "config/input/value_spellings.hpp"
+#include "telemetry/messages.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "config/fault.hpp"
+#include "config/diagnostics.hpp"
 #include "config/load.hpp"
-#include "config/table.hpp"
-#include "config/yaml.hpp"
+#include "config/key_table.hpp"
+#include "config/input/yaml.hpp"
 
 #include <map>
 #include <memory>

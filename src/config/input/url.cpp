@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/url.hpp"
+#include "config/input/url.hpp"
 
-#include "config/spellings.hpp"
+#include "config/input/value_spellings.hpp"
 
 #include <algorithm>
 #include <array>

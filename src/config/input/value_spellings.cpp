@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/spellings.hpp"
+#include "config/input/value_spellings.hpp"
 
-#include "config/names.hpp"
+#include "config/key_names.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/body.hpp"
+#include "identify/body/body.hpp"
 
-#include "identify/content_encoding.hpp"
-#include "identify/text.hpp"
-#include "identify/xml.hpp"
+#include "identify/body/content_encoding.hpp"
+#include "base/ascii.hpp"
+#include "identify/body/xml.hpp"
 
 #include <algorithm>
 

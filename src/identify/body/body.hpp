@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/json_tape.hpp"
+#include "identify/body/json_tape.hpp"
 #include "identify/limits.hpp"
-#include "identify/multipart.hpp"
+#include "identify/body/multipart.hpp"
 #include "nebis/request.hpp"
 
 #include <optional>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 
-#include "identify/digest.hpp"
-#include "identify/load.hpp"
-#include "identify/per_thread.hpp"
-#include "identify/text.hpp"
+#include "base/digest.hpp"
+#include "base/big_endian.hpp"
+#include "base/per_thread.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <cstring>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/body.hpp"
-#include "identify/digest.hpp"
+#include "identify/body/body.hpp"
+#include "base/digest.hpp"
 #include "identify/limits.hpp"
 #include "identify/noise.hpp"
 #include "nebis/error.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/content_encoding.hpp"
+#include "identify/body/content_encoding.hpp"
 
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 #include <zlib.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/pointer.hpp"
+#include "identify/body/json_pointer.hpp"
 
 namespace nebis::identify {
 namespace {

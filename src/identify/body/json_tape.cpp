@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/json_tape.hpp"
+#include "identify/body/json_tape.hpp"
 
-#include "identify/per_thread.hpp"
-#include "observe/utf8.hpp"
+#include "base/per_thread.hpp"
+#include "base/utf8.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/multipart.hpp"
+#include "identify/body/multipart.hpp"
 
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <string>

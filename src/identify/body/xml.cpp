@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/xml.hpp"
+#include "identify/body/xml.hpp"
 
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 #include <expat.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/json_tape.hpp"
+#include "identify/body/json_tape.hpp"
 #include "identify/limits.hpp"
 #include "nebis/error.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/expression_lexer.hpp"
+#include "identify/expression/expression_lexer.hpp"
 
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/expression.hpp"
+#include "identify/expression/expression_tree.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/decimal.hpp"
-#include "identify/expression_lexer.hpp"
-#include "identify/text.hpp"
+#include "identify/body/decimal.hpp"
+#include "identify/expression/expression_lexer.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/key_expression.hpp"
+#include "identify/expression/key_expression.hpp"
 
-#include "identify/digest.hpp"
-#include "identify/key_parts.hpp"
-#include "identify/text.hpp"
+#include "base/digest.hpp"
+#include "identify/expression/key_parts.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/body.hpp"
-#include "identify/canonical.hpp"
-#include "identify/expression.hpp"
+#include "identify/body/body.hpp"
+#include "identify/body/canonical.hpp"
+#include "identify/expression/expression_tree.hpp"
 #include "identify/limits.hpp"
 #include "nebis/error.hpp"
 #include "nebis/request.hpp"

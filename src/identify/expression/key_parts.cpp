@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/key_parts.hpp"
+#include "identify/expression/key_parts.hpp"
 
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <bitset>

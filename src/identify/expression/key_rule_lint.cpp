@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/key_rule_lint.hpp"
+#include "identify/expression/key_rule_lint.hpp"
 
-#include "identify/pointer.hpp"
-#include "identify/text.hpp"
+#include "identify/body/json_pointer.hpp"
+#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/caller_quota.hpp"
+#include "runtime/admission/caller_quota.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
 #include <algorithm>
 #include <string>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/observe_book.hpp"
+#include "runtime/admission/dry_run_table.hpp"
 
 #include <iterator>
 

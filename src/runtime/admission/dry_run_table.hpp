@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "observe/metrics.hpp"
+#include "telemetry/metrics.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/seen_keys.hpp"
+#include "runtime/admission/key_filter.hpp"
 
 #include <bloom.h>
 

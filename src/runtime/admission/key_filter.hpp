@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/trace_key.hpp"
+#include "base/hashed_key.hpp"
 
 #include <cstddef>
 #include <memory>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/classify.hpp"
+#include "runtime/attempt/classify_exception.hpp"
 
 #include "nebis/error.hpp"
 #include "nebis/extend.hpp"
-#include "runtime/refusals.hpp"
+#include "public/refusals.hpp"
 
 #include <cxxabi.h>
 

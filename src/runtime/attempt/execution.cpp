@@ -2,7 +2,7 @@
 #include "nebis/execution.hpp"
 
 #include "nebis/error.hpp"
-#include "runtime/execution_state.hpp"
+#include "runtime/attempt/execution_state.hpp"
 
 #include <new>
 

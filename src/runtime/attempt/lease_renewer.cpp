@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/renewer.hpp"
+#include "runtime/attempt/lease_renewer.hpp"
 
-#include "runtime/brief_lock.hpp"
-#include "runtime/own_thread.hpp"
-#include "runtime/store_clock.hpp"
+#include "base/spin_lock.hpp"
+#include "base/this_thread.hpp"
+#include "runtime/backend/store_clock.hpp"
 
 #include <algorithm>
 #include <utility>

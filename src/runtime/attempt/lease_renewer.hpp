@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "observe/metrics.hpp"
-#include "protocol/lease_book.hpp"
-#include "runtime/execution_state.hpp"
-#include "runtime/gate_line.hpp"
-#include "runtime/store_line.hpp"
+#include "telemetry/metrics.hpp"
+#include "protocol/lease_schedule.hpp"
+#include "runtime/attempt/execution_state.hpp"
+#include "runtime/backend/gate_client.hpp"
+#include "runtime/backend/store_client.hpp"
 
 #include <chrono>
 #include <condition_variable>

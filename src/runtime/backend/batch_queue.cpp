@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/batch_queue.hpp"
+#include "runtime/backend/batch_queue.hpp"
 
-#include "runtime/brief_lock.hpp"
-#include "runtime/exhausted.hpp"
-#include "runtime/overslept.hpp"
-#include "runtime/own_thread.hpp"
+#include "base/spin_lock.hpp"
+#include "base/resource_errors.hpp"
+#include "base/process_pause.hpp"
+#include "base/this_thread.hpp"
 
 #include <sched.h>
 

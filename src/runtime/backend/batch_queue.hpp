@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/job.hpp"
+#include "runtime/backend/job.hpp"
 
 #include <array>
 #include <chrono>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "nebis/error.hpp"
-#include "observe/metrics.hpp"
-#include "runtime/overslept.hpp"
+#include "telemetry/metrics.hpp"
+#include "base/process_pause.hpp"
 
 #include <atomic>
 #include <chrono>

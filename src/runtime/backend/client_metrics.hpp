@@ -2,12 +2,12 @@
 #pragma once
 
 #include "nebis/version.hpp"
-#include "observe/log.hpp"
-#include "observe/log_limit.hpp"
-#include "observe/messages.hpp"
-#include "observe/metrics.hpp"
-#include "runtime/breaker.hpp"
-#include "runtime/job.hpp"
+#include "telemetry/log.hpp"
+#include "telemetry/log_limit.hpp"
+#include "telemetry/messages.hpp"
+#include "telemetry/metrics.hpp"
+#include "runtime/backend/circuit_breaker.hpp"
+#include "runtime/backend/job.hpp"
 
 #include <chrono>
 #include <memory>

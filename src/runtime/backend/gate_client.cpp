@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/gate_line.hpp"
+#include "runtime/backend/gate_client.hpp"
 
-#include "runtime/exhausted.hpp"
+#include "base/resource_errors.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "nebis/gate.hpp"
-#include "runtime/batch_queue.hpp"
-#include "runtime/breaker.hpp"
-#include "runtime/knock.hpp"
-#include "runtime/line_watch.hpp"
-#include "runtime/session_pool.hpp"
-#include "runtime/timers.hpp"
+#include "runtime/backend/batch_queue.hpp"
+#include "runtime/backend/circuit_breaker.hpp"
+#include "runtime/backend/health_probe.hpp"
+#include "runtime/backend/client_metrics.hpp"
+#include "runtime/backend/session_pool.hpp"
+#include "base/timer_queue.hpp"
 
 #include <functional>
 #include <memory>

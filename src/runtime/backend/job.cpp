@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/job.hpp"
+#include "runtime/backend/job.hpp"
 
-#include "runtime/exhausted.hpp"
-#include "runtime/futex.hpp"
+#include "base/resource_errors.hpp"
+#include "base/futex.hpp"
 
 #include <sched.h>
 

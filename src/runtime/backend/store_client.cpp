@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/store_line.hpp"
+#include "runtime/backend/store_client.hpp"
 
 #include "nebis/split.hpp"
-#include "runtime/exhausted.hpp"
-#include "runtime/owner.hpp"
-#include "runtime/probe.hpp"
+#include "base/resource_errors.hpp"
+#include "base/owner_id.hpp"
+#include "base/failpoint.hpp"
 
 #include <algorithm>
 #include <limits>

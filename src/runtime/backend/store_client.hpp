@@ -2,14 +2,14 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "runtime/batch_queue.hpp"
-#include "runtime/breaker.hpp"
-#include "runtime/grace.hpp"
-#include "runtime/knock.hpp"
-#include "runtime/line_watch.hpp"
-#include "runtime/session_pool.hpp"
-#include "runtime/store_clock.hpp"
-#include "runtime/timers.hpp"
+#include "runtime/backend/batch_queue.hpp"
+#include "runtime/backend/circuit_breaker.hpp"
+#include "runtime/backend/recovery_grace.hpp"
+#include "runtime/backend/health_probe.hpp"
+#include "runtime/backend/client_metrics.hpp"
+#include "runtime/backend/session_pool.hpp"
+#include "runtime/backend/store_clock.hpp"
+#include "base/timer_queue.hpp"
 
 #include <functional>
 #include <memory>

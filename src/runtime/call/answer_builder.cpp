@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/body.hpp"
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
+#include "identify/body/body.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/split.hpp"
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
-#include "runtime/futex.hpp"
-#include "runtime/overslept.hpp"
-#include "runtime/probe.hpp"
-#include "runtime/row_rules.hpp"
-#include "runtime/thread_end.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
+#include "base/futex.hpp"
+#include "base/process_pause.hpp"
+#include "base/failpoint.hpp"
+#include "protocol/record_rules.hpp"
+#include "base/this_thread.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Under load a blocking caller would sleep three times: for the gate, for its begin, for its finish. Between the first
 // two it has nothing to do that another thread couldn't, so the worker who brings the lock queues the begin.
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
-#include "runtime/own_thread.hpp"
-#include "runtime/probe.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
+#include "base/this_thread.hpp"
+#include "base/failpoint.hpp"
 
 #include <utility>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call.hpp"
+#include "runtime/call/call.hpp"
 
-#include "runtime/futex.hpp"
-#include "runtime/owner.hpp"
-#include "runtime/recycled.hpp"
-#include "runtime/wiring.hpp"
+#include "base/futex.hpp"
+#include "base/owner_id.hpp"
+#include "base/recycling_allocator.hpp"
+#include "runtime/context/handler_checks.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,15 +3,15 @@
 
 #include "nebis/engine.hpp"
 #include "protocol/request_machine.hpp"
-#include "runtime/budget.hpp"
-#include "runtime/change_watch.hpp"
-#include "runtime/classify.hpp"
-#include "runtime/execution_state.hpp"
-#include "runtime/flights.hpp"
-#include "runtime/job.hpp"
-#include "runtime/operation_state.hpp"
-#include "runtime/renewer.hpp"
-#include "runtime/services.hpp"
+#include "runtime/call/time_budget.hpp"
+#include "runtime/duplicates/remote_waiters.hpp"
+#include "runtime/attempt/classify_exception.hpp"
+#include "runtime/attempt/execution_state.hpp"
+#include "runtime/duplicates/single_flight.hpp"
+#include "runtime/backend/job.hpp"
+#include "runtime/context/operation_state.hpp"
+#include "runtime/attempt/lease_renewer.hpp"
+#include "runtime/context/engine_context.hpp"
 
 #include <atomic>
 #include <chrono>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/engine.hpp"
-#include "runtime/call.hpp"
-#include "runtime/completion_state.hpp"
+#include "runtime/call/call.hpp"
+#include "runtime/call/completion_state.hpp"
 
 #include <utility>
 

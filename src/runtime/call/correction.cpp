@@ -2,8 +2,8 @@
 // `corrected-requests`: a different request takes over a FAIL record. After a mismatch the record is read, and if it is
 // FAIL it is purged by version; then the call begins again. A FAIL record has no live attempt and changes only with a
 // new version, and every store keeps fencing tokens growing across a purge. The request machine sees the last begin.
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
 
 #include <utility>
 

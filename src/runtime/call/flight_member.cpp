@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
-#include "runtime/futex.hpp"
-#include "runtime/thread_end.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
+#include "base/futex.hpp"
+#include "base/this_thread.hpp"
 
 #include <algorithm>
 #include <utility>

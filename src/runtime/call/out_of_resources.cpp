@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Memory or threads run out in the middle of an action. Nobody is left without an answer for that, and no claim without
 // an end: the machine hears what is sure, which is little, and goes on as after a reply that was lost.
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
-#include "runtime/exhausted.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
+#include "base/resource_errors.hpp"
 
 #include <algorithm>
 #include <thread>

@@ -9,8 +9,8 @@
 //
 // One insert decides between the two, so there is no race with an older instance.
 #include "nebis/split.hpp"
-#include "runtime/call.hpp"
-#include "runtime/owner.hpp"
+#include "runtime/call/call.hpp"
+#include "base/owner_id.hpp"
 
 #include <thread>
 #include <utility>

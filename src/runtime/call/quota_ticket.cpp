@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // What stands in front of a flood of new keys: a filter that spares the gate (S30), a quota for each caller (S59).
 // Neither says whether a request may run: that is the begin's to say, always.
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
 
 namespace nebis::runtime {
 namespace {

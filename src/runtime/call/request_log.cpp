@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log lines about single requests: handler exceptions, unknown outcomes, store errors, unscoped credentials.
-#include "identify/digest.hpp"
-#include "observe/mark.hpp"
-#include "runtime/call.hpp"
-#include "runtime/credentials.hpp"
+#include "base/digest.hpp"
+#include "base/coverage_point.hpp"
+#include "runtime/call/call.hpp"
+#include "runtime/call/credential_headers.hpp"
 
 #include <cctype>
 #include <unordered_map>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call.hpp"
+#include "runtime/call/call.hpp"
 
 namespace nebis::runtime {
 

@@ -3,16 +3,16 @@
 
 #include "config/settings.hpp"
 #include "nebis/engine.hpp"
-#include "runtime/answer_files.hpp"
-#include "runtime/caller_quota.hpp"
-#include "runtime/flights.hpp"
-#include "runtime/fork.hpp"
-#include "runtime/line_watch.hpp"
-#include "runtime/local_cache.hpp"
-#include "runtime/renewer.hpp"
-#include "runtime/sealing.hpp"
-#include "runtime/seen_keys.hpp"
-#include "runtime/timers.hpp"
+#include "payload/spill_files.hpp"
+#include "runtime/admission/caller_quota.hpp"
+#include "runtime/duplicates/single_flight.hpp"
+#include "base/fork.hpp"
+#include "runtime/backend/client_metrics.hpp"
+#include "runtime/duplicates/local_cache.hpp"
+#include "runtime/attempt/lease_renewer.hpp"
+#include "payload/sealer.hpp"
+#include "runtime/admission/key_filter.hpp"
+#include "base/timer_queue.hpp"
 
 #include <atomic>
 #include <condition_variable>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/wiring.hpp"
+#include "runtime/context/handler_checks.hpp"
 
-#include "config/fault.hpp"
-#include "config/names.hpp"
-#include "runtime/sealed_store.hpp"
+#include "config/diagnostics.hpp"
+#include "config/key_names.hpp"
+#include "payload/sealed_store.hpp"
 
 #include <algorithm>
 #include <string>

@@ -4,7 +4,7 @@
 #include "config/settings.hpp"
 #include "identify/identify.hpp"
 #include "nebis/engine.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/context/shard_map.hpp"
 
 #include <optional>
 #include <vector>

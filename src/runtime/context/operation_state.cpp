@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/operation_state.hpp"
+#include "runtime/context/operation_state.hpp"
 
 #include <algorithm>
 #include <utility>

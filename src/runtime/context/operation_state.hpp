@@ -5,13 +5,13 @@
 #include "identify/identify.hpp"
 #include "identify/noise.hpp"
 #include "nebis/policy.hpp"
-#include "observe/log_limit.hpp"
-#include "observe/metrics.hpp"
-#include "protocol/lease_book.hpp"
+#include "telemetry/log_limit.hpp"
+#include "telemetry/metrics.hpp"
+#include "protocol/lease_schedule.hpp"
 #include "protocol/request_machine.hpp"
-#include "runtime/gate_line.hpp"
-#include "runtime/observe_book.hpp"
-#include "runtime/shards.hpp"
+#include "runtime/backend/gate_client.hpp"
+#include "runtime/admission/dry_run_table.hpp"
+#include "runtime/context/shard_map.hpp"
 
 #include <atomic>
 #include <memory>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/shards.hpp"
+#include "runtime/context/shard_map.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "nebis/split.hpp"
 
 #include <utility>

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "config/settings.hpp"
-#include "runtime/change_watch.hpp"
-#include "runtime/store_line.hpp"
+#include "runtime/duplicates/remote_waiters.hpp"
+#include "runtime/backend/store_client.hpp"
 
 #include <atomic>
 #include <memory>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/local_cache.hpp"
+#include "runtime/duplicates/local_cache.hpp"
 
-#include "runtime/brief_lock.hpp"
+#include "base/spin_lock.hpp"
 
 #include <utility>
 

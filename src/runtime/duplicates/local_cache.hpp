@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "nebis/gate.hpp"
-#include "runtime/trace_key.hpp"
+#include "base/hashed_key.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 

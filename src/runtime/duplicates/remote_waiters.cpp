@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/change_watch.hpp"
+#include "runtime/duplicates/remote_waiters.hpp"
 
-#include "runtime/own_thread.hpp"
+#include "base/this_thread.hpp"
 
 #include <chrono>
 #include <utility>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/gate.hpp"
-#include "runtime/store_line.hpp"
+#include "runtime/backend/store_client.hpp"
 
 #include <condition_variable>
 #include <cstdint>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/flights.hpp"
+#include "runtime/duplicates/single_flight.hpp"
 
-#include "runtime/brief_lock.hpp"
-#include "runtime/call.hpp"
+#include "base/spin_lock.hpp"
+#include "runtime/call/call.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "runtime/trace_key.hpp"
+#include "base/hashed_key.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 

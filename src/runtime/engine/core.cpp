@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/core.hpp"
+#include "runtime/engine/core.hpp"
 
 #include "config/load.hpp"
-#include "config/spellings.hpp"
+#include "config/input/value_spellings.hpp"
 #include "nebis/split.hpp"
-#include "runtime/advice.hpp"
-#include "runtime/extensions.hpp"
-#include "runtime/fork.hpp"
-#include "runtime/own_thread.hpp"
-#include "runtime/owner.hpp"
-#include "runtime/sealed_gate.hpp"
-#include "runtime/sealed_store.hpp"
+#include "runtime/engine/startup_advice.hpp"
+#include "runtime/engine/extension_lookup.hpp"
+#include "base/fork.hpp"
+#include "base/this_thread.hpp"
+#include "base/owner_id.hpp"
+#include "payload/sealed_gate.hpp"
+#include "payload/sealed_store.hpp"
 
 #include <unistd.h>
 

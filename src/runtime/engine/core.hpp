@@ -5,10 +5,10 @@
 #include "nebis/engine.hpp"
 #include "nebis/health.hpp"
 #include "nebis/token.hpp"
-#include "runtime/caretaker.hpp"
-#include "runtime/operation_state.hpp"
-#include "runtime/services.hpp"
-#include "runtime/wiring.hpp"
+#include "runtime/maintenance/scheduler.hpp"
+#include "runtime/context/operation_state.hpp"
+#include "runtime/context/engine_context.hpp"
+#include "runtime/context/handler_checks.hpp"
 
 #include <map>
 #include <memory>

@@ -2,8 +2,8 @@
 #include "nebis/engine.hpp"
 
 #include "config/load.hpp"
-#include "runtime/call.hpp"
-#include "runtime/core.hpp"
+#include "runtime/call/call.hpp"
+#include "runtime/engine/core.hpp"
 
 #include <utility>
 

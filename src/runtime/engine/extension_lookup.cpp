@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/extensions.hpp"
+#include "runtime/engine/extension_lookup.hpp"
 
-#include "config/fault.hpp"
-#include "config/names.hpp"
+#include "config/diagnostics.hpp"
+#include "config/key_names.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // An operation's rules for identifying requests: made of its settings, then agreed with the fleet through the store.
 #include "identify/upgrade.hpp"
-#include "runtime/core.hpp"
-#include "runtime/extensions.hpp"
+#include "runtime/engine/core.hpp"
+#include "runtime/engine/extension_lookup.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a scrape sees that nobody counts meanwhile: how queues, connections and clocks stand at this moment, and what
 // upkeep counted last.
-#include "runtime/core.hpp"
+#include "runtime/engine/core.hpp"
 
 #include <algorithm>
 #include <optional>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/health.hpp"
 
-#include "runtime/core.hpp"
+#include "runtime/engine/core.hpp"
 
 #include <algorithm>
 #include <set>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/engine.hpp"
-#include "runtime/call.hpp"
-#include "runtime/core.hpp"
+#include "runtime/call/call.hpp"
+#include "runtime/engine/core.hpp"
 
 #include <condition_variable>
 #include <map>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/advice.hpp"
+#include "runtime/engine/startup_advice.hpp"
 
-#include "config/names.hpp"
-#include "runtime/response_size.hpp"
+#include "config/key_names.hpp"
+#include "payload/response_size.hpp"
 
 #include <filesystem>
 #include <system_error>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "config/cron.hpp"
-#include "upkeep/recovery.hpp"
+#include "runtime/maintenance/recovery_schedule.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/eviction_list.hpp"
+#include "runtime/maintenance/eviction_retries.hpp"
 
 #include <utility>
 

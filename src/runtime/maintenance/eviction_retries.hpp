@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/gate_line.hpp"
-#include "runtime/services.hpp"
+#include "runtime/backend/gate_client.hpp"
+#include "runtime/context/engine_context.hpp"
 
 #include <chrono>
 #include <cstddef>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/caretaker.hpp"
+#include "runtime/maintenance/scheduler.hpp"
 
-#include "observe/mark.hpp"
-#include "runtime/own_thread.hpp"
-#include "runtime/probe.hpp"
+#include "base/coverage_point.hpp"
+#include "base/this_thread.hpp"
+#include "base/failpoint.hpp"
 
 #include <algorithm>
 #include <utility>

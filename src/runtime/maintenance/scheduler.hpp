@@ -2,11 +2,11 @@
 #pragma once
 
 #include "nebis/backlog.hpp"
-#include "runtime/eviction_list.hpp"
-#include "runtime/operation_state.hpp"
-#include "runtime/services.hpp"
-#include "upkeep/cleanup.hpp"
-#include "upkeep/recovery.hpp"
+#include "runtime/maintenance/eviction_retries.hpp"
+#include "runtime/context/operation_state.hpp"
+#include "runtime/context/engine_context.hpp"
+#include "runtime/maintenance/cleanup_schedule.hpp"
+#include "runtime/maintenance/recovery_schedule.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -22,7 +22,7 @@
 
 namespace nebis::runtime {
 
-/// Does the scheduled recovery and clean-up of every store that the engine uses. The machines of src/upkeep say when;
+/// Does the scheduled recovery and clean-up of every store that the engine uses. The machines of src/runtime/maintenance say when;
 /// this one goes to the stores, on a thread of its own or when ticked. **Threads**: safe.
 class Caretaker {
 public:

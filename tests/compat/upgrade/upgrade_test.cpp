@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Retries that cross the upgrade from release 0.1.0, on records that this release wrote.
 #include "scenario.hpp"
-#include "unit/stores/temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base64.hpp"
-#include "driver/lock_mark.hpp"
+#include "toolkit/lock_value.hpp"
 #include "support/etcd_server.hpp"
 #include "support/eventually.hpp"
 

@@ -4,7 +4,7 @@
 #include "nebis/sqlite.hpp"
 #include "support/http_client.hpp"
 #include "support/planted.hpp"
-#include "unit/stores/temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>

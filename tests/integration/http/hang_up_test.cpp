@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/sqlite.hpp"
 #include "nebis/testing.hpp"
-#include "runtime/probe.hpp"
+#include "base/failpoint.hpp"
 #include "shop.hpp"
 
 #include <stdlib.h>

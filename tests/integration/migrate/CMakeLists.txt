@@ -11,6 +11,6 @@ foreach(test IN ITEMS migrate_sqlite_test migrate_postgres_test migrate_conforma
                       migrate_mysql_conformance_test)
     target_compile_definitions(${test} PRIVATE NEBIS_PROGRAM="$<TARGET_FILE:nebis>")
     target_link_libraries(${test} PRIVATE nebis_source_dir)
-    target_include_directories(${test} PRIVATE "${Nebis_SOURCE_DIR}/tests/unit/stores" "${Nebis_SOURCE_DIR}/tests")
+    target_include_directories(${test} PRIVATE "${Nebis_SOURCE_DIR}/tests/unit/drivers/stores" "${Nebis_SOURCE_DIR}/tests")
     add_dependencies(${test} nebis)
 endforeach()

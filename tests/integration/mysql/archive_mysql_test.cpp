@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "support/archive_cases.hpp"
 #include "support/mariadb_server.hpp"
 

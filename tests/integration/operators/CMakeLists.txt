@@ -15,7 +15,7 @@ foreach(test IN ITEMS doctor_setups_test split_test checkup_test doctor_test v1_
     if(TARGET ${test})
         target_compile_definitions(${test} PRIVATE NEBIS_PROGRAM="$<TARGET_FILE:nebis>")
         target_link_libraries(${test} PRIVATE nebis_source_dir)
-        target_include_directories(${test} PRIVATE "${Nebis_SOURCE_DIR}/tests/unit/stores" "${Nebis_SOURCE_DIR}/tests"
+        target_include_directories(${test} PRIVATE "${Nebis_SOURCE_DIR}/tests/unit/drivers/stores" "${Nebis_SOURCE_DIR}/tests"
                                    "${Nebis_SOURCE_DIR}/tests/integration/migrate")
         add_dependencies(${test} nebis)
     endif()
@@ -23,5 +23,5 @@ endforeach()
 nebis_test(selftest_lock_test SOURCES selftest_lock_test.cpp "${Nebis_SOURCE_DIR}/apps/nebis/typical.cpp"
            LINK nebis_test_etcd Nebis::core Nebis::sqlite LABELS integration TIMEOUT 180)
 if(TARGET selftest_lock_test)
-    target_include_directories(selftest_lock_test PRIVATE "${Nebis_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/tests/unit/stores")
+    target_include_directories(selftest_lock_test PRIVATE "${Nebis_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/tests/unit/drivers/stores")
 endif()

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/nebis/typical.hpp"
+#include "apps/nebis/selftest_cases.hpp"
 #include "nebis/sqlite.hpp"
 #include "support/etcd_server.hpp"
 #include "temporary_folder.hpp"

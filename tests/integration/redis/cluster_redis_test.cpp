@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "door.hpp"
-#include "locks/redis/entry.hpp"
+#include "drivers/locks/redis/entry.hpp"
 #include "redis_client/script.hpp"
 #include "redis_client/slots.hpp"
 #include "support/redis_cluster.hpp"

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/redis_store.hpp"
-#include "stores/redis/names.hpp"
+#include "drivers/stores/redis/names.hpp"
 #include "support/record_table.hpp"
 #include "support/redis_server.hpp"
 #include "support/redis_users.hpp"
@@ -30,7 +30,7 @@ inline redis::StoreOptions spread_at(const std::string& address) {
     return options;
 }
 
-/// Where a number stands in a row; see stores/redis/row.hpp.
+/// Where a number stands in a row; see drivers/stores/redis/row.hpp.
 struct Column {
     std::size_t at, size;
 };

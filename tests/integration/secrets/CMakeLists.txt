@@ -20,7 +20,7 @@ nebis_test(secrets_leak_test SOURCES planted_test.cpp "${Nebis_SOURCE_DIR}/tests
 if(TARGET secrets_leak_test)
     target_compile_definitions(secrets_leak_test PRIVATE NEBIS_PROGRAM="$<TARGET_FILE:nebis>"
                                                          NEBIS_FIND_SECRETS="$<TARGET_FILE:nebis-find-secrets>")
-    target_include_directories(secrets_leak_test PRIVATE "${Nebis_SOURCE_DIR}/tests" "${Nebis_SOURCE_DIR}/tests/unit/stores"
+    target_include_directories(secrets_leak_test PRIVATE "${Nebis_SOURCE_DIR}/tests" "${Nebis_SOURCE_DIR}/tests/unit/drivers/stores"
                                "${Nebis_SOURCE_DIR}/tests/integration/migrate" "${Nebis_SOURCE_DIR}/src")
     add_dependencies(secrets_leak_test nebis nebis-find-secrets nebis-order-service nebis-flaky-bank)
 endif()

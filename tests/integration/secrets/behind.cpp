@@ -3,7 +3,7 @@
 
 #include "support/mariadb_server.hpp"
 #include "support/postgres_server.hpp"
-#include "unit/stores/sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 namespace nebis::test {
 

@@ -3,7 +3,7 @@
 #include "nebis/nebis.hpp"
 #include "nebis/starter.hpp"
 #include "support/servers.hpp"
-#include "unit/stores/temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gtest/gtest.h>
 

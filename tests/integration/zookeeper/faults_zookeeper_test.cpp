@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/lock_mark.hpp"
+#include "toolkit/lock_value.hpp"
 #include "faultproxy/fault_proxy.hpp"
 #include "names.hpp"
 #include "support/eventually.hpp"

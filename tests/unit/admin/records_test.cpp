@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "abandoned.hpp"
-#include "log_lines.hpp"
+#include "unit/runtime/abandoned.hpp"
+#include "unit/runtime/log_lines.hpp"
 #include "nebis/testing.hpp"
-#include "runtime/eviction_list.hpp"
-#include "support.hpp"
+#include "runtime/maintenance/eviction_retries.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 
 #include <gmock/gmock.h>

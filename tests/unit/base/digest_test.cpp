@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 
-#include "support.hpp"
+#include "unit/identify/support.hpp"
 
 #include <set>
 #include <thread>

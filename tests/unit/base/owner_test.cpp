@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/owner.hpp"
+#include "base/owner_id.hpp"
 
-#include "support.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>

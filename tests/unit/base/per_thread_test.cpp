@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/per_thread.hpp"
+#include "base/per_thread.hpp"
 
 #include <gtest/gtest.h>
 

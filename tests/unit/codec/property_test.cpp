@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 #include "support.hpp"
 
 #include <rapidcheck.h>

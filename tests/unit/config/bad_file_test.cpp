@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // B103: files that are no configuration, or a malicious one.
-#include "config/yaml.hpp"
+#include "config/input/yaml.hpp"
 #include "loading.hpp"
 
 #include <gmock/gmock.h>

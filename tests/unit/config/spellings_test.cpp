@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Configuration files as people bring them: placeholders, units, dotted keys, a whole application.yml.
 #include "loading.hpp"
-#include "unit/stores/temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

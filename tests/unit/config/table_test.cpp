@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // D7: the one table of settings is complete and true.
-#include "config/table.hpp"
+#include "config/key_table.hpp"
 
 #include "loading.hpp"
 

@@ -1,2 +1,1 @@
 nebis_test(faultproxy_test SOURCES proxy_test.cpp conversation_test.cpp commands_test.cpp LINK nebis_faultproxy Boost::headers LABELS unit)
-target_include_directories(faultproxy_test PRIVATE "${Nebis_SOURCE_DIR}/tests")

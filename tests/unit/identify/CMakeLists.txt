@@ -1,7 +1,7 @@
 nebis_test(identify_test
-    SOURCES body_test.cpp canonical_test.cpp decimal_test.cpp digest_test.cpp expression_parser_test.cpp identify_test.cpp
-            key_expression_test.cpp key_parts_test.cpp key_rule_test.cpp noise_test.cpp per_thread_test.cpp request_test.cpp structured_field_rules_test.cpp structured_field_test.cpp
-            token_test.cpp trace_id_test.cpp words_test.cpp
-    LINK nebis_identify
+    SOURCES body_test.cpp canonical_test.cpp decimal_test.cpp ../base/digest_test.cpp expression_parser_test.cpp identify_test.cpp
+            key_expression_test.cpp key_parts_test.cpp key_rule_test.cpp noise_test.cpp ../base/per_thread_test.cpp request_test.cpp structured_field_rules_test.cpp structured_field_test.cpp
+            token_test.cpp trace_id_test.cpp ../public/words_test.cpp
+    LINK Nebis::core
     LABELS unit)
-nebis_test(real_bodies_test SOURCES real_bodies_test.cpp LINK nebis_identify LABELS unit)
+nebis_test(real_bodies_test SOURCES real_bodies_test.cpp LINK Nebis::core LABELS unit)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/body.hpp"
+#include "identify/body/body.hpp"
 
 #include "support.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "support.hpp"
 
 #include <algorithm>

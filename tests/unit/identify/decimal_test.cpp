@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/decimal.hpp"
+#include "identify/body/decimal.hpp"
 
 #include "support.hpp"
 

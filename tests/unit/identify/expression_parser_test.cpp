@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/expression.hpp"
-#include "identify/key_expression.hpp"
+#include "identify/expression/expression_tree.hpp"
+#include "identify/expression/key_expression.hpp"
 #include "support.hpp"
 
 namespace nebis::identify_test {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/key_expression.hpp"
+#include "identify/expression/key_expression.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "support.hpp"
 
 #include <map>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/key_parts.hpp"
+#include "identify/expression/key_parts.hpp"
 
 #include "support.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/structured_field.hpp"
+#include "identify/key_header.hpp"
 #include "support.hpp"
 
 #include <array>

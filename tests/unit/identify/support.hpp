@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 #include "nebis/error.hpp"
 #include "nebis/request.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 
 #include <gtest/gtest.h>
 

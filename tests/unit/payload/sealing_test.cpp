@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/memory.hpp"
 #include "nebis/sqlite.hpp"
-#include "runtime/sealed_gate.hpp"
-#include "runtime/sealed_store.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/sealed_gate.hpp"
+#include "payload/sealed_store.hpp"
+#include "payload/response_format.hpp"
 #include "support/resealing_cases.hpp"
 #include "support/sealed_atomic_cases.hpp"
-#include "unit/stores/sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 namespace nebis::test {
 namespace {

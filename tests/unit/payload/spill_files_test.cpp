@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/answer_files.hpp"
+#include "payload/spill_files.hpp"
 
-#include "../stores/temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 #include "nebis/sqlite.hpp"
-#include "runtime/probe.hpp"
-#include "runtime/reseal.hpp"
-#include "support.hpp"
+#include "base/failpoint.hpp"
+#include "admin/reseal.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/planted.hpp"
 
 #include <sys/wait.h>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/row_rules.hpp"
+#include "protocol/record_rules.hpp"
 
 #include <gtest/gtest.h>
 
-/// The rules of one row, by themselves: each line of the table in src/runtime/row_rules.hpp once.
+/// The rules of one row, by themselves: each line of the table in src/protocol/record_rules.hpp once.
 namespace nebis::runtime {
 namespace {
 

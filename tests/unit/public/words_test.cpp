@@ -2,7 +2,7 @@
 #include "nebis/answer.hpp"
 #include "nebis/error.hpp"
 #include "nebis/store.hpp"
-#include "support.hpp"
+#include "unit/identify/support.hpp"
 
 #include <array>
 #include <set>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/canonical.hpp"
+#include "identify/body/canonical.hpp"
 #include "identify/noise.hpp"
 #include "nebis/testing.hpp"
-#include "runtime/probe.hpp"
+#include "base/failpoint.hpp"
 #include "support.hpp"
 #include "support/eventually.hpp"
 

@@ -5,7 +5,7 @@
 #include "nebis/sqlite.hpp"
 #include "support.hpp"
 #include "support/eventually.hpp"
-#include "unit/stores/sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <gmock/gmock.h>
 

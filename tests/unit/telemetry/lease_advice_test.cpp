@@ -2,8 +2,8 @@
 // S65: what the lease should be, by what was measured.
 #include "nebis/lease_advice.hpp"
 
-#include "observe/lease_rule.hpp"
-#include "observe/metrics.hpp"
+#include "telemetry/lease_rule.hpp"
+#include "telemetry/metrics.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

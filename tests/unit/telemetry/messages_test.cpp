@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // S63: one catalogue of messages.
-#include "observe/messages.hpp"
+#include "telemetry/messages.hpp"
 
-#include "observe/utf8.hpp"
+#include "base/utf8.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // S39: what is counted and how it is shown.
-#include "observe/metrics.hpp"
+#include "telemetry/metrics.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -57,7 +57,7 @@ struct Presentation {
     std::string problem_type_base = "urn:nebis:problem:";
     /// The header that marks a replay; its value is "true".
     std::string replayed_header = "Idempotency-Replayed";
-    /// Headers that are kept beyond those without which the answer can't be read; transports/http/README.md lists them.
+    /// Headers that are kept beyond those without which the answer can't be read; adapters/http/README.md lists them.
     /// Set-Cookie, authentication challenges, framing and hop-by-hop headers are never kept, whatever stands here.
     std::vector<std::string> replay_headers = {};
     int in_progress_status = 409;  ///< the IETF draft's; others say 425 or 202

@@ -2,8 +2,8 @@
 #include "codec.hpp"
 
 #include "commit_locks.hpp"
-#include "driver/shown_key.hpp"
-#include "runtime/snapshot.hpp"
+#include "toolkit/key_label.hpp"
+#include "payload/response_format.hpp"
 
 #include <charconv>
 #include <cstring>

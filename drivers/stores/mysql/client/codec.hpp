@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
-#include "runtime/row_rules.hpp"
+#include "protocol/record_rules.hpp"
 
 #include <mysql.h>
 

@@ -2,7 +2,7 @@
 #include "connection.hpp"
 
 #include "errors.hpp"
-#include "holding.hpp"
+#include "idle_timeout.hpp"
 #include "primary.hpp"
 #include "tls.hpp"
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "body_watch.hpp"
+#include "statement_monitor.hpp"
 #include "codec.hpp"
 #include "nebis/mysql.hpp"
-#include "opening.hpp"
-#include "runtime/fork.hpp"
+#include "client/connect_options.hpp"
+#include "base/fork.hpp"
 #include "script.hpp"
 
 #include <span>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "connection.hpp"
-#include "driver/connection_pool.hpp"
+#include "sql/connection_pool.hpp"
 
 namespace nebis::mysql::detail {
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rights.hpp"
 
-#include "driver/archive.hpp"
+#include "sql/archive_options.hpp"
 #include "errors.hpp"
-#include "identify/text.hpp"
+#include "base/ascii.hpp"
 
 namespace nebis::mysql {
 namespace {

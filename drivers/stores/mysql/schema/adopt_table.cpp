@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "takeover.hpp"
+#include "schema/adopt_table.hpp"
 
 #include "identify/limits.hpp"
 #include "identify/trace_id.hpp"
-#include "runtime/schema_text.hpp"
-#include "runtime/snapshot.hpp"
+#include "sql/schema_text.hpp"
+#include "payload/response_format.hpp"
 #include "schema.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "catalogue.hpp"
+#include "schema/introspection.hpp"
 #include "nebis/migrate.hpp"
 
 #include <string>

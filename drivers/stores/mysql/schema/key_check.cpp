@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "catalogue.hpp"
-#include "errors.hpp"
+#include "schema/introspection.hpp"
+#include "client/errors.hpp"
 #include "mysql_store.hpp"
 
 namespace nebis::mysql {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migrations.hpp"
 
-#include "driver/archive.hpp"
-#include "errors.hpp"
-#include "runtime/schema_text.hpp"
+#include "sql/archive_options.hpp"
+#include "client/errors.hpp"
+#include "sql/schema_text.hpp"
 #include "schema.hpp"
-#include "takeover.hpp"
+#include "schema/adopt_table.hpp"
 
 #include <algorithm>
 #include <thread>

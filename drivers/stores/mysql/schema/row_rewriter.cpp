@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/archive.hpp"
-#include "driver/one_or_each.hpp"
-#include "errors.hpp"
-#include "holding.hpp"
-#include "identify/digest.hpp"
+#include "sql/archive_options.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "client/errors.hpp"
+#include "idle_timeout.hpp"
+#include "base/digest.hpp"
 #include "requests.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 #include "session.hpp"
 
 #include <utility>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "schema.hpp"
 
-#include "catalogue.hpp"
-#include "driver/archive.hpp"
-#include "errors.hpp"
+#include "schema/introspection.hpp"
+#include "sql/archive_options.hpp"
+#include "client/errors.hpp"
 #include "nebis/migrate.hpp"
-#include "rights.hpp"
-#include "runtime/schema_text.hpp"
+#include "client/rights.hpp"
+#include "sql/schema_text.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "connection.hpp"
+#include "client/connection.hpp"
 
 #include <string>
 #include <string_view>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard_table.hpp"
 
-#include "catalogue.hpp"
-#include "driver/split_turn.hpp"
-#include "errors.hpp"
-#include "runtime/snapshot.hpp"
+#include "schema/introspection.hpp"
+#include "sql/split_lock.hpp"
+#include "client/errors.hpp"
+#include "payload/response_format.hpp"
 #include "session.hpp"
 
 #include <thread>

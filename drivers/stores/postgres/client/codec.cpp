@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "codec.hpp"
 
-#include "driver/shown_key.hpp"
-#include "runtime/snapshot.hpp"
+#include "toolkit/key_label.hpp"
+#include "payload/response_format.hpp"
 
 #include <charconv>
 #include <cstring>

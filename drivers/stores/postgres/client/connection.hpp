@@ -3,7 +3,7 @@
 
 #include "codec.hpp"
 #include "nebis/postgres.hpp"
-#include "opening.hpp"
+#include "client/connect_options.hpp"
 #include "statements.hpp"
 
 #include <unistd.h>

@@ -2,7 +2,7 @@
 #include "pool.hpp"
 
 #include "errors.hpp"
-#include "schema.hpp"
+#include "schema/schema.hpp"
 
 #include <algorithm>
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "takeover.hpp"
+#include "schema/adopt_table.hpp"
 
-#include "identify/digest.hpp"
+#include "base/digest.hpp"
 #include "identify/limits.hpp"
 #include "identify/trace_id.hpp"
-#include "runtime/schema_text.hpp"
-#include "runtime/snapshot.hpp"
+#include "sql/schema_text.hpp"
+#include "payload/response_format.hpp"
 
 #include <algorithm>
 #include <utility>

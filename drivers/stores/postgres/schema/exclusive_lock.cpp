@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "exclusive_lock.hpp"
 
-#include "errors.hpp"
+#include "client/errors.hpp"
 
 namespace nebis::postgres {
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "catalogue.hpp"
+#include "schema/introspection.hpp"
 
-#include "driver/archive.hpp"
+#include "sql/archive_options.hpp"
 #include "nebis/migrate.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "errors.hpp"
+#include "client/errors.hpp"
 #include "postgres_store.hpp"
 
 namespace nebis::postgres {

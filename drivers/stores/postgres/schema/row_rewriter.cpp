@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "driver/archive.hpp"
-#include "driver/one_or_each.hpp"
-#include "errors.hpp"
+#include "sql/archive_options.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "client/errors.hpp"
 #include "requests.hpp"
 #include "session.hpp"
 

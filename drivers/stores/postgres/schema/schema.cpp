@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "schema.hpp"
 
-#include "driver/archive.hpp"
-#include "errors.hpp"
+#include "sql/archive_options.hpp"
+#include "client/errors.hpp"
 #include "nebis/migrate.hpp"
-#include "runtime/schema_text.hpp"
+#include "sql/schema_text.hpp"
 #include "table_checks.hpp"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "catalogue.hpp"
-#include "connection.hpp"
+#include "schema/introspection.hpp"
+#include "client/connection.hpp"
 #include "exclusive_lock.hpp"
 
 #include <span>

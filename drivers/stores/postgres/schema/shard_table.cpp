@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard_table.hpp"
 
-#include "driver/split_turn.hpp"
-#include "errors.hpp"
-#include "identify/digest.hpp"
+#include "sql/split_lock.hpp"
+#include "client/errors.hpp"
+#include "base/digest.hpp"
 #include "nebis/split.hpp"
-#include "runtime/snapshot.hpp"
+#include "payload/response_format.hpp"
 #include "schema.hpp"
 
 #include <charconv>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "table_checks.hpp"
 
-#include "driver/archive.hpp"
+#include "sql/archive_options.hpp"
 
 namespace nebis::postgres {
 namespace {

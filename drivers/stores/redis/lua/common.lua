@@ -1,6 +1,6 @@
 -- SPDX-License-Identifier: Apache-2.0
 -- What the scripts share; stands before each of them. A script decides rows by the rules of
--- src/runtime/row_rules.hpp, and touches nothing but its KEYS, which all lie in one bucket.
+-- src/protocol/record_rules.hpp, and touches nothing but its KEYS, which all lie in one bucket.
 -- Status: 0 PROCESSING, 1 SUCCESS, 2 FAIL, 3 REJECTED, 4 UNKNOWN, 5 MARKED.
 local call, try, pack, unpack_from, sub, max = redis.call, redis.pcall, struct.pack, struct.unpack, string.sub, math.max
 local greatest = 9007199253740991 -- Lua's numbers are exact below 2^53; what lies near it isn't a clock of ours

@@ -3,9 +3,9 @@
 
 #include "errors.hpp"
 #include "file.hpp"
-#include "runtime/schema_text.hpp"
+#include "sql/schema_text.hpp"
 #include "schema.hpp"
-#include "takeover.hpp"
+#include "schema/adopt_table.hpp"
 
 #include <algorithm>
 #include <charconv>

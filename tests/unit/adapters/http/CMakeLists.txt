@@ -10,7 +10,7 @@ nebis_test(http_wire_test
     TIMEOUT 30)
 foreach(test IN ITEMS http_test http_wire_test)
     if(TARGET ${test})
-        target_include_directories(${test} PRIVATE "${Nebis_SOURCE_DIR}/transports/http")
+        target_include_directories(${test} PRIVATE "${Nebis_SOURCE_DIR}/adapters/http")
     endif()
 endforeach()
 if(TARGET http_wire_test)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "handler_pool.hpp"
+#include "net/handler_pool.hpp"
 
 #include <gtest/gtest.h>
 

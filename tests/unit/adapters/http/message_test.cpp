@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "message.hpp"
+#include "net/message.hpp"
 
 #include <gtest/gtest.h>
 

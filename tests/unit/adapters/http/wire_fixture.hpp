@@ -3,10 +3,10 @@
 
 #include "headers.hpp"
 #include "problems.hpp"
-#include "site.hpp"
+#include "net/request_sink.hpp"
 #include "support/eventually.hpp"
 #include "support/http_client.hpp"
-#include "wire.hpp"
+#include "net/listener.hpp"
 
 #include <gtest/gtest.h>
 

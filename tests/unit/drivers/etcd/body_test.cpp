@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base64.hpp"
-#include "driver/lock_mark.hpp"
+#include "toolkit/lock_value.hpp"
 #include "errors.hpp"
 #include "http.hpp"
 #include "nebis/etcd.hpp"
-#include "wire.hpp"
+#include "gateway_json.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "redis_client/reply.hpp"
 
-#include "locks/redis/entry.hpp"
+#include "drivers/locks/redis/entry.hpp"
 #include "redis_client/address.hpp"
 #include "redis_client/errors.hpp"
 #include "redis_client/script.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "locks/redis/scripts.hpp"
+#include "drivers/locks/redis/scripts.hpp"
 #include "nebis/redis.hpp"
 #include "support/fake_redis.hpp"
 #include "support/redis_server.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/schema_text.hpp"
+#include "sql/schema_text.hpp"
 
 #include <gtest/gtest.h>
 

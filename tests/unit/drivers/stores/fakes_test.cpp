@@ -2,7 +2,7 @@
 #include "nebis/memory.hpp"
 #include "nebis/sqlite.hpp"
 #include "nebis/testing.hpp"
-#include "sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <future>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/sqlite.hpp"
 #include "support/take_over_race.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <sqlite3.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/nebis.hpp"
-#include "sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 #include "support/planted.hpp"
 
 #include <future>

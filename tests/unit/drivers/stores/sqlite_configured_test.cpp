@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/local.hpp"
 #include "nebis/nebis.hpp"
-#include "sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <gmock/gmock.h>
 

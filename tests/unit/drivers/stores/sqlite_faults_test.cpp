@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "fault_vfs.hpp"
-#include "sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 #include "support/small_disk.hpp"
 
 #include <algorithm>

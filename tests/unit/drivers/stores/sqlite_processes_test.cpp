@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <fcntl.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -39,7 +39,7 @@ protected:
     }
     /// The golden schema with one piece changed.
     void make_with(const std::string& from, const std::string& to) const {
-        std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/stores/sqlite/schema.sql");
+        std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/drivers/stores/sqlite/schema.sql");
         std::string sql((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
         const auto at = sql.find(from);
         ASSERT_NE(at, std::string::npos) << from;
@@ -75,7 +75,7 @@ TEST_F(SqliteSchema, golden_file_is_what_is_made) {
     make();
     TemporaryFolder other;
     Sql by_hand(other.file("h.db"));
-    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/stores/sqlite/schema.sql");
+    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/drivers/stores/sqlite/schema.sql");
     by_hand.run(std::string((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>()));
     const char* const all =
         "SELECT group_concat(sql, ';') FROM (SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY name)";

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/engine.hpp"
 #include "nebis/sqlite.hpp"
-#include "stores/sqlite/checkpointer.hpp"
-#include "temporary_folder.hpp"
+#include "drivers/stores/sqlite/checkpointer.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

@@ -3,8 +3,8 @@
 #include "nebis/memory.hpp"
 #include "nebis/sqlite.hpp"
 #include "nebis/testing.hpp"
-#include "runtime/sealed_store.hpp"
-#include "temporary_folder.hpp"
+#include "payload/sealed_store.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <map>
 #include <mutex>

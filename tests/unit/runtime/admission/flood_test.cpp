@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "faulty_store.hpp"
-#include "runtime/caller_quota.hpp"
-#include "runtime/seen_keys.hpp"
-#include "support.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "runtime/admission/caller_quota.hpp"
+#include "runtime/admission/key_filter.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "faulty_store.hpp"
-#include "observe/mark.hpp"
-#include "support.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "base/coverage_point.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 
@@ -67,7 +67,7 @@ struct GateFaults : testing::Test {
     }
 };
 
-/// More blocking callers than the gate has sessions: its workers queue their begins (src/runtime/relay.cpp).
+/// More blocking callers than the gate has sessions: its workers queue their begins (src/runtime/call/begin_handoff.cpp).
 struct BusyGate : GateFaults {
     static constexpr int callers = 32;
     std::shared_ptr<FaultyStore> store = std::make_shared<FaultyStore>(memory::store());

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/store_clock.hpp"
+#include "runtime/backend/store_clock.hpp"
 
 #include <gtest/gtest.h>
 

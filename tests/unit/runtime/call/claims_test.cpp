@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "faulty_store.hpp"
+#include "unit/runtime/faulty_store.hpp"
 #include "nebis/testing.hpp"
-#include "support.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/testing.hpp"
-#include "support.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <map>
 #include <mutex>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "logged_engine.hpp"
+#include "unit/runtime/logged_engine.hpp"
 #include "nebis/health.hpp"
 #include "nebis/testing.hpp"
-#include "observe/log_limit.hpp"
+#include "telemetry/log_limit.hpp"
 
 #include <filesystem>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "faulty_store.hpp"
-#include "runtime/breaker.hpp"
-#include "scrape.hpp"
-#include "support.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "runtime/backend/circuit_breaker.hpp"
+#include "unit/runtime/scrape.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 
 #include <chrono>

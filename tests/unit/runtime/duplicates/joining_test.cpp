@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "faulty_store.hpp"
-#include "support.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <future>
 #include <latch>

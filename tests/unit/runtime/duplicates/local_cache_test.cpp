@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/local_cache.hpp"
+#include "runtime/duplicates/local_cache.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/mark.hpp"
-#include "support.hpp"
+#include "base/coverage_point.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/planted.hpp"
 
 #include <future>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "logged_engine.hpp"
+#include "unit/runtime/logged_engine.hpp"
 #include "nebis/health.hpp"
 #include "nebis/testing.hpp"
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "observe/metrics.hpp"
+#include "telemetry/metrics.hpp"
 
-#include "faulty_store.hpp"
+#include "unit/runtime/faulty_store.hpp"
 #include "nebis/testing.hpp"
-#include "scrape.hpp"
-#include "support.hpp"
+#include "unit/runtime/scrape.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 

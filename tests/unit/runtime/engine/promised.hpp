@@ -2,10 +2,10 @@
 #pragma once
 
 #include "nebis/testing.hpp"
-#include "support.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
-#include "unit/stores/sqlite_bench.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <array>
 #include <atomic>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "support.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "upkeep/cleanup.hpp"
-#include "upkeep/recovery.hpp"
+#include "runtime/maintenance/cleanup_schedule.hpp"
+#include "runtime/maintenance/recovery_schedule.hpp"
 
 #include <gtest/gtest.h>
 

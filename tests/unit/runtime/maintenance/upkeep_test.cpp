@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "abandoned.hpp"
-#include "faulty_store.hpp"
+#include "unit/runtime/abandoned.hpp"
+#include "unit/runtime/faulty_store.hpp"
 #include "nebis/testing.hpp"
-#include "runtime/grace.hpp"
-#include "support.hpp"
+#include "runtime/backend/recovery_grace.hpp"
+#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 
