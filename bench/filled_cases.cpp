@@ -78,7 +78,7 @@ void begins_beside_clean_up(Context& context, const std::string& bound, std::siz
                 gone += *some;
                 const auto took = std::chrono::ceil<std::chrono::milliseconds>(Clock::now() - begun);
                 std::this_thread::sleep_for(
-                    std::chrono::milliseconds(upkeep::Cleanup::Rules().pause_after(took.count())));
+                    std::chrono::milliseconds(runtime::Cleanup::Rules().pause_after(took.count())));
             }
         });
         const double micros = p99();

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/digest.hpp"
 #include "cases.hpp"
 #include "filled.hpp"
 #include "identify/body/canonical.hpp"
-#include "base/digest.hpp"
 #include "identify/noise.hpp"
 #include "identify/trace_id.hpp"
 #include "nebis/memory.hpp"
@@ -107,14 +107,14 @@ public:
 
 private:
     struct Row {
-        identify::Digest hash{};
+        base::Digest hash{};
         Response answer;
     };
     Response run(const Request& request) {
         boost::json::monotonic_resource room(room_.data(), room_.size());
         if (!boost::json::parse(request.body, &room).is_object()) give_up("the body is no object");
         const std::string& key = request.headers.front().value;
-        const identify::Digest hash = identify::sha256(request.body);
+        const base::Digest hash = base::sha256(request.body);
         {
             const std::lock_guard lock(mutex_);
             if (!rows_.emplace(key, Row{hash, {}}).second) give_up("a key came twice");

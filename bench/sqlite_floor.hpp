@@ -11,9 +11,9 @@
 namespace nebis::bench {
 
 /// The rows that a fresh request costs, without Nebis: one connection, prepared statements, the very table of
-/// `drivers/stores/sqlite/schema.sql`, every column filled with as many bytes as the product fills it with, the same durability
-/// (write-ahead log, `synchronous=FULL`). No hashing, no queue, no conflict looked for, no thread but the caller's:
-/// what is left is SQLite and the disk.
+/// `drivers/stores/sqlite/schema.sql`, every column filled with as many bytes as the product fills it with, the same
+/// durability (write-ahead log, `synchronous=FULL`). No hashing, no queue, no conflict looked for, no thread but the
+/// caller's: what is left is SQLite and the disk.
 class SqliteFloor {
 public:
     /// `trace_prefix`: what the product puts before a key in `trace_id`; `response`: the blob it keeps.

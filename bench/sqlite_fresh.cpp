@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/digest.hpp"
 #include "cases.hpp"
 #include "group_commit.hpp"
-#include "base/digest.hpp"
 #include "in_flight.hpp"
 #include "sqlite_ours.hpp"
 
@@ -46,7 +46,7 @@ struct BareCaller {
 
     void begin(std::function<void()> then) {
         const Request request = order_request(keys.next());
-        hash = identify::sha256(request.body);
+        hash = base::sha256(request.body);
         row.key = request.headers.front().value;
         row.version = 0;
         row.done = std::move(then);
@@ -61,7 +61,7 @@ struct BareCaller {
     GroupCommit& group;
     Keys& keys;
     GroupCommit::Row row;
-    identify::Digest hash{};
+    base::Digest hash{};
     Response answer;
 };
 

@@ -26,6 +26,6 @@ const std::string& trace_prefix(const Context& context) {
 
 SqliteFloorFile::SqliteFloorFile(const Context& context)
     : folder_(context.folder()),
-      floor(folder_.file("floor.db"), trace_prefix(context), runtime::encode_response(order_answer())) {}
+      floor(folder_.file("floor.db"), trace_prefix(context), payload::encode_response(order_answer())) {}
 
 }  // namespace nebis::bench

@@ -63,31 +63,31 @@ Presentation presentation_from(const Engine& engine, const ServerOptions& option
     return presentation;
 }
 
-Service::Service(Engine engine, ServerOptions options, std::shared_ptr<const Presentation> presentation)
+Dispatcher::Dispatcher(Engine engine, ServerOptions options, std::shared_ptr<const Presentation> presentation)
     : engine_(std::move(engine)),
       options_(std::move(options)),
       presentation_(std::move(presentation)),
       cors_(engine_, *presentation_),
       pool_(options_.handler_threads) {}
 
-Response Service::refuse(std::string_view word, std::string_view detail) {
+Response Dispatcher::refuse(std::string_view word, std::string_view detail) {
     const std::string request_id = random_request_id();
     if (word == "overloaded")
         connection_failures_.write({}, request_id, "there are more connections than http.max-connections");
     return problem_response({.word = word, .detail = std::string(detail), .request_id = request_id}, *presentation_);
 }
 
-Response Service::refused(std::string_view word, std::string_view detail, const Request& request) const {
+Response Dispatcher::refused(std::string_view word, std::string_view detail, const Request& request) const {
     return problem_response({.word = word, .detail = std::string(detail), .request_id = request_id_of(request)},
                             *presentation_);
 }
 
-void Service::log(std::string_view line) {
+void Dispatcher::log(std::string_view line) {
     if (options_.log) return options_.log(std::string(line));
     connection_failures_.write({}, {}, line);
 }
 
-std::optional<Response> Service::admit(Incoming& incoming) {
+std::optional<Response> Dispatcher::admit(Incoming& incoming) {
     auto& request = incoming.request;
     if (const auto* id = find_header(request.headers, "X-Request-Id")) request.request_id = sane_request_id(id->value);
     if (request.path == "*") return Response{204, {{"X-Request-Id", request_id_of(request)}}, {}, false};  // OPTIONS *
@@ -124,7 +124,7 @@ std::optional<Response> Service::admit(Incoming& incoming) {
     return std::nullopt;
 }
 
-std::optional<Response> Service::identify_caller(const Route& route, Request& request) const {
+std::optional<Response> Dispatcher::identify_caller(const Route& route, Request& request) const {
     if (!options_.principal) return std::nullopt;
     std::exception_ptr thrown;
     auto found = [&]() -> Result<std::optional<Principal>> {
@@ -158,7 +158,7 @@ std::optional<Response> Service::identify_caller(const Route& route, Request& re
     return std::nullopt;
 }
 
-void Service::serve(Incoming incoming, Answered answered) {
+void Dispatcher::serve(Incoming incoming, Answered answered) {
     const auto& route = *incoming.route;
     if (auto refusal = identify_caller(route, incoming.request)) return answered(std::move(*refusal));
     if (!route.operation) return serve_unprotected(std::move(incoming), std::move(answered));
@@ -176,14 +176,14 @@ void Service::serve(Incoming incoming, Answered answered) {
                       });
 }
 
-void Service::serve_unprotected(Incoming incoming, Answered answered) {
+void Dispatcher::serve_unprotected(Incoming incoming, Answered answered) {
     const auto* route = incoming.route;
     if (route->at_once) return answered(made([&] { return passed(*route, incoming.request); }));
     pool_.post([self = shared_from_this(), route, request = std::move(incoming.request),
                 answered = std::move(answered)] { answered(made([&] { return self->passed(*route, request); })); });
 }
 
-Response Service::passed(const Route& route, const Request& request) const {
+Response Dispatcher::passed(const Route& route, const Request& request) const {
     Response response;
     try {
         Reply reply = route.pass(request);
@@ -210,7 +210,7 @@ Response Service::passed(const Route& route, const Request& request) const {
 }
 
 /// The draft asks a resource to publish its rules: which keys, for how long, and what happens to duplicates.
-Reply Service::documentation() const {
+Reply Dispatcher::documentation() const {
     std::string table =
         "<h2>Operations</h2>\n<table><tr><th>Request<th>Operation<th>Key from<th>Remembered for<th>While the first is "
         "in progress, "

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "failure_log.hpp"
-#include "net/handler_pool.hpp"
 #include "nebis/http.hpp"
-#include "router.hpp"
+#include "net/handler_pool.hpp"
 #include "net/request_sink.hpp"
+#include "router.hpp"
 
 #include <atomic>
 #include <memory>
@@ -15,9 +15,9 @@ namespace nebis::http {
 
 /// The meaning of requests: routes, callers, the engine, the handlers' threads. **Threads**: routes are added before
 /// the first request.
-class Service : public Site, public std::enable_shared_from_this<Service> {
+class Dispatcher : public RequestSink, public std::enable_shared_from_this<Dispatcher> {
 public:
-    Service(Engine engine, ServerOptions options, std::shared_ptr<const Presentation> presentation);
+    Dispatcher(Engine engine, ServerOptions options, std::shared_ptr<const Presentation> presentation);
 
     Router& router() noexcept { return router_; }
     const Engine& engine() const noexcept { return engine_; }
@@ -45,10 +45,10 @@ private:
     ServerOptions options_;
     std::shared_ptr<const Presentation> presentation_;
     Cors cors_;
-    FailureLog handler_failures_{engine_, observe::Level::error,
+    FailureLog handler_failures_{engine_, telemetry::Level::error,
                                  "the handler of an unprotected route threw an exception"};
-    FailureLog principal_failures_{engine_, observe::Level::error, "the principal callback failed"};
-    FailureLog connection_failures_{engine_, observe::Level::warn, "an HTTP connection failed"};
+    FailureLog principal_failures_{engine_, telemetry::Level::error, "the principal callback failed"};
+    FailureLog connection_failures_{engine_, telemetry::Level::warn, "an HTTP connection failed"};
     Router router_;
     HandlerPool pool_;
     std::atomic<bool> stopping_ = false;

@@ -2,8 +2,8 @@
 #include "failure_log.hpp"
 
 #include "runtime/attempt/classify_exception.hpp"
-#include "runtime/engine/core.hpp"
 #include "runtime/call/credential_headers.hpp"
+#include "runtime/engine/core.hpp"
 
 #include <new>
 
@@ -30,20 +30,20 @@ void redact_request(std::string& text, const Request& request) {
 
 }  // namespace
 
-FailureLog::FailureLog(const Engine& engine, observe::Level level, std::string_view message)
+FailureLog::FailureLog(const Engine& engine, telemetry::Level level, std::string_view message)
     : engine_(engine), level_(level), message_(message) {}
 
 void FailureLog::write(std::string_view route, std::string_view request_id, std::string_view detail) const noexcept {
-    observe::Event event{
+    telemetry::Event event{
         .level = level_, .message = message_, .operation = route, .request_id = request_id, .detail = detail};
     if (limit_.admit(event)) engine_.core()->services()->watch->log->write(event);
 }
 
 void FailureLog::write(std::string_view route, std::string_view request_id, const Request& request,
                        const std::exception_ptr& failure) const noexcept {
-    observe::Event event{.level = level_, .message = message_, .operation = route, .request_id = request_id};
+    telemetry::Event event{.level = level_, .message = message_, .operation = route, .request_id = request_id};
     if (!limit_.admit(event)) return;
-    const runtime::Services& services = *engine_.core()->services();
+    const runtime::EngineContext& services = *engine_.core()->services();
     runtime::Thrown thrown;
     try {
         thrown = runtime::describe(failure);

@@ -13,7 +13,7 @@ namespace nebis::http {
 class FailureLog {
 public:
     /// `message` must be a constant.
-    FailureLog(const Engine& engine, observe::Level level, std::string_view message);
+    FailureLog(const Engine& engine, telemetry::Level level, std::string_view message);
 
     /// `route` and `request_id` may be empty.
     void write(std::string_view route, std::string_view request_id, std::string_view detail) const noexcept;
@@ -23,9 +23,9 @@ public:
 
 private:
     Engine engine_;
-    observe::Level level_;
+    telemetry::Level level_;
     std::string_view message_;
-    mutable observe::LogLimit limit_;
+    mutable telemetry::LogLimit limit_;
 };
 
 }  // namespace nebis::http

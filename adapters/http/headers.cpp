@@ -140,6 +140,6 @@ std::string_view sane_request_id(std::string_view text) noexcept {
     return sane ? text : std::string_view{};
 }
 
-std::string random_request_id() { return identify::to_hex(runtime::fresh_owner().bytes); }
+std::string random_request_id() { return base::to_hex(base::new_owner_id().bytes); }
 
 }  // namespace nebis::http

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "dispatcher.hpp"
 #include "nebis/health.hpp"
 #include "nebis/http.hpp"
-#include "dispatcher.hpp"
 #include "net/listener.hpp"
 
 #include <charconv>
@@ -50,8 +50,8 @@ class Server::Impl {
 public:
     Impl(Engine engine, ServerOptions options)
         : wire_options(http::wire_options(engine, options)),
-          service(std::make_shared<Service>(engine, options,
-                                            std::make_shared<const Presentation>(presentation_from(engine, options)))),
+          service(std::make_shared<Dispatcher>(
+              engine, options, std::make_shared<const Presentation>(presentation_from(engine, options)))),
           wire(service, wire_options),
           drain(options.drain.count() >= 0 ? options.drain
                                            : millis(engine, "limits.drain-timeout-millis", std::chrono::seconds(10))) {}
@@ -75,8 +75,8 @@ public:
     }
 
     WireOptions wire_options;
-    std::shared_ptr<Service> service;
-    Wire wire;
+    std::shared_ptr<Dispatcher> service;
+    Listener wire;
     std::chrono::milliseconds drain;
     bool started = false;
 };

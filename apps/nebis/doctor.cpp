@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "doctor.hpp"
 
-#include "nebis/lease_advice.hpp"
 #include "doctor_tables.hpp"
+#include "nebis/lease_advice.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/digest.hpp"
 #include "cases.hpp"
 #include "engines.hpp"
-#include "base/digest.hpp"
 #include "links.hpp"
 #include "payload/response_format.hpp"
 #include "workload.hpp"
@@ -43,7 +43,7 @@ const std::string& insert_order() {
 }
 
 std::string hex(std::string_view bytes) {
-    return identify::to_hex(std::span(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size()));
+    return base::to_hex(std::span(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size()));
 }
 
 /// So many at a time, each from a thread of its own, until `total` are done.
@@ -74,7 +74,7 @@ public:
             std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
                 .count();
         const std::string ms = std::to_string(now), later = std::to_string(now + 86'400'000);
-        const std::string response = database.bytes + hex(runtime::encode_response(order_answer())) + "'";
+        const std::string response = database.bytes + hex(payload::encode_response(order_answer())) + "'";
         const std::string claim = "INSERT INTO " + table +
                                   " (trace_id, biz_type, version, owner, attempts, request_hash, lease_expire_time, "
                                   "expire_time, create_time, "

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "interceptor.hpp"
 
-#include "harness.hpp"
 #include "base/digest.hpp"
+#include "harness.hpp"
 #include "workload.hpp"
 
 #include <hiredis/hiredis.h>
@@ -31,7 +31,7 @@ void Interceptor::redis(bool give_back, const std::string& key) {
 
 void Interceptor::run(const std::string& key) {
     const Request request = order_request(key);
-    const std::string hash = identify::to_hex(identify::sha256(request.body));
+    const std::string hash = base::to_hex(base::sha256(request.body));
     redis(false, key);
     table_->begin(key, hash);
     const Response response = order_answer();

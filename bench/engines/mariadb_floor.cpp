@@ -102,7 +102,7 @@ private:
 
     const std::unique_ptr<MYSQL, void (*)(MYSQL*)> connection_;
     const std::string owner_ = hex(std::string(16, 'o')), hash_ = hex(std::string(33, 'h')),
-                      response_ = hex(runtime::encode_response(order_answer()));
+                      response_ = hex(payload::encode_response(order_answer()));
     std::vector<std::string> trace_ids_;  ///< of the rows inserted last
     std::string version_;                 ///< of all of them
 };

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "engines.hpp"
 #include "harness.hpp"
+#include "payload/response_format.hpp"
 #include "postgres/client/connection.hpp"
 #include "postgres/schema/schema.hpp"
-#include "payload/response_format.hpp"
 #include "table_floor.hpp"
 #include "workload.hpp"
 
@@ -48,7 +48,7 @@ PostgresFloor::PostgresFloor()
     : connection_(sure(postgres::Connection::open(postgres_options(), soon()))),
       // As the product's: 16 bytes of scope, the operation, the key.
       trace_prefix_("shop-7|createOrder|"),
-      response_(runtime::encode_response(order_answer())) {
+      response_(payload::encode_response(order_answer())) {
     sure(postgres::create_schema(*connection_, table, false, soon()));
     sure(connection_->prepare(table, soon(), postgres::Use::session));
 }

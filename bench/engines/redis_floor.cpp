@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "redis_floor.hpp"
 
-#include "harness.hpp"
 #include "base/digest.hpp"
+#include "harness.hpp"
 #include "payload/response_format.hpp"
 #include "workload.hpp"
 
@@ -32,7 +32,7 @@ RedisFloor::RedisFloor(std::uint16_t port) : context_(redisConnect("127.0.0.1", 
     enter_arguments_ = {owner, "10000", beginning};
     // A result holds a digest of its trace id before the answer.
     leave_arguments_ = {owner, "idempotent:left", "86400000",
-                        beginning + std::string(48, 't') + runtime::encode_response(order_answer())};
+                        beginning + std::string(48, 't') + payload::encode_response(order_answer())};
 }
 
 std::string RedisFloor::load(const char* name) {
@@ -45,7 +45,7 @@ std::string RedisFloor::load(const char* name) {
 }
 
 void RedisFloor::send(const std::string& script, const std::string& key, std::span<const std::string> arguments) {
-    const std::string tag = "{" + identify::to_hex(identify::sha256(key)) + "}";
+    const std::string tag = "{" + base::to_hex(base::sha256(key)) + "}";
     const std::string lock = "idempotent:lock:" + tag, result = "idempotent:record:" + tag;
     std::vector<const char*> words{"EVALSHA", script.data(), "2", lock.data(), result.data()};
     std::vector<std::size_t> sizes{7, script.size(), 1, lock.size(), result.size()};

@@ -12,8 +12,8 @@ struct redisContext;
 
 namespace nebis::bench {
 
-/// What a request costs at Redis, without Nebis: the very scripts of `drivers/locks/redis/lua`, sent by hiredis in pipelines
-/// over one connection, names and values as long as the product's.
+/// What a request costs at Redis, without Nebis: the very scripts of `drivers/locks/redis/lua`, sent by hiredis in
+/// pipelines over one connection, names and values as long as the product's.
 class RedisFloor {
 public:
     explicit RedisFloor(std::uint16_t port);

@@ -15,8 +15,8 @@ struct redisReply;
 
 namespace nebis::bench {
 
-/// What a request costs when its record lies in Redis, without Nebis: the scripts of `drivers/stores/redis` with the product's
-/// names and arguments, sent by hiredis over one connection.
+/// What a request costs when its record lies in Redis, without Nebis: the scripts of `drivers/stores/redis` with the
+/// product's names and arguments, sent by hiredis over one connection.
 class RedisStoreFloor {
 public:
     explicit RedisStoreFloor(std::uint16_t port);

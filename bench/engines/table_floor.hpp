@@ -16,8 +16,8 @@ public:
     virtual void update(std::span<const std::string> keys) = 0;
 };
 
-/// The statements of `drivers/stores/postgres` on the table of its `schema.sql`, prepared with the same settings, every column
-/// as wide as the product's. No conflict is looked for, no outcome is made of the rows.
+/// The statements of `drivers/stores/postgres` on the table of its `schema.sql`, prepared with the same settings, every
+/// column as wide as the product's. No conflict is looked for, no outcome is made of the rows.
 std::unique_ptr<TableFloor> postgres_floor();
 /// The same with those of `drivers/stores/mysql`, by the client library alone.
 std::unique_ptr<TableFloor> mariadb_floor();

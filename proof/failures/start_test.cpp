@@ -5,8 +5,8 @@
 #include "payments.hpp"
 #include "scarce_memory.hpp"
 #include "support/eventually.hpp"
-#include "till.hpp"
 #include "support/temporary_folder.hpp"
+#include "till.hpp"
 
 #include <gtest/gtest.h>
 

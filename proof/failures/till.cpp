@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "till.hpp"
 
-#include "sql/atomic_reports.hpp"
 #include "scarce_memory.hpp"
+#include "sql/atomic_reports.hpp"
 
 #include <stdexcept>
 #include <utility>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // A request as it comes over the wire: its head behind our scanner, taken apart, made a Request; and its headers sent
 // back as an answer's.
-#include "claim.hpp"
-#include "nebis/http.hpp"
 #include "adapters/http/headers.hpp"
 #include "adapters/http/net/message.hpp"
 #include "adapters/http/problems.hpp"
+#include "claim.hpp"
+#include "nebis/http.hpp"
 
 #include <algorithm>
 #include <cstdint>

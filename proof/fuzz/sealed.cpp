@@ -8,7 +8,7 @@
 #include <string>
 
 using namespace nebis;
-using namespace nebis::seal;
+using namespace nebis::payload;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) return 0;

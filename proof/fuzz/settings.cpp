@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A configuration file. A secret beside it must show nowhere, whatever the file says.
 #include "claim.hpp"
-#include "config/load.hpp"
 #include "config/input/yaml.hpp"
+#include "config/load.hpp"
 
 #include <cstdint>
 #include <string>
@@ -25,9 +25,9 @@ void look_at(const Error& error) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const std::string_view text(reinterpret_cast<const char*>(data), size);
     if (text.find(secret) != text.npos) return 0;  // then it is none: a fault may quote what it is about
-    std::vector<Fault> faults;
+    std::vector<Diagnostic> faults;
     (void)read_yaml(text, "f.yaml", faults);
-    for (const Fault& fault : faults)
+    for (const Diagnostic& fault : faults)
         claim(fault.at.source == "f.yaml" && fault.at.line > 0 && fault.at.column > 0 && !fault.what.empty(),
               "a fault has its place and its reason");
 

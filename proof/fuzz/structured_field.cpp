@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The value of an Idempotency-Key field.
-#include "identify/key_header.hpp"
-
 #include "claim.hpp"
+#include "identify/key_header.hpp"
 
 #include <algorithm>
 #include <cstdint>

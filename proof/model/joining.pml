@@ -45,7 +45,7 @@ inline answer() {
 
 proctype request(byte me) {
     do
-    // code: src/runtime/duplicates/single_flight.cpp Flights::enter
+    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::enter
     :: d_step { at[me] == ENTERING ->
         if
         :: !leader -> leader = me; at[me] = LEADING
@@ -64,7 +64,7 @@ proctype request(byte me) {
         :: else -> at[me] = WAITING
         fi }
     // code: src/runtime/call/flight_member.cpp Call::mark_running
-    // code: src/runtime/duplicates/single_flight.cpp Flights::running
+    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::running
     :: d_step { at[me] == LEADING && !recorded -> running = true; tell(BUSY, false); at[me] = RUNNING }
     // code: src/runtime/call/flight_member.cpp Call::shared_kind
     :: d_step { at[me] == LEADING && recorded -> outcome = ANSWER; at[me] = LANDING }
@@ -87,7 +87,7 @@ proctype request(byte me) {
     // code: src/runtime/call/backend_steps.cpp Call::finished
     :: d_step { at[me] == WRITTEN -> outcome = ANSWER; at[me] = LANDING }
     // code: src/runtime/call/flight_member.cpp Call::land
-    // code: src/runtime/duplicates/single_flight.cpp Flights::landed
+    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::landed
 #ifdef WRONG_LANDING  // the flight ends only after its joiners were told: who joins in between is forgotten
     :: d_step { at[me] == LANDING && outcome != NOTHING -> tell(outcome, true); told[me] = outcome; outcome = NOTHING }
     // code: src/runtime/call/flight_member.cpp Call::land
@@ -112,7 +112,7 @@ proctype request(byte me) {
         fi;
         told[me] = NOTHING }
     // time: it has waited long enough
-    // code: src/runtime/duplicates/single_flight.cpp Flights::leave
+    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::leave
     :: d_step { at[me] == JOINED && leader && joined[me] && faults -> faults--; joined[me] = false; at[me] = WAITING }
     // client: was told "in progress", and asks again once that attempt is over
     :: d_step { at[me] == WAITING && !leader -> at[me] = ENTERING }

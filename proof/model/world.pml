@@ -7,7 +7,7 @@ end:
     // code: src/protocol/record_rules.cpp lease_over
     :: d_step { row == PROCESSING && !over && !held && !renewed(owner) -> over = true }
     // fault: the owner is paused, or cut off from the store, for longer than its lease
-    // code: src/protocol/lease_schedule.cpp LeaseBook::collect_ended
+    // code: src/protocol/lease_schedule.cpp LeaseSchedule::collect_ended
     :: d_step { row == PROCESSING && !over && renewed(owner) && faults -> faults--; over = true }
     // code: src/protocol/record_rules.cpp may_recover
     // code: drivers/stores/postgres/statements.cpp "recover"

@@ -7,9 +7,9 @@ endif()
 file(GLOB_RECURSE marked CONFIGURE_DEPENDS "${Nebis_SOURCE_DIR}/src/*.cpp")
 set(mark_texts "")
 foreach(source IN LISTS marked)
-    file(STRINGS "${source}" lines REGEX "NEBIS_MARK\\(\"")
+    file(STRINGS "${source}" lines REGEX "NEBIS_COVER\\(\"")
     foreach(line IN LISTS lines)
-        string(REGEX REPLACE ".*NEBIS_MARK\\((\"[^\"]*\")\\).*" "\\1" text "${line}")
+        string(REGEX REPLACE ".*NEBIS_COVER\\((\"[^\"]*\")\\).*" "\\1" text "${line}")
         list(APPEND mark_texts "${text}")
     endforeach()
 endforeach()
@@ -24,7 +24,7 @@ add_library(nebis_simulator STATIC
     record_server.cpp run.cpp schedule.cpp settings.cpp shrink.cpp straw_run.cpp tally.cpp troubles.cpp wire.cpp
     workloads/all.cpp workloads/bookings.cpp workloads/messages.cpp workloads/orders.cpp workloads/payments.cpp)
 nebis_compile_alone(model_store.cpp)
-target_compile_definitions(nebis_simulator PRIVATE NEBIS_MARK_COUNT=${mark_count})
+target_compile_definitions(nebis_simulator PRIVATE NEBIS_COVER_COUNT=${mark_count})
 target_include_directories(nebis_simulator PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/src"
                                            PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 target_link_libraries(nebis_simulator PRIVATE nebis_flags OpenSSL::Crypto

@@ -30,7 +30,7 @@ GateServer::Key& GateServer::change(const std::string& trace_id) {
 }
 
 void GateServer::mix_up(CachedResult& result) {
-    if (runtime::is_sealed(result.response) && dice_.percent(50))
+    if (payload::is_sealed(result.response) && dice_.percent(50))
         result.response.body.back() ^= 1;
     else
         result.trace_id.append(" of somebody else");

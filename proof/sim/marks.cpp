@@ -9,7 +9,7 @@
 namespace nebis::sim {
 namespace {
 
-constexpr std::array<std::string_view, NEBIS_MARK_COUNT> texts = {{
+constexpr std::array<std::string_view, NEBIS_COVER_COUNT> texts = {{
 #include "mark_texts.inc"
 }};
 static_assert(texts.size() <= Report::most_marks);
@@ -41,7 +41,7 @@ bool is_out_of_reach(std::string_view mark) {
 }
 
 void note_marks(Report& report) {
-    for (std::size_t i = 0; i < texts.size(); ++i) report.marks[i] = observe::Mark::hits(texts[i]) > 0;
+    for (std::size_t i = 0; i < texts.size(); ++i) report.marks[i] = base::CoveragePoint::hits(texts[i]) > 0;
 }
 
 }  // namespace nebis::sim

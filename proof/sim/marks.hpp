@@ -9,7 +9,7 @@
 
 namespace nebis::sim {
 
-/// The text of every NEBIS_MARK in core's sources, as they were when this was built.
+/// The text of every NEBIS_COVER in core's sources, as they were when this was built.
 std::span<const std::string_view> all_marks();
 /// Those that no run can reach, a reason for each group.
 struct OutOfReach {

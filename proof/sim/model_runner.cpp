@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// `atomic` on the model store: the steps that drivers/stores/postgres/atomic.cpp takes, on the same wire as everything else.
+// `atomic` on the model store: the steps that drivers/stores/postgres/atomic.cpp takes, on the same wire as everything
+// else.
 #include "copies.hpp"
+#include "model_store.hpp"
 #include "sql/atomic_reports.hpp"
 #include "toolkit/begin_outcomes.hpp"
-#include "model_store.hpp"
 
 #include <algorithm>
 #include <utility>

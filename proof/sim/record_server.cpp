@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "record_server.hpp"
 
+#include "payload/response_format.hpp"
 #include "toolkit/backlog.hpp"
 #include "toolkit/begin_outcomes.hpp"
-#include "payload/response_format.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace nebis::sim {
 
-using runtime::BeginVerdict;
+using protocol::BeginVerdict;
 
 namespace {
 
@@ -19,7 +19,7 @@ constexpr Nanos longest_lag = 2 * second;
 
 }  // namespace
 
-runtime::StoreTime RecordServer::time() const {
+protocol::StoreTime RecordServer::time() const {
     const Nanos now = wall_start + Schedule::the().now() + ahead_;
     return {now / milli, static_cast<std::uint64_t>(now / micro)};
 }
@@ -74,7 +74,7 @@ void RecordServer::keep(std::string_view trace_id, const Row* before, Row row, b
 Result<Record> RecordServer::record_of(std::string_view trace_id, const Row& row) const {
     Record record;
     if (!row.response.empty()) {
-        auto response = runtime::decode_response(row.response);
+        auto response = payload::decode_response(row.response);
         if (!response) return std::move(response).error();
         record.response = *std::move(response);
     }
@@ -98,19 +98,19 @@ Result<Record> RecordServer::record_of(std::string_view trace_id, const Row& row
 
 /// What store.hpp says about begin; the row that it would write goes to `claimed`.
 Result<BeginOutcome> RecordServer::judge(const BeginRequest& request, Row* row, Row& claimed, bool& acquired) {
-    const runtime::StoreTime now = time();
+    const protocol::StoreTime now = time();
     BeginOutcome out;
     out.now = now.millis;
-    if (runtime::late(request, now.millis)) return out;
-    const auto verdict = row ? runtime::judge_begin(row->head, request, now.millis) : BeginVerdict::counts_as_new;
-    if (!runtime::acquires(verdict)) {
+    if (protocol::late(request, now.millis)) return out;
+    const auto verdict = row ? protocol::judge_begin(row->head, request, now.millis) : BeginVerdict::counts_as_new;
+    if (!protocol::acquires(verdict)) {
         if (verdict == BeginVerdict::lapse) {
             Row lapsed = *row;
-            runtime::lapse_row(lapsed.head, now);
+            protocol::lapse_row(lapsed.head, now);
             changed(request.trace_id, row, &lapsed);
             *row = std::move(lapsed);
         }
-        out = runtime::refused_begin(row->head, verdict, now.millis);
+        out = protocol::refused_begin(row->head, verdict, now.millis);
         if (out.kind == BeginOutcome::Kind::in_progress || out.kind == BeginOutcome::Kind::mismatch) return out;
         auto record = record_of(request.trace_id, *row);
         if (!record) return std::move(record).error();
@@ -119,7 +119,7 @@ Result<BeginOutcome> RecordServer::judge(const BeginRequest& request, Row* row, 
     }
     acquired = true;
     const bool counts_as_new = verdict == BeginVerdict::counts_as_new;
-    claimed.head = runtime::begun_row(row ? &row->head : nullptr, verdict, request, 0, now);
+    claimed.head = protocol::begun_row(row ? &row->head : nullptr, verdict, request, 0, now);
     claimed.operation = request.operation;
     claimed.instance = request.instance;
     claimed.request_body = request.request_snapshot;
@@ -153,15 +153,15 @@ Result<FinishOutcome> RecordServer::finish(const FinishRequest& request) {
     out.now = now();
     const auto at = rows_.find(request.trace_id);
     if (at == rows_.end()) return out;
-    if (!runtime::may_finish(at->second.head, request)) {
+    if (!protocol::may_finish(at->second.head, request)) {
         auto current = record_of(request.trace_id, at->second);
         if (!current) return std::move(current).error();
         out.current = *std::move(current);
         return out;
     }
     Row row = at->second;
-    runtime::finish_row(row.head, request, time());
-    row.response = request.response ? runtime::encode_response(*request.response) : std::string();
+    protocol::finish_row(row.head, request, time());
+    row.response = request.response ? payload::encode_response(*request.response) : std::string();
     if (!request.outcome_ref.empty()) row.outcome_ref = request.outcome_ref;
     keep(request.trace_id, &at->second, std::move(row));
     out.applied = true;
@@ -176,9 +176,9 @@ RenewOutcome RecordServer::renew(const RenewRequest& request) {
         return out;
     }
     const auto at = rows_.find(request.trace_id);
-    if (at == rows_.end() || !runtime::may_renew(at->second.head, request, out.now)) return out;
+    if (at == rows_.end() || !protocol::may_renew(at->second.head, request, out.now)) return out;
     Row row = at->second;
-    runtime::renew_row(row.head, request, time());
+    protocol::renew_row(row.head, request, time());
     keep(request.trace_id, &at->second, std::move(row));
     out.kind = RenewOutcome::Kind::renewed;
     return out;
@@ -199,10 +199,10 @@ Result<std::vector<Record>> RecordServer::recover(const RecoverRequest& request)
     std::vector<Record> moved;
     for (auto& [trace_id, row] : rows_) {
         if (moved.size() >= request.limit) break;
-        if (locked(trace_id) || !runtime::may_recover(row.head, request, now())) continue;
+        if (locked(trace_id) || !protocol::may_recover(row.head, request, now())) continue;
         if (!request.own_instance.empty() && row.instance != request.own_instance) continue;
         Row lapsed = row;
-        runtime::lapse_row(lapsed.head, time());
+        protocol::lapse_row(lapsed.head, time());
         changed(trace_id, &row, &lapsed);
         row = std::move(lapsed);
         auto record = record_of(trace_id, row);
@@ -215,7 +215,7 @@ Result<std::vector<Record>> RecordServer::recover(const RecoverRequest& request)
 std::size_t RecordServer::clean(const CleanRequest& request) {
     std::size_t gone = 0;
     for (auto at = rows_.begin(); at != rows_.end() && gone < request.limit;) {
-        const bool over = !locked(at->first) && runtime::may_clean(at->second.head, now());
+        const bool over = !locked(at->first) && protocol::may_clean(at->second.head, now());
         if (over) changed(at->first, &at->second, nullptr), ++gone;
         at = over ? rows_.erase(at) : std::next(at);
     }
@@ -271,7 +271,7 @@ std::optional<bool> RecordServer::lock_mine(Transaction transaction, std::string
     mine.version = version;
     mine.owner = owner;
     mine.from_unknown = false;
-    if (at == rows_.end() || !runtime::may_finish(at->second.head, mine)) return false;
+    if (at == rows_.end() || !protocol::may_finish(at->second.head, mine)) return false;
     locks_.emplace(trace_id, transaction);
     open_[transaction].locked.emplace_back(trace_id);
     open_[transaction].since = Schedule::the().now();
@@ -296,9 +296,9 @@ std::optional<Result<BeginOutcome>> RecordServer::claim(Transaction transaction,
 Result<BeginOutcome> RecordServer::seen(const BeginRequest& request) {
     const auto at = rows_.find(request.trace_id);
     if (at == rows_.end()) return driver::held_by_somebody(now());
-    const auto verdict = runtime::judge_begin(at->second.head, request, now());
-    if (runtime::acquires(verdict) || verdict == BeginVerdict::lapse) return driver::held_by_somebody(now());
-    auto out = runtime::refused_begin(at->second.head, verdict, now());
+    const auto verdict = protocol::judge_begin(at->second.head, request, now());
+    if (protocol::acquires(verdict) || verdict == BeginVerdict::lapse) return driver::held_by_somebody(now());
+    auto out = protocol::refused_begin(at->second.head, verdict, now());
     auto record = record_of(request.trace_id, at->second);
     if (!record) return std::move(record).error();
     out.record = *std::move(record);
@@ -313,9 +313,9 @@ bool RecordServer::commit(Transaction transaction, const FinishRequest& finish, 
     if (!open->second.claimed && !before) return roll_back(transaction), false;
     std::optional<Row> claimed = open->second.claimed;
     Row row = claimed ? *claimed : *before;
-    if (!runtime::may_finish(row.head, finish)) return roll_back(transaction), false;
-    runtime::finish_row(row.head, finish, time());
-    row.response = finish.response ? runtime::encode_response(*finish.response) : std::string();
+    if (!protocol::may_finish(row.head, finish)) return roll_back(transaction), false;
+    protocol::finish_row(row.head, finish, time());
+    row.response = finish.response ? payload::encode_response(*finish.response) : std::string();
     effects();
     if (claimed && before) {  // two statements: the record was taken over, then ended
         changed(finish.trace_id, before, &*claimed);

@@ -25,7 +25,7 @@ public:
 
     explicit RecordServer(Evidence& evidence) : evidence_(evidence) {}
 
-    runtime::StoreTime time() const;
+    protocol::StoreTime time() const;
     StoreMillis now() const { return time().millis; }
     void jump(Nanos by);
 
@@ -72,7 +72,7 @@ public:
 
 private:
     struct Row {
-        runtime::RowHead head;
+        protocol::RowHead head;
         std::string operation, instance, request_body, outcome_ref, response;
         StoreMillis create_time = 0;
         Node node = world;  ///< that runs the attempt

@@ -6,12 +6,12 @@
 // `--records host:port` keeps the records in that Redis, and takes payments only; `--locks etcd=host:port,…` (or
 // `zookeeper=…`) is what stands in front. `--diary file` is where it writes down its transactions (diary.hpp).
 // Operators may purge (operators_door.hpp).
+#include "base/failpoint.hpp"
 #include "call.hpp"
 #include "diary.hpp"
 #include "operators_door.hpp"
 #include "order_book.hpp"
 #include "parts.hpp"
-#include "base/failpoint.hpp"
 #include "service.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -91,10 +91,11 @@ int main(int argc, char** argv) {
     std::vector<char*> arguments(argv, argv + argc);
     try {
         const nebis::torture::Diary diary(take(arguments, "--diary"));
-        nebis::runtime::set_probe([&diary, trap = trap_at(take(arguments, "--die-at"))](std::string_view passed) {
-            if (passed == "transaction-over") diary.over();
-            trap(passed);
-        });
+        nebis::base::set_failpoint_handler(
+            [&diary, trap = trap_at(take(arguments, "--die-at"))](std::string_view passed) {
+                if (passed == "transaction-over") diary.over();
+                trap(passed);
+            });
         const std::string records = take(arguments, "--records"), locks = take(arguments, "--locks");
         const bool leaks = takes_leak(arguments);
         auto settings = shop::parse(static_cast<int>(arguments.size()), arguments.data());
@@ -103,10 +104,10 @@ int main(int argc, char** argv) {
         if (leaks) std::cerr << "settings: " << std::ifstream(settings.config).rdbuf() << std::endl;
         settings.packing = [&diary, leaks, bank = shop::Endpoint::parse(settings.bank)](const auto& execution) {
             diary.holds(execution);
-            nebis::runtime::probe("in-handler");
+            nebis::base::failpoint("in-handler");
             if (leaks) leak(bank);
         };
-        settings.paying = [] { nebis::runtime::probe("before-payment"); };
+        settings.paying = [] { nebis::base::failpoint("before-payment"); };
         // Scheduled clean-up waits a minute after a start, and nobody lives that long here.
         std::atomic<bool> listens{false};
         std::jthread cleaner;

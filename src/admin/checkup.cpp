@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/checkup.hpp"
 
+#include "admin/configured_tables.hpp"
 #include "nebis/extend.hpp"
 #include "runtime/engine/startup_advice.hpp"
-#include "admin/configured_tables.hpp"
 
 #include <algorithm>
 #include <map>

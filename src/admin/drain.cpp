@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/drain.hpp"
 
-#include "nebis/extend.hpp"
 #include "admin/configured_tables.hpp"
+#include "nebis/extend.hpp"
 
 #include <algorithm>
 #include <thread>

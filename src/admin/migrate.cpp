@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/migrate.hpp"
 
-#include "nebis/engine.hpp"
 #include "admin/configured_tables.hpp"
+#include "nebis/engine.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/owner_id.hpp"
 #include "nebis/engine.hpp"
 #include "runtime/engine/core.hpp"
-#include "base/owner_id.hpp"
 
 #include <utility>
 
@@ -12,8 +12,8 @@ namespace {
 
 using runtime::Core;
 using runtime::OperationState;
+using runtime::StoreClient;
 using runtime::StoreJob;
-using runtime::StoreLine;
 
 constexpr auto operator_wait = std::chrono::seconds(5);
 
@@ -24,7 +24,7 @@ struct Target {
     std::string trace_id;
     Deadline deadline;
 
-    StoreLine& store() const { return *operation.shards.of(trace_id).store; }
+    StoreClient& store() const { return *operation.shards.of(trace_id).store; }
 };
 
 /// With `seen_version`, only the record of that version.
@@ -39,7 +39,7 @@ Result<std::optional<Record>> look(const Target& target, std::optional<std::uint
 }
 
 Result<Target> target_of(const Core& core, const Operation& operation, const Request& request) {
-    if (core.inherited()) return runtime::forked_error();
+    if (core.inherited()) return base::forked_error();
     OperationState& state = *operation.state();
     identify::Identification who(state.identifier, request);
     auto identity = who.key();
@@ -59,11 +59,11 @@ Result<Target> target_of(const Core& core, const Operation& operation, const Req
 }
 
 void audit(Core& core, const Target& target, const char* what, const Record& record, std::string_view reason) {
-    core.services()->watch->log->write({.level = observe::Level::warn,
+    core.services()->watch->log->write({.level = telemetry::Level::warn,
                                         .message = what,
                                         .operation = *target.operation.name,
                                         .outcome = to_string(record.status),
-                                        .key_hash = observe::key_hash(target.trace_id),
+                                        .key_hash = telemetry::key_hash(target.trace_id),
                                         .attempt = record.attempts,
                                         .version = record.version,
                                         .store = target.store().data_source(),
@@ -79,7 +79,7 @@ Result<void> evict(Core& core, const Target& target, const Owner* take) {
 
 /// Step A.
 Result<void> lock_out(Core& core, const Target& target) {
-    const Owner operators = runtime::fresh_owner();
+    const Owner operators = base::new_owner_id();
     auto taken = evict(core, target, &operators);
     // Its lock may stand all the same, and would keep the key from everybody for a lease.
     if (!taken && taken.error().kind() == ErrorKind::maybe_applied)
@@ -113,7 +113,7 @@ Result<bool> remove(Core& core, const Target& target, std::string_view reason,
     auto kept = std::make_shared<std::pair<Record, Result<bool>>>(**seen, false);
     auto lost = target.store().with_session(target.deadline, [kept](StoreSession& session, Deadline deadline) {
         kept->second = session.purge(kept->first.trace_id, kept->first.version, deadline);
-        return kept->second.has_value() || !runtime::ill(kept->second.error());
+        return kept->second.has_value() || !runtime::is_outage(kept->second.error());
     });
     Result<bool> removed = lost ? Result<bool>(*std::move(lost)) : kept->second;
     if (!removed && removed.error().kind() == ErrorKind::maybe_applied) {
@@ -156,7 +156,7 @@ Result<bool> Engine::settle(const Operation& operation, const Request& request, 
     finish.trace_id = kept->record.trace_id;
     finish.version = kept->record.version;
     finish.owner = kept->record.owner;
-    finish.new_owner = runtime::fresh_owner();
+    finish.new_owner = base::new_owner_id();
     finish.from_processing = false;
     finish.retention_millis = target->operation.settings.retention.count();
     switch (resolution.kind) {

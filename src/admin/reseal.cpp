@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/reseal.hpp"
 
+#include "admin/configured_tables.hpp"
 #include "nebis/extend.hpp"
 #include "nebis/rewrite.hpp"
-#include "admin/configured_tables.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -20,7 +20,7 @@ constexpr std::chrono::seconds page_wait{30};
 /// The bodies of one page under the current key, and the requests that point at them.
 class Page {
 public:
-    Page(const Sealing& sealing, const AnswerFiles& files, Resealed& count)
+    Page(const payload::Sealer& sealing, const payload::SpillFiles& files, Resealed& count)
         : sealing_(sealing), files_(files), count_(count) {}
 
     Result<void> add(const Record& stored) {
@@ -51,15 +51,15 @@ public:
     }
 
 private:
-    const Sealing& sealing_;
-    const AnswerFiles& files_;
+    const payload::Sealer& sealing_;
+    const payload::SpillFiles& files_;
     Resealed& count_;
     std::deque<Record> bodies_;
     std::vector<RewriteRequest> requests_;
 };
 
 /// Every page, one after the other.
-Result<void> go_through(RowRewriter& rows, const Sealing& sealing, const AnswerFiles& files,
+Result<void> go_through(RowRewriter& rows, const payload::Sealer& sealing, const payload::SpillFiles& files,
                         const ResealOptions& options, Resealed& count, Deadline deadline) {
     for (std::string after;;) {
         if (std::chrono::steady_clock::now() >= deadline)
@@ -82,8 +82,8 @@ Result<void> go_through(RowRewriter& rows, const Sealing& sealing, const AnswerF
 
 }  // namespace
 
-Result<Resealed> reseal(Store& store, const Sealing& sealing, const ResealOptions& options, Deadline deadline,
-                        const AnswerFiles& files) {
+Result<Resealed> reseal(Store& store, const payload::Sealer& sealing, const ResealOptions& options, Deadline deadline,
+                        const payload::SpillFiles& files) {
     if (!sealing.on())
         return Error(ErrorKind::misconfigured, "there is no key to seal with", {},
                      "set seal.keys.<id>.secret-file, and name that key in seal.current");
@@ -114,10 +114,10 @@ Result<std::vector<Resealed>> reseal(const std::string& file, const Drivers& dri
     auto configured = runtime::configured_tables(file, drivers, options, data_source, table);
     if (!configured) return std::move(configured).error();
     const config::Settings& settings = configured->settings;
-    auto ring = seal::KeyRing::make(config::seal_keys(settings.seal), settings.seal.current);
+    auto ring = payload::KeyRing::make(config::seal_keys(settings.seal), settings.seal.current);
     if (!ring) return std::move(ring).error();
-    const auto sealing = std::make_shared<const runtime::Sealing>(*std::move(ring), false);
-    const runtime::AnswerFiles files(settings.spill.folder, settings.spill.files_max, sealing);
+    const auto sealing = std::make_shared<const payload::Sealer>(*std::move(ring), false);
+    const payload::SpillFiles files(settings.spill.folder, settings.spill.files_max, sealing);
     if (auto there = files.verify(); !there) return std::move(there).error();
     auto stores = runtime::stores_of(*configured, drivers, data_source);
     if (!stores) return std::move(stores).error();

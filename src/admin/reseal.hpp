@@ -3,13 +3,13 @@
 
 #include "nebis/reseal.hpp"
 #include "nebis/store.hpp"
-#include "payload/spill_files.hpp"
 #include "payload/sealer.hpp"
+#include "payload/spill_files.hpp"
 
 namespace nebis::runtime {
 
 /// Brings every body of a table under the ring's current key, and those in `files`. See nebis::reseal.
-Result<Resealed> reseal(Store& store, const Sealing& sealing, const ResealOptions& options, Deadline deadline,
-                        const AnswerFiles& files = {{}, 0, nullptr});
+Result<Resealed> reseal(Store& store, const payload::Sealer& sealing, const ResealOptions& options, Deadline deadline,
+                        const payload::SpillFiles& files = {{}, 0, nullptr});
 
 }  // namespace nebis::runtime

@@ -16,7 +16,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-constexpr std::chrono::seconds step_wait{30};
+constexpr std::chrono::seconds split_step_wait{30};
 constexpr milliseconds look_again{20};
 
 Error refusal(std::string what, std::string hint, const char* code) {
@@ -133,7 +133,7 @@ private:
                        "split from the list that the fleet uses: the old tables in their order, then as many new ones",
                        "shards-differ");
     }
-    Deadline step() const { return std::min(deadline_, steady_clock::now() + step_wait); }
+    Deadline step() const { return std::min(deadline_, steady_clock::now() + split_step_wait); }
     void say(const std::string& what) const {
         if (options_.progress) options_.progress(from_.shown() + ": " + what);
     }
@@ -144,7 +144,7 @@ private:
         if (auto noted = from_.shard->note_changes(theirs_, step()); !noted) return noted;
         auto moved = copy_and_fence();
         // Whatever an error leaves behind, the next run compares all rows again.
-        if (!moved) (void)from_.shard->forget_changes(steady_clock::now() + step_wait);
+        if (!moved) (void)from_.shard->forget_changes(steady_clock::now() + split_step_wait);
         return moved;
     }
 
@@ -175,7 +175,7 @@ private:
 
     /// As if nothing had been: the new table is still closed, so nobody has written there.
     Result<void> give_back(Error why) {
-        if (auto opened = from_.shard->take_back(theirs_, steady_clock::now() + step_wait); !opened)
+        if (auto opened = from_.shard->take_back(theirs_, steady_clock::now() + split_step_wait); !opened)
             return Error(why.kind(), why.message() + "; and the old table could not be opened again", why.detail(),
                          "run `nebis split` again as soon as the database answers: some keys can't be begun until then")
                 .with_code(why.code());

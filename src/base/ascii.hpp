@@ -7,7 +7,7 @@
 #include <string_view>
 
 /// ASCII text. Never the locale's rules: keys must not depend on where a process runs.
-namespace nebis::identify {
+namespace nebis::base {
 
 constexpr char lower(char c) noexcept { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
 constexpr char upper(char c) noexcept { return c >= 'a' && c <= 'z' ? static_cast<char>(c - ('a' - 'A')) : c; }
@@ -49,4 +49,4 @@ constexpr std::string_view next_piece(std::string_view& rest, char separator) no
     return piece;
 }
 
-}  // namespace nebis::identify
+}  // namespace nebis::base

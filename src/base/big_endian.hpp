@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <cstring>
 
-namespace nebis::identify {
+namespace nebis::base {
 
 /// Four or eight bytes as the number they spell: it sorts as they do, and is the same on every machine.
 template <class Word>
@@ -17,4 +17,4 @@ std::uint64_t load_big_endian(const char* bytes) noexcept {
     return __builtin_bswap32(static_cast<std::uint32_t>(word));
 }
 
-}  // namespace nebis::identify
+}  // namespace nebis::base

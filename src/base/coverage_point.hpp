@@ -7,11 +7,11 @@
 
 /// Marks on branches that should be rare: tests and proofs ask whether they were ever taken, so that "it works" never
 /// means "it was never tried". A mark taken costs an increment; one not taken costs nothing.
-namespace nebis::observe {
+namespace nebis::base {
 
-class Mark {
+class CoveragePoint {
 public:
-    explicit Mark(const char* text) noexcept : text_(text), next_(head_.load(std::memory_order_relaxed)) {
+    explicit CoveragePoint(const char* text) noexcept : text_(text), next_(head_.load(std::memory_order_relaxed)) {
         while (!head_.compare_exchange_weak(next_, this, std::memory_order_release, std::memory_order_relaxed)) {}
     }
     void hit() noexcept { hits_.fetch_add(1, std::memory_order_relaxed); }
@@ -19,22 +19,22 @@ public:
     /// How often the mark of that text was taken, all places of that text together.
     static std::uint64_t hits(std::string_view text) noexcept {
         std::uint64_t sum = 0;
-        for (const Mark* mark = head_.load(std::memory_order_acquire); mark; mark = mark->next_)
+        for (const CoveragePoint* mark = head_.load(std::memory_order_acquire); mark; mark = mark->next_)
             if (text == mark->text_) sum += mark->hits_.load(std::memory_order_relaxed);
         return sum;
     }
 
 private:
-    static inline constinit std::atomic<Mark*> head_{nullptr};
+    static inline constinit std::atomic<CoveragePoint*> head_{nullptr};
     const char* const text_;
-    Mark* next_;
+    CoveragePoint* next_;
     std::atomic<std::uint64_t> hits_{0};
 };
 
-}  // namespace nebis::observe
+}  // namespace nebis::base
 
-#define NEBIS_MARK(text)                                 \
-    do {                                                 \
-        static ::nebis::observe::Mark nebis_mark_(text); \
-        nebis_mark_.hit();                               \
+#define NEBIS_COVER(text)                                      \
+    do {                                                       \
+        static ::nebis::base::CoveragePoint nebis_mark_(text); \
+        nebis_mark_.hit();                                     \
     } while (false)

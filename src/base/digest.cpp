@@ -12,7 +12,7 @@
 
 #include <new>
 
-namespace nebis::identify {
+namespace nebis::base {
 namespace {
 
 static_assert(sizeof(SHA256_CTX) == 112 && alignof(SHA256_CTX) <= 8);
@@ -116,4 +116,4 @@ void append_framed(std::string& out, std::string_view bytes) {
     out.append(bytes);
 }
 
-}  // namespace nebis::identify
+}  // namespace nebis::base

@@ -10,7 +10,7 @@
 #include <vector>
 
 /// SHA-256, HMAC and the encodings of bytes as text. OpenSSL stays behind this header.
-namespace nebis::identify {
+namespace nebis::base {
 
 using Digest = std::array<unsigned char, 32>;
 
@@ -48,4 +48,4 @@ inline std::string_view as_text(std::span<const unsigned char> bytes) noexcept {
 /// Length first, then the bytes: what is appended one after the other this way can be taken apart in one way only.
 void append_framed(std::string& out, std::string_view bytes);
 
-}  // namespace nebis::identify
+}  // namespace nebis::base

@@ -5,7 +5,7 @@
 #include <mutex>
 #include <utility>
 
-namespace nebis::runtime {
+namespace nebis::base {
 namespace {
 std::mutex mutex;
 std::shared_ptr<const std::function<void(std::string_view)>> listener;
@@ -14,7 +14,7 @@ std::shared_ptr<const std::function<void(std::string_view)>> listener;
 namespace detail {
 std::atomic<bool> probing{false};
 
-void probe(std::string_view point) {
+void failpoint(std::string_view point) {
     std::shared_ptr<const std::function<void(std::string_view)>> current;
     {
         const std::lock_guard lock(mutex);
@@ -24,11 +24,11 @@ void probe(std::string_view point) {
 }
 }  // namespace detail
 
-void set_probe(std::function<void(std::string_view point)> probe) {
+void set_failpoint_handler(std::function<void(std::string_view point)> probe) {
     const std::lock_guard lock(mutex);
     const bool on = static_cast<bool>(probe);
     listener = on ? std::make_shared<const std::function<void(std::string_view)>>(std::move(probe)) : nullptr;
     detail::probing.store(on, std::memory_order_relaxed);
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

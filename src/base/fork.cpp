@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-namespace nebis::runtime {
+namespace nebis::base {
 namespace {
 
 std::atomic<unsigned> fork_generation{1};
@@ -37,4 +37,4 @@ void never_destroy(std::shared_ptr<const void> object) noexcept {
     inherited.all.push_back(std::move(object));
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

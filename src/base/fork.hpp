@@ -10,7 +10,7 @@
 
 /// An engine belongs to the process that opened it. A child of fork() has none of its threads, may find its mutexes
 /// locked, and shares its sockets and files with the parent, so it must neither use nor destroy it.
-namespace nebis::runtime {
+namespace nebis::base {
 
 /// Changes in the child of every fork().
 unsigned process_generation() noexcept;
@@ -35,4 +35,4 @@ T& process_wide() {
     return *instance;
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <climits>
 
-namespace nebis::runtime {
+namespace nebis::base {
 
 static_assert(sizeof(std::atomic<std::uint32_t>) == sizeof(std::uint32_t));
 
@@ -28,4 +28,4 @@ void futex_wake(const std::atomic<std::uint32_t>& word, bool all) noexcept {
     syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, all ? INT_MAX : 1, nullptr, nullptr, 0);
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -5,19 +5,19 @@
 #include <functional>
 #include <string_view>
 
-namespace nebis::runtime {
+namespace nebis::base {
 
 /// A trace id with its hash, computed once for the several tables it is looked up in. A view. The hash never leaves the
 /// process.
-struct TraceKey {
-    TraceKey(std::string_view trace_id) noexcept
+struct HashedKey {
+    HashedKey(std::string_view trace_id) noexcept
         : text(trace_id), hash(std::hash<std::string_view>{}(trace_id)) {}  // NOLINT: implicit
-    TraceKey(std::string_view trace_id, std::size_t known) noexcept : text(trace_id), hash(known) {}
+    HashedKey(std::string_view trace_id, std::size_t known) noexcept : text(trace_id), hash(known) {}
 
     std::string_view text;
     std::size_t hash;
 
-    friend bool operator==(const TraceKey& a, const TraceKey& b) noexcept {
+    friend bool operator==(const HashedKey& a, const HashedKey& b) noexcept {
         return a.hash == b.hash && a.text == b.text;
     }
 
@@ -25,9 +25,9 @@ struct TraceKey {
     std::size_t shard(std::size_t count) const noexcept { return (hash >> 48) % count; }
 };
 
-struct TraceKeyHash {
+struct HashedKeyHash {
     using is_avalanching = void;
-    std::size_t operator()(const TraceKey& key) const noexcept { return key.hash; }
+    std::size_t operator()(const HashedKey& key) const noexcept { return key.hash; }
 };
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -12,7 +12,7 @@
 #include <cstdlib>
 #include <cstring>
 
-namespace nebis::runtime {
+namespace nebis::base {
 namespace {
 
 void fill(unsigned char* out, std::size_t size) {
@@ -36,7 +36,7 @@ struct Reserve {
 
 }  // namespace
 
-Owner fresh_owner() {
+Owner new_owner_id() {
     thread_local Reserve reserve;
     const unsigned now = process_generation();  // a child must not use the bytes that its parent has in reserve
     Owner owner;
@@ -50,4 +50,4 @@ Owner fresh_owner() {
     return owner;
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -3,11 +3,11 @@
 
 #include "nebis/store.hpp"
 
-namespace nebis::runtime {
+namespace nebis::base {
 
 /// 128 bits from the kernel, new for each attempt; never the same in two processes, a forked child included. Never
 /// derived from key, thread, clock or a client's header (C16). Aborts when the kernel has no randomness to give: then
 /// nothing here is safe.
-Owner fresh_owner();
+Owner new_owner_id();
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

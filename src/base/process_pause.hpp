@@ -3,13 +3,13 @@
 
 #include <chrono>
 
-namespace nebis::runtime {
+namespace nebis::base {
 
 /// Whoever learns so much too late that there is no answer has slept himself: his process was stopped, its machine was
 /// moved, or a driver kept him. That tells nothing about the server.
-inline bool overslept(std::chrono::steady_clock::time_point now,
-                      std::chrono::steady_clock::time_point deadline) noexcept {
+inline bool process_was_paused(std::chrono::steady_clock::time_point now,
+                               std::chrono::steady_clock::time_point deadline) noexcept {
     return now > deadline + std::chrono::milliseconds(100);
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -7,18 +7,18 @@
 #include <memory>
 #include <utility>
 
-namespace nebis::runtime {
+namespace nebis::base {
 
 /// For `std::allocate_shared` of one large object per request: each thread keeps the block it gave back last, and takes
 /// it for the next. Blocks beyond a kilobyte are too large for malloc's own per-thread cache; the way through its bins
 /// costs more than the rest of making one.
 template <class T>
-struct Recycled {
+struct RecyclingAllocator {
     using value_type = T;
 
-    Recycled() = default;
+    RecyclingAllocator() = default;
     template <class Other>
-    Recycled(const Recycled<Other>&) noexcept {}  // NOLINT: implicit, as allocators are
+    RecyclingAllocator(const RecyclingAllocator<Other>&) noexcept {}  // NOLINT: implicit, as allocators are
 
     T* allocate(std::size_t count) {
         T*& spare = PerThread<Spare>::get().block;
@@ -34,7 +34,7 @@ struct Recycled {
             std::allocator<T>().deallocate(block, count);
     }
 
-    friend bool operator==(const Recycled&, const Recycled&) noexcept { return true; }
+    friend bool operator==(const RecyclingAllocator&, const RecyclingAllocator&) noexcept { return true; }
 
 private:
     // AddressSanitizer must see each use after the end. g++ and clang tell of it in their own ways.
@@ -56,4 +56,4 @@ private:
     };
 };
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -7,10 +7,10 @@
 #include <new>
 #include <system_error>
 
-namespace nebis::runtime {
+namespace nebis::base {
 
 /// What is said when the process has run out of something. Texts this short need no memory of their own.
-inline Error exhausted(const std::exception& fault, ErrorKind kind) {
+inline Error resource_error(const std::exception& fault, ErrorKind kind) {
     if (dynamic_cast<const std::bad_alloc*>(&fault)) return {kind, "out of memory"};
     if (dynamic_cast<const std::system_error*>(&fault)) return {kind, "out of threads"};
     return {kind, "it broke off"};
@@ -21,8 +21,8 @@ inline Error error_of(ErrorKind kind, const char* message) noexcept {
     try {
         return {kind, message};
     } catch (const std::exception& fault) {
-        return exhausted(fault, kind);
+        return resource_error(fault, kind);
     }
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -3,9 +3,9 @@
 
 #include "base/this_thread.hpp"
 
-namespace nebis::runtime {
+namespace nebis::base {
 
-Timers::Id Timers::at(Clock::time_point when, Task task) {
+TimerQueue::Id TimerQueue::at(Clock::time_point when, Task task) {
     const std::lock_guard lock(mutex_);
     if (stopping_) return {};
     // First: a task without a thread would never run.
@@ -16,7 +16,7 @@ Timers::Id Timers::at(Clock::time_point when, Task task) {
     return id;
 }
 
-bool Timers::cancel(const Id& id) {
+bool TimerQueue::cancel(const Id& id) {
     Task dropped;  // destroyed without the mutex: it may own the last handle of something big
     const std::lock_guard lock(mutex_);
     const auto place = tasks_.find(id);
@@ -26,7 +26,7 @@ bool Timers::cancel(const Id& id) {
     return true;
 }
 
-void Timers::stop() {
+void TimerQueue::stop() {
     std::map<Id, Task> dropped;
     std::thread thread;
     {
@@ -43,8 +43,8 @@ void Timers::stop() {
         thread.join();
 }
 
-void Timers::loop() {
-    own_thread = true;
+void TimerQueue::loop() {
+    is_engine_thread = true;
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         if (tasks_.empty()) {
@@ -65,4 +65,4 @@ void Timers::loop() {
     }
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

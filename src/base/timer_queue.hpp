@@ -11,12 +11,12 @@
 #include <thread>
 #include <utility>
 
-namespace nebis::runtime {
+namespace nebis::base {
 
 /// One thread that calls back later: ends of waits, deadlines of queues. Tasks must not block. The thread starts with
 /// the first task.
 /// **Threads**: safe.
-class Timers {
+class TimerQueue {
 public:
     using Clock = std::chrono::steady_clock;
     using Task = std::function<void()>;
@@ -26,10 +26,10 @@ public:
         friend auto operator<=>(const Id&, const Id&) = default;
     };
 
-    Timers() = default;
-    ~Timers() { stop(); }
-    Timers(const Timers&) = delete;
-    Timers& operator=(const Timers&) = delete;
+    TimerQueue() = default;
+    ~TimerQueue() { stop(); }
+    TimerQueue(const TimerQueue&) = delete;
+    TimerQueue& operator=(const TimerQueue&) = delete;
 
     Id at(Clock::time_point when, Task task);
     /// True: it won't run. False: it ran, runs, or was never there.
@@ -48,4 +48,4 @@ private:
     std::thread thread_;
 };
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

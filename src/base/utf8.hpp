@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <string_view>
 
-namespace nebis::observe {
+namespace nebis::base {
 
 /// How many bytes the UTF-8 sequence at the front of a text takes; 0 when it is malformed (overlong, surrogate, cut,
 /// beyond U+10FFFF).
@@ -28,4 +28,4 @@ inline std::size_t utf8_sequence(std::string_view text) noexcept {
     return 0;
 }
 
-}  // namespace nebis::observe
+}  // namespace nebis::base

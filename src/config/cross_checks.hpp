@@ -30,6 +30,6 @@ struct Checked {
 std::vector<Contradiction> contradictions(const Checked& checked);
 
 /// While loading: what the configuration alone says about itself that can't be, whatever policies code may add.
-std::vector<Fault> contradictions_written(const Settings& settings);
+std::vector<Diagnostic> contradictions_written(const Settings& settings);
 
 }  // namespace nebis::config

@@ -10,14 +10,14 @@ std::string Location::text() const {
     return source + ":" + std::to_string(line) + ":" + std::to_string(column);
 }
 
-std::string Fault::text() const {
+std::string Diagnostic::text() const {
     auto out = at.text();
     out += (out.empty() ? "" : ": ") + what;
     if (!hint.empty()) out += " (" + hint + ")";
     return out;
 }
 
-Error to_error(std::span<const Fault> faults) {
+Error to_error(std::span<const Diagnostic> faults) {
     if (faults.size() == 1) {
         auto where = faults[0].at.text();
         return {ErrorKind::misconfigured, where + (where.empty() ? "" : ": ") + faults[0].what, {}, faults[0].hint};

@@ -9,7 +9,7 @@
 namespace nebis::config {
 
 /// One thing that is wrong with a configuration.
-struct Fault {
+struct Diagnostic {
     Location at;
     std::string what;
     std::string hint;
@@ -19,6 +19,6 @@ struct Fault {
 
 /// All faults as one error, a line each; at most `most_faults`, the rest counted.
 constexpr std::size_t most_faults = 20;
-Error to_error(std::span<const Fault> faults);
+Error to_error(std::span<const Diagnostic> faults);
 
 }  // namespace nebis::config

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/load.hpp"
-#include "config/key_names.hpp"
 #include "config/input/placeholders.hpp"
-#include "config/key_table.hpp"
 #include "config/input/sources.hpp"
+#include "config/key_names.hpp"
+#include "config/key_table.hpp"
+#include "config/load.hpp"
 
 #include <algorithm>
 #include <set>

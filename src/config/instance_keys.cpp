@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/value_checks.hpp"
 #include "config/key_table.hpp"
+#include "config/value_checks.hpp"
 #include "identify/body/canonical.hpp"
 #include "telemetry/messages.hpp"
 

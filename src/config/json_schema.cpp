@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "config/input/sources.hpp"
 #include "config/key_names.hpp"
 #include "config/reference_page.hpp"
-#include "config/input/sources.hpp"
 #include "telemetry/messages.hpp"
 
 #include <boost/json/object.hpp>
@@ -135,7 +135,7 @@ private:
         if (path == "token.keys." || path == "seal.keys.") return "^[A-Za-z0-9_-]{1,16}$";
         if (path != "messages.overrides.") return "^[A-Za-z0-9._-]+$";
         std::string ids;
-        for (const auto& row : observe::message_table()) ids += (ids.empty() ? "" : "|") + std::string(row.id);
+        for (const auto& row : telemetry::message_table()) ids += (ids.empty() ? "" : "|") + std::string(row.id);
         return "^(" + ids + ")$";
     }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/load.hpp"
 
-#include "config/input/connections.hpp"
 #include "config/cross_checks.hpp"
-#include "config/key_names.hpp"
-#include "config/input/value_spellings.hpp"
+#include "config/input/connections.hpp"
 #include "config/input/sources.hpp"
+#include "config/input/value_spellings.hpp"
+#include "config/key_names.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -94,8 +94,8 @@ public:
           folder_(is_file ? std::filesystem::path(name_).parent_path() : std::filesystem::path()) {}
 
     Result<Settings> run(std::string_view text, bool others_can_read) {
-        std::vector<Fault> warnings;
-        Writer writer(faults_, warnings, options_.environment);
+        std::vector<Diagnostic> warnings;
+        SourceMerger writer(faults_, warnings, options_.environment);
         const auto root = read_yaml(text, name_, faults_);
         // A file that is no YAML says nothing about which keys are missing or wrong.
         if (!faults_.empty() && root.kind == Node::Kind::nothing) return to_error(faults_);
@@ -119,8 +119,8 @@ public:
         caution_about_own_rows();
         if (faults_.empty()) faults_ = contradictions_written(settings_);
         if (!faults_.empty()) {
-            std::ranges::stable_sort(faults_, {},
-                                     [](const Fault& fault) { return std::pair(fault.at.line == 0, fault.at.line); });
+            std::ranges::stable_sort(
+                faults_, {}, [](const Diagnostic& fault) { return std::pair(fault.at.line == 0, fault.at.line); });
             return to_error(faults_);
         }
         return std::move(settings_);
@@ -353,10 +353,10 @@ private:
         read_keys("token.keys", settings_.token.keys, others_can_read);
         check_current("token", "signs", settings_.token);
         read_keys("seal.keys", settings_.seal.keys, others_can_read);
-        if (settings_.seal.keys.contains(std::string(seal::no_key)))
+        if (settings_.seal.keys.contains(std::string(payload::no_key)))
             blame(first_place("seal.keys.none"), "seal.keys.none",
                   {"is the word for no key", "give the key another id"});
-        if (settings_.seal.current != seal::no_key)
+        if (settings_.seal.current != payload::no_key)
             check_current("seal", "seals", settings_.seal);
         else if (settings_.seal.required)
             blame(place("seal.required"), "seal.required",
@@ -426,7 +426,7 @@ private:
         faults_.push_back({std::move(at), path + ": " + complaint.what, std::move(complaint.hint)});
     }
     void warn(Location at, std::string what, std::string hint) {
-        settings_.warnings.push_back(Fault{std::move(at), std::move(what), std::move(hint)}.text());
+        settings_.warnings.push_back(Diagnostic{std::move(at), std::move(what), std::move(hint)}.text());
     }
 
     const LoadOptions& options_;
@@ -435,7 +435,7 @@ private:
     std::filesystem::path folder_;
     std::set<std::string> expanded_;  // paths whose value came from a `${NAME}`
     Settings settings_;
-    std::vector<Fault> faults_;
+    std::vector<Diagnostic> faults_;
 };
 
 }  // namespace

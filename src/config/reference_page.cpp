@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/reference_page.hpp"
 
-#include "config/load.hpp"
 #include "config/key_names.hpp"
 #include "config/key_table.hpp"
+#include "config/load.hpp"
 #include "telemetry/messages.hpp"
 #include "telemetry/metrics.hpp"
 
@@ -200,7 +200,7 @@ void messages(std::string& out) {
     out +=
         "## Messages\n\nIds for `messages.overrides`, and the texts of the catalogue.\n\n| id | en | zh |\n| --- | --- "
         "| --- |\n";
-    for (const auto& row : observe::message_table()) {
+    for (const auto& row : telemetry::message_table()) {
         out += "| `" + std::string(row.id) + "` | " + std::string(row.en) + " | " + std::string(row.zh) + " |\n";
     }
 }
@@ -233,7 +233,7 @@ std::string metrics_page() {
         "Prometheus text format. All labels are bounded: operations, data sources and fixed words. Every counter of an "
         "operation is there with 0 from "
         "the first scrape.\n\n| metric | type | labels | |\n| --- | --- | --- | --- |\n";
-    for (const auto& row : observe::metric_table()) {
+    for (const auto& row : telemetry::metric_table()) {
         out += "| `" + std::string(row.name) + "` | " + std::string(row.type) + " | " + std::string(row.labels) +
                " | " + std::string(row.help) + " |\n";
     }

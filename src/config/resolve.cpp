@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/value_checks.hpp"
 #include "config/cross_checks.hpp"
 #include "config/diagnostics.hpp"
-#include "config/settings.hpp"
 #include "config/key_table.hpp"
+#include "config/settings.hpp"
+#include "config/value_checks.hpp"
 
 #include <algorithm>
 #include <array>
@@ -81,7 +81,7 @@ public:
 
     // What is written about this operation and contradicts itself; values that code may still replace are left for
     // `run`.
-    std::vector<Fault> check_written() {
+    std::vector<Diagnostic> check_written() {
         apply_profile();
         apply_own();
         const Checked checked{settings_, op_, [this](std::string_view key) { return layer(key); }, false};
@@ -210,7 +210,7 @@ private:
     OperationSettings op_;
     Settings unused_;
     std::map<std::string, Layer, std::less<>> layers_;
-    std::vector<Fault> faults_;
+    std::vector<Diagnostic> faults_;
 };
 
 }  // namespace
@@ -252,8 +252,8 @@ Location place_of(const Settings& settings, std::string_view operation, std::str
     return general != settings.where.end() ? general->second : place_in_code(operation);
 }
 
-std::vector<Fault> contradictions_written(const Settings& settings) {
-    std::vector<Fault> faults;
+std::vector<Diagnostic> contradictions_written(const Settings& settings) {
+    std::vector<Diagnostic> faults;
     const auto layer = [&](std::string_view key) {
         return settings.where.contains(key) ? Layer::general : Layer::built_in;
     };
@@ -282,8 +282,8 @@ TokenKeys token_keys(const TokenSettings& token) {
     return keys;
 }
 
-std::vector<seal::RingKey> seal_keys(const SealSettings& seal) {
-    std::vector<seal::RingKey> keys;
+std::vector<payload::RingKey> seal_keys(const SealSettings& seal) {
+    std::vector<payload::RingKey> keys;
     for (const auto& [id, secret] : seal.keys) keys.push_back({.id = id, .secret = secret.secret});
     return keys;
 }

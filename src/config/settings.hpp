@@ -3,8 +3,8 @@
 
 #include "nebis/policy.hpp"
 #include "nebis/token.hpp"
-#include "telemetry/messages.hpp"
 #include "payload/key_ring.hpp"
+#include "telemetry/messages.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -238,7 +238,7 @@ struct LogSettings {
 };
 
 struct MessageSettings {
-    observe::Language language = observe::Language::en;
+    telemetry::Language language = telemetry::Language::en;
     std::map<std::string, std::string> overrides;  ///< by message id, see observe/messages.hpp
 };
 
@@ -272,7 +272,7 @@ struct Settings {
 TokenKeys token_keys(const TokenSettings& token);
 
 /// The keys that seal, as KeyRing::make takes them.
-std::vector<seal::RingKey> seal_keys(const SealSettings& seal);
+std::vector<payload::RingKey> seal_keys(const SealSettings& seal);
 
 /// Where an operation's value of this key was written: for the operation itself, else for all; a value of code has the
 /// operation for its source.

@@ -29,7 +29,7 @@ std::string_view unit_of(Kind kind) {
 
 std::string range_text(const Row& row) { return std::to_string(row.min) + " to " + std::to_string(row.max); }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
     constexpr std::size_t shown = 80;  // an error line stays a line
     return "'" + std::string(text.substr(0, shown)) + (text.size() > shown ? "…'" : "'");
 }
@@ -48,16 +48,16 @@ std::optional<Complaint> read_number(const Row& row, std::string_view text, std:
         if (row.kind == Kind::hours) hint += ", or whole hours with a unit, such as 36h or 7d";
         if (row.path.ends_with("-millis")) hint += ", or a duration such as 800ms, 10s, 5m, 2h or 7d";
         if (row.kind == Kind::bytes) hint += ", or a size such as 64KiB or 1MiB";
-        return Complaint{quoted(text) + " is no whole number", hint};
+        return Complaint{in_quotes(text) + " is no whole number", hint};
     }
     if (digits.size() > 1 && digits[0] == '0') {
-        return Complaint{quoted(text) + " begins with 0, which some readers take for octal",
+        return Complaint{in_quotes(text) + " begins with 0, which some readers take for octal",
                          "write it without leading zeros"};
     }
     const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
     if (fault == std::errc::result_out_of_range || number < row.min || number > row.max) {
         const bool low = text.starts_with("-") || (fault == std::errc{} && number < row.min);
-        return Complaint{quoted(text) + (low ? " is too low" : " is too high"), must_be(row)};
+        return Complaint{in_quotes(text) + (low ? " is too low" : " is too high"), must_be(row)};
     }
     return std::nullopt;
 }
@@ -79,7 +79,7 @@ std::optional<Complaint> check_text(const Row& row, std::string_view text) {
     }
     if (row.check && !(text.empty() && row.min == 0)) {
         if (auto complaint = row.check(text)) {
-            if (row.kind != Kind::secret) complaint->what = quoted(text) + " " + complaint->what;
+            if (row.kind != Kind::secret) complaint->what = in_quotes(text) + " " + complaint->what;
             return complaint;
         }
     }
@@ -179,7 +179,7 @@ std::optional<Complaint> check_shape(const Row& row, const Value& value) {
     }
     for (auto item = value.items.begin(); item != value.items.end(); ++item) {
         if (std::find(value.items.begin(), item, *item) != item)
-            return Complaint{quoted(*item) + " stands twice in the list", "drop one"};
+            return Complaint{in_quotes(*item) + " stands twice in the list", "drop one"};
     }
     return std::nullopt;
 }
@@ -194,13 +194,13 @@ std::optional<Complaint> assign(const Row& row, Target target, const Value& valu
             if (auto complaint = read_number(row, item, number)) return complaint;
         } else if (row.kind == Kind::flag) {
             if (item != "true" && item != "false")
-                return Complaint{quoted(item) + " is neither true nor false", "write true or false"};
+                return Complaint{in_quotes(item) + " is neither true nor false", "write true or false"};
         } else if (row.kind == Kind::choice) {
             if (std::ranges::find(row.choices, item) == row.choices.end()) {
                 auto hint = "one of: " + type_text(row);
                 if (const auto near = nearest(item, row.choices))
                     hint = "did you mean '" + std::string(*near) + "'? " + hint;
-                return Complaint{quoted(item) + " is not known here", hint};
+                return Complaint{in_quotes(item) + " is not known here", hint};
             }
         } else if (auto complaint = check_text(row, item)) {
             return complaint;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/identify.hpp"
 #include "identify/expression/key_expression.hpp"
+#include "identify/identify.hpp"
 
 #include <optional>
 #include <string>

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/identify.hpp"
 
+#include "base/ascii.hpp"
+#include "base/big_endian.hpp"
 #include "base/digest.hpp"
-#include "identify/identifier_state.hpp"
+#include "identify/body/json_pointer.hpp"
 #include "identify/expression/key_expression.hpp"
 #include "identify/expression/key_parts.hpp"
 #include "identify/expression/key_rule_lint.hpp"
-#include "base/big_endian.hpp"
-#include "identify/body/json_pointer.hpp"
+#include "identify/identifier_state.hpp"
 #include "identify/key_header.hpp"
-#include "base/ascii.hpp"
 #include "identify/trace_id.hpp"
 
 #include <algorithm>
@@ -35,7 +35,7 @@ Error no_key(std::string message) {
 
 bool is_operation(std::string_view name) noexcept {
     return !name.empty() && name.size() <= 64 && std::all_of(name.begin(), name.end(), [](char c) {
-        return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') ||
+        return (base::lower(c) >= 'a' && base::lower(c) <= 'z') || (c >= '0' && c <= '9') ||
                std::string_view("._:/{} -").find(c) != std::string_view::npos;
     });
 }
@@ -167,7 +167,7 @@ Result<void> Identifier::State::check_caller(const Request& request) const {
     if (rules.scope == Scope::caller && request.principal.empty()) {
         if (!rules.scope_header.empty()) {
             const auto header = request.header(rules.scope_header);
-            if (!header || (*header != nullptr && !trim(**header).empty())) return {};
+            if (!header || (*header != nullptr && !base::trim(**header).empty())) return {};
         }
         return Error(ErrorKind::rejected_input, "the request has no verified caller").with_code("caller-missing");
     }
@@ -185,7 +185,7 @@ Result<std::string> Identifier::State::trace_id(const Request& request, std::str
         // The unprintable first byte makes the trace id a hash, so that the credential is never stored, and keeps the
         // value apart from real principals.
         if (*header != nullptr)
-            return make_trace_id(tenant, std::string(1, '\x01').append(trim(**header)), rules.operation, key);
+            return make_trace_id(tenant, std::string(1, '\x01').append(base::trim(**header)), rules.operation, key);
     }
     const std::string_view principal =
         rules.scope == Scope::caller ? std::string_view(request.principal) : std::string_view();
@@ -215,7 +215,7 @@ Result<std::string> Identifier::State::from_token(const Request& request, Body& 
     if (!header) return std::move(header).error();
     std::string token;
     if (*header != nullptr) {
-        token = trim(**header);
+        token = base::trim(**header);
         if (token.empty())
             return Error(ErrorKind::rejected_input, "the one-time token is empty").with_code("token-unknown");
     } else if (rules.key.kind() == Kind::token && !paths.empty() && body.kind() != BodyKind::empty) {
@@ -242,7 +242,7 @@ Result<std::string> Identifier::State::from_generator(const Request& request) co
     try {
         auto key = rules.generator->generate(request);
         if (!key) return key;
-        if (trim(*key).empty()) return no_key("the key generator made a blank key");
+        if (base::trim(*key).empty()) return no_key("the key generator made a blank key");
         if (key->size() > max_key_bytes) {
             return Error(ErrorKind::rejected_input, "the key generator made too long a key").with_code("key-invalid");
         }
@@ -303,7 +303,7 @@ Result<std::string> Identification::all_parameters() {
     if (request_.partial_arguments) return partial_arguments_error();
     auto made = canonical(key_scheme_);
     if (!made) return std::move(made).error();
-    return made->parameters > 0 ? to_hex(made->hash.digest) : std::string();
+    return made->parameters > 0 ? base::to_hex(made->hash.digest) : std::string();
 }
 
 Result<Identity> Identification::key() {
@@ -337,7 +337,7 @@ Result<RequestHash> Identification::hash() {
     return made->hash;
 }
 
-Digest Identification::verbatim() const { return verbatim_digest(request_, body_.kind(), state_.hash_options); }
+base::Digest Identification::verbatim() const { return verbatim_digest(request_, body_.kind(), state_.hash_options); }
 
 std::vector<std::string> Identification::look_for_noise(NoiseWatch& watch, const Identity& identity) {
     const bool hashed_key = identity.source == Kind::all_parameters;
@@ -372,23 +372,23 @@ std::string rule_digest(const IdentifyRules& rules) {
     noise.erase(std::unique(noise.begin(), noise.end()), noise.end());
 
     std::string framed;
-    append_framed(framed, "nebis key rule 1");
-    append_framed(framed, "2");  // the key scheme of release 0.1.0, whose digests stay valid
-    append_framed(framed, word(rules.scope));
+    base::append_framed(framed, "nebis key rule 1");
+    base::append_framed(framed, "2");  // the key scheme of release 0.1.0, whose digests stay valid
+    base::append_framed(framed, word(rules.scope));
     const KeyRule key = completed(rules.key);
-    append_framed(framed, word(key.kind()));
-    append_framed(framed, key.text());
-    append_framed(framed, std::to_string(key.fields().size()));
-    for (const std::string& field : key.fields()) append_framed(framed, field);
-    for (const std::string& pointer : noise) append_framed(framed, pointer);
-    if (rules.limits.raw_bodies) append_framed(framed, "raw bodies");
+    base::append_framed(framed, word(key.kind()));
+    base::append_framed(framed, key.text());
+    base::append_framed(framed, std::to_string(key.fields().size()));
+    for (const std::string& field : key.fields()) base::append_framed(framed, field);
+    for (const std::string& pointer : noise) base::append_framed(framed, pointer);
+    if (rules.limits.raw_bodies) base::append_framed(framed, "raw bodies");
     std::vector<std::string> headers;
     for (const std::string& name : rules.hash_headers) headers.push_back("hash header " + name);
     if (!rules.scope_header.empty()) headers.push_back("scope header " + rules.scope_header);
-    for (std::string& header : headers) std::ranges::transform(header, header.begin(), lower);
+    for (std::string& header : headers) std::ranges::transform(header, header.begin(), base::lower);
     std::ranges::sort(headers);
-    for (const std::string& header : headers) append_framed(framed, header);
-    return to_hex(sha256(framed));
+    for (const std::string& header : headers) base::append_framed(framed, header);
+    return base::to_hex(base::sha256(framed));
 }
 
 std::vector<std::string> Identifier::warnings() const {
@@ -405,7 +405,8 @@ const IdentifyRules& Identifier::rules() const noexcept { return state_->rules; 
 std::string request_id_for(const Request& request, const Identity& identity) {
     constexpr std::size_t longest = 128;
     const std::string& given = request.request_id;
-    const bool sane = !given.empty() && given.size() <= longest && is_printable(given) && given.find(' ') == given.npos;
+    const bool sane =
+        !given.empty() && given.size() <= longest && base::is_printable(given) && given.find(' ') == given.npos;
     if (sane) return given;
     if (!identity.keyed) return {};
     // A name for traces, not a secret and never identity: two lanes of multiply and fold do, and cost a small part of a
@@ -419,16 +420,16 @@ std::string request_id_for(const Request& request, const Identity& identity) {
         }
     };
     std::string_view rest = identity.trace_id;
-    for (; rest.size() >= 8; rest.remove_prefix(8)) mix(load_big_endian<std::uint64_t>(rest.data()));
+    for (; rest.size() >= 8; rest.remove_prefix(8)) mix(base::load_big_endian<std::uint64_t>(rest.data()));
     if (!rest.empty()) {
         char bytes[8] = {};
         std::memcpy(bytes, rest.data(), rest.size());
-        mix(load_big_endian<std::uint64_t>(bytes));
+        mix(base::load_big_endian<std::uint64_t>(bytes));
     }
     std::array<unsigned char, 16> name{};
     for (std::size_t i = 0; i < name.size(); ++i)
         name[i] = static_cast<unsigned char>(lanes[i / 8] >> (8 * (7 - i % 8)));
-    return to_hex(name);
+    return base::to_hex(name);
 }
 
 std::optional<UnknownRoot> check_roots(const Identifier& identifier, const std::vector<std::string>* arguments) {

@@ -132,7 +132,7 @@ public:
     /// That of `hash`.
     std::uint8_t scheme() const noexcept;
     /// See `verbatim_digest`.
-    Digest verbatim() const;
+    base::Digest verbatim() const;
 
     /// After `key`: the other keys that release 0.1.0, or this one with the previous noise, gives this request. Empty
     /// for most requests. They have no hash.

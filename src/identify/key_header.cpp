@@ -41,15 +41,15 @@ bool take_string(std::string_view& rest, std::string& out) {
 bool is_unquoted_item(std::string_view text) {
     const auto made_of = [](std::string_view part, std::string_view symbols) {
         return std::ranges::all_of(
-            part, [&](char c) { return is_alpha(c) || is_digit(c) || symbols.find(c) != symbols.npos; });
+            part, [&](char c) { return base::is_alpha(c) || base::is_digit(c) || symbols.find(c) != symbols.npos; });
     };
     const auto digits = [](std::string_view part, std::size_t most) {
-        return !part.empty() && part.size() <= most && std::ranges::all_of(part, is_digit);
+        return !part.empty() && part.size() <= most && std::ranges::all_of(part, base::is_digit);
     };
     if (text.starts_with('?')) return text == "?0" || text == "?1";
     if (text.starts_with(':'))
         return text.size() > 1 && text.ends_with(':') && made_of(text.substr(1, text.size() - 2), "+/=");
-    if (is_alpha(text.front()) || text.front() == '*') return made_of(text, "!#$%&'*+-.^_`|~:/");
+    if (base::is_alpha(text.front()) || text.front() == '*') return made_of(text, "!#$%&'*+-.^_`|~:/");
     const bool date = text.starts_with('@');
     if (date) text.remove_prefix(1);
     if (text.starts_with('-')) text.remove_prefix(1);
@@ -64,10 +64,11 @@ bool are_parameters(std::string_view rest, bool strict) {
         if (rest.front() != ';') return false;
         rest.remove_prefix(1);
         while (rest.starts_with(' ')) rest.remove_prefix(1);
-        if (rest.empty() || !((is_alpha(rest.front()) && rest.front() == lower(rest.front())) || rest.front() == '*'))
+        if (rest.empty() ||
+            !((base::is_alpha(rest.front()) && rest.front() == base::lower(rest.front())) || rest.front() == '*'))
             return false;
         const auto in_name = [](char c) {
-            return (is_alpha(c) && c == lower(c)) || is_digit(c) ||
+            return (base::is_alpha(c) && c == base::lower(c)) || base::is_digit(c) ||
                    std::string_view("_-.*").find(c) != std::string_view::npos;
         };
         rest.remove_prefix(
@@ -113,10 +114,10 @@ Result<std::string> parse_bare(std::string_view value, bool strict) {
 Result<std::string> parse_key_field(std::string_view value, bool strict, KeyLength length) {
     value = trim_field(value);
     if (value.empty()) return bad_key("is empty");
-    if (!is_printable(value)) return bad_key("has a character outside printable ASCII");
+    if (!base::is_printable(value)) return bad_key("has a character outside printable ASCII");
     auto key = value.front() == '"' ? parse_quoted(value, strict) : parse_bare(value, strict);
     if (!key) return key;
-    if (trim(*key).empty()) return bad_key("is blank");
+    if (base::trim(*key).empty()) return bad_key("is blank");
     if (key->size() < length.min) return bad_key("has fewer than " + std::to_string(length.min) + " characters");
     if (key->size() > length.max) return bad_key("has more than " + std::to_string(length.max) + " characters");
     return key;

@@ -20,7 +20,7 @@ bool looks_like_noise(std::string_view name) {
     std::size_t size = 0;
     if (name.size() > letters.size()) return false;
     for (const char c : name)
-        if (c != '_' && c != '-') letters[size++] = lower(c);
+        if (c != '_' && c != '-') letters[size++] = base::lower(c);
     return std::ranges::find(names, std::string_view(letters.data(), size)) != names.end();
 }
 
@@ -33,8 +33,8 @@ public:
 
     void add_query(std::string_view query) {
         while (!query.empty()) {
-            std::string_view value = next_piece(query, '&');
-            const std::string_view name = next_piece(value, '=');
+            std::string_view value = base::next_piece(query, '&');
+            const std::string_view name = base::next_piece(value, '=');
             if (noise_.drops_query_parameter(name)) continue;
             add(name);
             if (looks_like_noise(name))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/request.hpp"
 
+#include "base/ascii.hpp"
 #include "identify/body/body.hpp"
 #include "identify/body/json_pointer.hpp"
-#include "base/ascii.hpp"
 
 #include <limits>
 
@@ -12,7 +12,7 @@ namespace nebis {
 Result<const std::string*> Request::header(std::string_view name) const {
     const std::string* found = nullptr;
     for (const Header& header : headers) {
-        if (!identify::equal_ignoring_case(header.name, name)) continue;
+        if (!base::equal_ignoring_case(header.name, name)) continue;
         if (found != nullptr) {
             return Error(ErrorKind::rejected_input, "the header " + std::string(name) + " is there more than once")
                 .with_code("key-invalid");

@@ -5,8 +5,8 @@
 // forged one, and keyed so that nobody reads the caller out of it.
 #include "nebis/token.hpp"
 
-#include "base/digest.hpp"
 #include "base/ascii.hpp"
+#include "base/digest.hpp"
 
 #include <algorithm>
 #include <array>
@@ -21,7 +21,7 @@ constexpr char format_version = 1;
 constexpr std::size_t expiry_size = 8;
 constexpr std::size_t id_size = 16;
 constexpr std::size_t binding_size = 16;
-constexpr std::size_t mac_size = std::tuple_size_v<Digest>;
+constexpr std::size_t mac_size = std::tuple_size_v<base::Digest>;
 constexpr std::size_t max_key_id = 16;
 constexpr std::size_t min_secret = 32;
 constexpr std::size_t max_token_text = 256;
@@ -35,16 +35,16 @@ Error bad_keys(std::string message, std::string hint = {}) {
 
 bool is_key_id(std::string_view id) noexcept {
     return !id.empty() && id.size() <= max_key_id && std::all_of(id.begin(), id.end(), [](char c) {
-        return (lower(c) >= 'a' && lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
+        return (base::lower(c) >= 'a' && base::lower(c) <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '-';
     });
 }
 
 /// A label in front keeps the two uses of one secret apart.
 std::string keyed_hash(const TokenKey& key, std::string_view use, std::initializer_list<std::string_view> parts) {
     std::string framed;
-    append_framed(framed, use);
-    for (const std::string_view part : parts) append_framed(framed, part);
-    return std::string(as_text(hmac_sha256(key.secret, framed)));
+    base::append_framed(framed, use);
+    for (const std::string_view part : parts) base::append_framed(framed, part);
+    return std::string(base::as_text(base::hmac_sha256(key.secret, framed)));
 }
 
 std::string binding(const TokenKey& key, std::string_view operation, std::string_view principal,
@@ -103,7 +103,7 @@ Result<std::shared_ptr<const TokenService>> TokenService::make(TokenKeys keys, O
     }
     if (options.lifetime < std::chrono::seconds(1)) return bad_keys("the lifetime is under one second");
     if (!options.now) options.now = Clock::now;
-    if (!options.fill_random) options.fill_random = identify::fill_random;
+    if (!options.fill_random) options.fill_random = base::fill_random;
     std::shared_ptr<const TokenService> service(new TokenService(std::move(keys), std::move(options)));
     if (service->find(service->keys_.current) == nullptr) return bad_keys("the current key id names none of the keys");
     return service;
@@ -125,31 +125,31 @@ Result<std::string> TokenService::create(std::string_view operation, std::string
     std::string bytes{format_version, static_cast<char>(key.id.size())};
     bytes += key.id;
     for (int shift = 56; shift >= 0; shift -= 8) bytes.push_back(static_cast<char>(expiry >> shift));
-    bytes += as_text(id);
+    bytes += base::as_text(id);
     bytes += binding(key, operation, principal, tenant);
     bytes += signature(key, bytes);
-    return to_base64url(bytes);
+    return base::to_base64url(bytes);
 }
 
 Result<std::string> TokenService::verify(std::string_view token, std::string_view operation, std::string_view principal,
                                          std::string_view tenant) const {
     std::string bytes;
     Parsed parsed;
-    if (token.size() > max_token_text || !from_base64url(token, bytes) || !parse(bytes, parsed)) {
+    if (token.size() > max_token_text || !base::from_base64url(token, bytes) || !parse(bytes, parsed)) {
         return token_error("token-unknown", "this is no one-time token of ours");
     }
     const TokenKey* key = find(parsed.key_id);
     if (key == nullptr)
         return token_error("token-unknown", "the one-time token was signed with a key that is not in use");
-    if (!constant_time_equal(parsed.mac, signature(*key, parsed.signed_part))) {
+    if (!base::constant_time_equal(parsed.mac, signature(*key, parsed.signed_part))) {
         return token_error("token-forged", "the one-time token's signature doesn't fit");
     }
-    if (!constant_time_equal(parsed.binding, binding(*key, operation, principal, tenant))) {
+    if (!base::constant_time_equal(parsed.binding, binding(*key, operation, principal, tenant))) {
         return token_error("token-foreign", "the one-time token was made for another operation or another caller");
     }
     if (to_millis(options_.now()) >= parsed.expiry)
         return token_error("token-expired", "the one-time token has expired");
-    return to_base64url(parsed.id);
+    return base::to_base64url(parsed.id);
 }
 
 Result<void> TokenService::check_retention(std::chrono::milliseconds retention) const {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/trace_id.hpp"
 
-#include "base/digest.hpp"
 #include "base/ascii.hpp"
+#include "base/digest.hpp"
 
 namespace nebis::identify {
 namespace {
@@ -12,7 +12,7 @@ constexpr char separator = '|';
 bool is_clean(std::string_view text) noexcept {
     // A blank at the end is where databases and people stop looking.
     if (text.starts_with(' ') || text.ends_with(' ')) return false;
-    return is_printable(text);
+    return base::is_printable(text);
 }
 
 bool is_clean_part(std::string_view text) noexcept { return is_clean(text) && text.find(separator) == text.npos; }
@@ -31,8 +31,8 @@ std::string make_trace_id(std::string_view tenant, std::string_view principal, s
         return id;
     }
     std::string framed;
-    for (const std::string_view part : {tenant, principal, operation, key}) append_framed(framed, part);
-    return std::string(hashed_tag) + to_hex(sha256(framed));
+    for (const std::string_view part : {tenant, principal, operation, key}) base::append_framed(framed, part);
+    return std::string(hashed_tag) + base::to_hex(base::sha256(framed));
 }
 
 }  // namespace nebis::identify

@@ -9,7 +9,7 @@
 #include <limits>
 #include <memory>
 
-namespace nebis::seal {
+namespace nebis::payload {
 namespace {
 
 struct Free {
@@ -95,4 +95,4 @@ bool aead_open(const AeadKey& key, std::string_view nonce, std::string_view boun
     return good;
 }
 
-}  // namespace nebis::seal
+}  // namespace nebis::payload

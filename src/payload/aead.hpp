@@ -7,7 +7,7 @@
 #include <string_view>
 
 /// AES-256-GCM. OpenSSL stays behind this header. **Threads**: safe.
-namespace nebis::seal {
+namespace nebis::payload {
 
 constexpr std::size_t nonce_bytes = 12;
 constexpr std::size_t tag_bytes = 16;
@@ -22,4 +22,4 @@ bool aead_seal(const AeadKey& key, std::string_view nonce, std::string_view boun
 bool aead_open(const AeadKey& key, std::string_view nonce, std::string_view bound, std::string_view sealed,
                std::string& out);
 
-}  // namespace nebis::seal
+}  // namespace nebis::payload

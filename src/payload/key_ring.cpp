@@ -16,7 +16,7 @@
 // The key of one snapshot is HMAC-SHA-256(secret, "nebis seal 2" | salt): with a random nonce alone, one key could seal
 // 2^32 snapshots before two nonces may meet, a matter of days for a busy fleet. All bytes before the ciphertext are
 // bound along with what the caller binds.
-namespace nebis::seal {
+namespace nebis::payload {
 namespace {
 
 constexpr std::string_view magic("\xE7\x02");
@@ -52,7 +52,7 @@ bool parse(std::string_view sealed, Head& head) noexcept {
 class MessageKey {
 public:
     MessageKey(const RingKey& key, std::string_view salt)
-        : bytes_(identify::hmac_sha256(key.secret, std::string(purpose).append(salt))) {}
+        : bytes_(base::hmac_sha256(key.secret, std::string(purpose).append(salt))) {}
     ~MessageKey() { OPENSSL_cleanse(bytes_.data(), bytes_.size()); }
     MessageKey(const MessageKey&) = delete;
     MessageKey& operator=(const MessageKey&) = delete;
@@ -113,14 +113,14 @@ Result<std::string> KeyRing::seal(std::string_view plain, std::string_view bound
     const RingKey* const key = find(current_);
     if (!key) return Error(ErrorKind::misconfigured, "there is no key to seal snapshots with");
     std::array<unsigned char, salt_bytes + nonce_bytes> chance{};
-    if (!identify::fill_random(chance))
+    if (!base::fill_random(chance))
         return Error(ErrorKind::unavailable, "the random generator gives nothing now, so no snapshot can be sealed");
     std::string out(magic);
     out.reserve(magic.size() + 1 + key->id.size() + chance.size() + plain.size() + tag_bytes);
     out.push_back(static_cast<char>(key->id.size()));
-    out.append(key->id).append(identify::as_text(chance));
-    const std::string_view salt = identify::as_text(std::span(chance).first<salt_bytes>());
-    const std::string_view nonce = identify::as_text(std::span(chance).last<nonce_bytes>());
+    out.append(key->id).append(base::as_text(chance));
+    const std::string_view salt = base::as_text(std::span(chance).first<salt_bytes>());
+    const std::string_view nonce = base::as_text(std::span(chance).last<nonce_bytes>());
     if (!aead_seal(MessageKey(*key, salt).get(), nonce, all_bound(out, bound), plain, out))
         return Error(ErrorKind::unavailable, "OpenSSL could not seal a snapshot");
     return out;
@@ -155,4 +155,4 @@ std::string_view key_id_of(std::string_view sealed) noexcept {
     return parse(sealed, head) ? head.id : std::string_view();
 }
 
-}  // namespace nebis::seal
+}  // namespace nebis::payload

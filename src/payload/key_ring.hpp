@@ -9,7 +9,7 @@
 #include <vector>
 
 /// Bodies sealed for rest: in rows, in caches, wherever others may read or write them.
-namespace nebis::seal {
+namespace nebis::payload {
 
 /// One secret and the name that sealed bytes carry.
 struct RingKey {
@@ -56,4 +56,4 @@ bool is_sealed(std::string_view bytes) noexcept;
 /// The id of the key that sealed these bytes; empty when they are no sealed ones.
 std::string_view key_id_of(std::string_view sealed) noexcept;
 
-}  // namespace nebis::seal
+}  // namespace nebis::payload

@@ -4,7 +4,7 @@
 #include "identify/body/json_tape.hpp"
 #include "nebis/codec.hpp"
 
-namespace nebis::runtime {
+namespace nebis::payload {
 namespace {
 
 using identify::JsonKind;
@@ -12,9 +12,9 @@ using identify::JsonNode;
 using identify::NoiseFilter;
 
 /// Writes the values of a tape; as deep as the tape allows.
-class Writer {
+class RedactingWriter {
 public:
-    Writer(const identify::JsonTape& tape, const NoiseFilter& paths) : tape_(tape), paths_(paths) {}
+    RedactingWriter(const identify::JsonTape& tape, const NoiseFilter& paths) : tape_(tape), paths_(paths) {}
 
     void value(std::uint32_t at, NoiseFilter::Candidates candidates, std::size_t depth) {
         const JsonNode& node = tape_[at];
@@ -64,9 +64,9 @@ std::optional<std::string> redacted_json(std::string_view body, const NoiseFilte
     limits.max_bytes = max_bytes;
     const identify::TapeLease tape;
     if (!tape->parse_json(body, limits)) return std::nullopt;
-    Writer writer(*tape, paths);
+    RedactingWriter writer(*tape, paths);
     writer.value(0, paths.root(), 0);
     return writer.take();
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

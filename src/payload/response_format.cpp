@@ -16,10 +16,10 @@
 // Format 2: sealed, see seal/key_ring.cpp; what is sealed is format 1.
 // Format 254: 0xE7 254 | body. What SQL can make of a table that kept bodies alone, when it is taken over; it has
 // no checksum, and neither status nor headers were kept: 200 and JSON, as the component that wrote them answered.
-namespace nebis::runtime {
+namespace nebis::payload {
 namespace {
 
-constexpr unsigned char magic = 0xE7;
+constexpr unsigned char format_magic = 0xE7;
 constexpr unsigned char format = 1;
 constexpr std::string_view bare_body("\xE7\xFE");  // no single bit turns a checked format into it
 constexpr unsigned char tombstone_flag = 1;
@@ -123,13 +123,13 @@ Error damaged(const char* what) {
 }  // namespace
 
 std::string encode_response(const Response& response) {
-    if (response.status == sealed_status && seal::is_sealed(response.body)) return response.body;
+    if (response.status == sealed_status && is_sealed(response.body)) return response.body;
     std::size_t room = 3 + 3 * Writer::longest + response.body.size() + checksum_bytes;
     for (const Header& header : response.headers)
         room += 2 * Writer::longest + header.name.size() + header.value.size();
     std::string out(room, '\0');
     Writer writer(out.data());
-    writer.byte(magic);
+    writer.byte(format_magic);
     writer.byte(format);
     writer.byte(response.tombstone ? tombstone_flag : 0);
     const std::int64_t status = response.status;
@@ -151,8 +151,8 @@ std::string bare_response(std::string_view body) { return std::string(bare_body)
 Result<Response> decode_response(std::string_view blob) {
     if (blob.starts_with(bare_body))
         return Response{200, {{"Content-Type", "application/json"}}, std::string(blob.substr(bare_body.size())), false};
-    if (seal::is_sealed(blob)) return Response{sealed_status, {}, std::string(blob), false};
-    if (blob.size() < 3 + checksum_bytes || static_cast<unsigned char>(blob[0]) != magic)
+    if (is_sealed(blob)) return Response{sealed_status, {}, std::string(blob), false};
+    if (blob.size() < 3 + checksum_bytes || static_cast<unsigned char>(blob[0]) != format_magic)
         return damaged("not a response snapshot");
     if (static_cast<unsigned char>(blob[1]) != format) return damaged("format of another version");
     const std::string_view content = blob.substr(0, blob.size() - checksum_bytes);
@@ -183,4 +183,4 @@ Result<Response> decode_response(std::string_view blob) {
     return response;
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

@@ -6,7 +6,7 @@
 #include <cstddef>
 
 /// Which responses are small enough for their record.
-namespace nebis::runtime {
+namespace nebis::payload {
 
 /// The most that the stored format and a seal add to a response, and to each of its headers.
 inline constexpr std::size_t response_overhead = 128;
@@ -35,4 +35,4 @@ inline bool fits_store(const Response& response, std::size_t store_limit) noexce
     return response_bytes(response) + response.headers.size() * header_overhead <= largest_body(store_limit);
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

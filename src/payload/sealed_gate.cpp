@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-namespace nebis::runtime {
+namespace nebis::payload {
 namespace {
 
 class SealedGateSession final : public GateSession {
 public:
-    SealedGateSession(std::unique_ptr<GateSession> inner, std::shared_ptr<const Sealing> sealing)
+    SealedGateSession(std::unique_ptr<GateSession> inner, std::shared_ptr<const Sealer> sealing)
         : inner_(std::move(inner)), sealing_(std::move(sealing)) {}
 
     void enter(std::span<const EnterRequest> in, std::span<Result<EnterOutcome>> out, Deadline deadline) override {
@@ -54,7 +54,7 @@ private:
 
     void enter_without_result(std::span<const EnterRequest> in, std::span<Result<EnterOutcome>> out,
                               Deadline deadline) {
-        NEBIS_MARK("the gate's result doesn't open");
+        NEBIS_COVER("the gate's result doesn't open");
         const auto foreign = [] {
             return Error(ErrorKind::unavailable, "the lock service keeps a result that doesn't open");
         };
@@ -70,12 +70,12 @@ private:
     }
 
     const std::unique_ptr<GateSession> inner_;
-    const std::shared_ptr<const Sealing> sealing_;
+    const std::shared_ptr<const Sealer> sealing_;
 };
 
 class SealedGate final : public Gate {
 public:
-    SealedGate(std::shared_ptr<Gate> inner, std::shared_ptr<const Sealing> sealing)
+    SealedGate(std::shared_ptr<Gate> inner, std::shared_ptr<const Sealer> sealing)
         : inner_(std::move(inner)), sealing_(std::move(sealing)) {}
 
     std::string_view name() const noexcept override { return inner_->name(); }
@@ -89,14 +89,14 @@ public:
 
 private:
     const std::shared_ptr<Gate> inner_;
-    const std::shared_ptr<const Sealing> sealing_;
+    const std::shared_ptr<const Sealer> sealing_;
 };
 
 }  // namespace
 
-std::shared_ptr<Gate> sealed(std::shared_ptr<Gate> gate, std::shared_ptr<const Sealing> sealing) {
+std::shared_ptr<Gate> sealed(std::shared_ptr<Gate> gate, std::shared_ptr<const Sealer> sealing) {
     if (gate->traits().in_process) return gate;
     return std::make_shared<SealedGate>(std::move(gate), std::move(sealing));
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace nebis::runtime {
+namespace nebis::payload {
 namespace {
 
 /// The requests as the driver gets them, and the sealed bodies they point at. Most calls seal nothing, and then it
@@ -31,7 +31,7 @@ void fill(std::span<Result<Outcome>> out, const Error& error) {
 
 class SealedSession final : public StoreSession, public BacklogCensus {
 public:
-    SealedSession(std::unique_ptr<StoreSession> inner, std::shared_ptr<const Sealing> sealing)
+    SealedSession(std::unique_ptr<StoreSession> inner, std::shared_ptr<const Sealer> sealing)
         : inner_(std::move(inner)), sealing_(std::move(sealing)) {}
 
     void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override {
@@ -138,12 +138,12 @@ private:
     }
 
     const std::unique_ptr<StoreSession> inner_;
-    const std::shared_ptr<const Sealing> sealing_;
+    const std::shared_ptr<const Sealer> sealing_;
 };
 
 class SealedStore final : public Store {
 public:
-    SealedStore(std::shared_ptr<Store> inner, std::shared_ptr<const Sealing> sealing)
+    SealedStore(std::shared_ptr<Store> inner, std::shared_ptr<const Sealer> sealing)
         : inner_(std::move(inner)), sealing_(std::move(sealing)) {}
 
     const Store& inner() const noexcept { return *inner_; }
@@ -164,12 +164,12 @@ public:
 
 private:
     const std::shared_ptr<Store> inner_;
-    const std::shared_ptr<const Sealing> sealing_;
+    const std::shared_ptr<const Sealer> sealing_;
 };
 
 }  // namespace
 
-std::shared_ptr<Store> sealed(std::shared_ptr<Store> store, std::shared_ptr<const Sealing> sealing) {
+std::shared_ptr<Store> sealed(std::shared_ptr<Store> store, std::shared_ptr<const Sealer> sealing) {
     return std::make_shared<SealedStore>(std::move(store), std::move(sealing));
 }
 
@@ -178,4 +178,4 @@ const Store& without_seals(const Store& store) noexcept {
     return ours ? ours->inner() : store;
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

@@ -2,17 +2,14 @@
 #include "payload/sealer.hpp"
 
 #include "base/digest.hpp"
-#include "runtime/attempt/execution_state.hpp"
-#include "public/refusals.hpp"
-#include "payload/response_size.hpp"
 #include "payload/response_format.hpp"
 
-namespace nebis::runtime {
+namespace nebis::payload {
 namespace {
 
 std::string bound_to(char what, std::string_view trace_id) {
     std::string bound(1, what);
-    identify::append_framed(bound, trace_id);
+    base::append_framed(bound, trace_id);
     return bound;
 }
 
@@ -25,7 +22,7 @@ std::string bound_response(std::string_view trace_id, std::uint64_t version) {
 std::string bound_request(std::string_view trace_id, const RequestHash& hash) {
     std::string bound = bound_to('Q', trace_id);
     bound.push_back(static_cast<char>(hash.scheme));
-    return bound.append(identify::as_text(hash.digest));
+    return bound.append(base::as_text(hash.digest));
 }
 
 Error unsealed(const char* what) {
@@ -37,33 +34,21 @@ Error unsealed(const char* what) {
 }  // namespace
 
 bool is_sealed(const Response& response) noexcept {
-    return response.status == sealed_status && response.headers.empty() && seal::is_sealed(response.body);
+    return response.status == sealed_status && response.headers.empty() && is_sealed(response.body);
 }
 
-Result<Response> sealed_for(const ExecutionState* state, Response response, std::string_view trace_id,
-                            std::uint64_t version) {
-    if (state && state->keeps_no_answer && !(response.body.empty() && response.headers.empty()))
-        response = Response{response.status, {}, {}, true};
-    if (state && !response.tombstone) {
-        if (!state->keeps_no_answer) add_refusal_type(response, state->refusal_type);
-        if (!fits_store(response, state->store_limit)) response = Response{response.status, {}, {}, true};
-    }
-    if (!state || !state->sealing || !state->sealing->on()) return response;
-    return state->sealing->seal(response, trace_id, version);
-}
-
-Result<Response> Sealing::seal(const Response& response, std::string_view trace_id, std::uint64_t version) const {
+Result<Response> Sealer::seal(const Response& response, std::string_view trace_id, std::uint64_t version) const {
     auto sealed = ring_.seal(encode_response(response), bound_response(trace_id, version));
     if (!sealed) return std::move(sealed).error();
     return Response{sealed_status, {}, *std::move(sealed), false};
 }
 
-Result<std::string> Sealing::seal_request(std::string_view body, std::string_view trace_id,
-                                          const RequestHash& hash) const {
+Result<std::string> Sealer::seal_request(std::string_view body, std::string_view trace_id,
+                                         const RequestHash& hash) const {
     return ring_.seal(body, bound_request(trace_id, hash));
 }
 
-Result<void> Sealing::open(Response& response, std::string_view trace_id, std::uint64_t version) const {
+Result<void> Sealer::open(Response& response, std::string_view trace_id, std::uint64_t version) const {
     if (!is_sealed(response)) {
         if (required_) return unsealed("a response");
         return {};
@@ -76,24 +61,24 @@ Result<void> Sealing::open(Response& response, std::string_view trace_id, std::u
     return {};
 }
 
-Result<std::string> Sealing::opened_request(const Record& record) const {
-    if (seal::is_sealed(record.request_body))
+Result<std::string> Sealer::opened_request(const Record& record) const {
+    if (is_sealed(record.request_body))
         return ring_.open(record.request_body, bound_request(record.trace_id, record.request_hash));
     if (required_ && !record.request_body.empty()) return unsealed("a request");
     return record.request_body;
 }
 
-Result<std::string> Sealing::seal_file(std::string_view bytes, std::string_view name) const {
+Result<std::string> Sealer::seal_file(std::string_view bytes, std::string_view name) const {
     return ring_.seal(bytes, bound_to('F', name));
 }
 
-Result<std::string> Sealing::open_file(std::string_view bytes, std::string_view name) const {
-    if (seal::is_sealed(bytes)) return ring_.open(bytes, bound_to('F', name));
+Result<std::string> Sealer::open_file(std::string_view bytes, std::string_view name) const {
+    if (is_sealed(bytes)) return ring_.open(bytes, bound_to('F', name));
     if (required_) return unsealed("a file");
     return std::string(bytes);
 }
 
-Result<void> Sealing::open(Record& record) const {
+Result<void> Sealer::open(Record& record) const {
     auto request = opened_request(record);
     if (!request) return std::move(request).error();
     if (record.response)
@@ -102,7 +87,7 @@ Result<void> Sealing::open(Record& record) const {
     return {};
 }
 
-Result<Record> Sealing::resealed(const Record& open) const {
+Result<Record> Sealer::resealed(const Record& open) const {
     Record sealed = open;
     if (!open.request_body.empty()) {
         auto request = seal_request(open.request_body, open.trace_id, open.request_hash);
@@ -117,11 +102,11 @@ Result<Record> Sealing::resealed(const Record& open) const {
     return sealed;
 }
 
-bool Sealing::outdated(const Record& stored) const {
+bool Sealer::outdated(const Record& stored) const {
     const bool response =
-        stored.response && (!is_sealed(*stored.response) || seal::key_id_of(stored.response->body) != ring_.current());
-    const bool request = !stored.request_body.empty() && seal::key_id_of(stored.request_body) != ring_.current();
+        stored.response && (!is_sealed(*stored.response) || key_id_of(stored.response->body) != ring_.current());
+    const bool request = !stored.request_body.empty() && key_id_of(stored.request_body) != ring_.current();
     return response || request;
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

@@ -8,20 +8,18 @@
 #include <string_view>
 #include <utility>
 
-namespace nebis::runtime {
-
-struct ExecutionState;
+namespace nebis::payload {
 
 /// What goes into stores and caches in place of bodies, and back. A sealed response is bound to its record and that
 /// record's version; a sealed request to its record and the request's hash, because a store decides on the version
 /// while it writes. On its way through a driver a sealed response is a Response too: one that only `open` reads, and
 /// that a driver of an older version takes for damage. **Threads**: safe.
-class Sealing {
+class Sealer {
 public:
     /// Without keys: seals nothing, and refuses what was sealed.
-    Sealing() = default;
+    Sealer() = default;
     /// `required`: what isn't sealed is refused.
-    Sealing(seal::KeyRing ring, bool required) : ring_(std::move(ring)), required_(required) {}
+    Sealer(KeyRing ring, bool required) : ring_(std::move(ring)), required_(required) {}
 
     bool on() const noexcept { return ring_.seals(); }
 
@@ -35,11 +33,11 @@ public:
     /// Both bodies of a row, or none.
     Result<void> open(Record& record) const;
 
-    /// An answer that lies in a file (AnswerFiles), bound to the file's name. **Errors**: as `seal` and `open`.
+    /// An answer that lies in a file (SpillFiles), bound to the file's name. **Errors**: as `seal` and `open`.
     Result<std::string> seal_file(std::string_view bytes, std::string_view name) const;
     Result<std::string> open_file(std::string_view bytes, std::string_view name) const;
     /// As `outdated`.
-    bool outdated_file(std::string_view bytes) const { return seal::key_id_of(bytes) != ring_.current(); }
+    bool outdated_file(std::string_view bytes) const { return key_id_of(bytes) != ring_.current(); }
 
     /// The same record, its open bodies sealed. **Errors**: as KeyRing::seal.
     Result<Record> resealed(const Record& open) const;
@@ -49,20 +47,15 @@ public:
 private:
     Result<std::string> opened_request(const Record& record) const;
 
-    seal::KeyRing ring_;
+    KeyRing ring_;
     bool required_ = false;
 };
 
-/// Whether it is one that only Sealing::open reads.
+/// Whether it is one that only Sealer::open reads.
 bool is_sealed(const Response& response) noexcept;
-/// What a transaction runner writes in place of a response, for the attempt of `state`: sealed if there are keys, a
-/// tombstone where no answer is kept or the store cannot take it. Null: the response itself. **Errors**: as
-/// Sealing::seal.
-Result<Response> sealed_for(const ExecutionState* state, Response response, std::string_view trace_id,
-                            std::uint64_t version);
 /// What is kept of a request body when nothing seals: what looks sealed could never be read again.
 inline std::string_view kept_unsealed(std::string_view body) noexcept {
-    return seal::is_sealed(body) ? std::string_view() : body;
+    return is_sealed(body) ? std::string_view() : body;
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

@@ -2,7 +2,6 @@
 #include "payload/spill_files.hpp"
 
 #include "base/digest.hpp"
-#include "runtime/attempt/execution_state.hpp"
 #include "payload/response_format.hpp"
 
 #include <fcntl.h>
@@ -19,7 +18,7 @@
 #include <system_error>
 #include <utility>
 
-namespace nebis::runtime {
+namespace nebis::payload {
 namespace {
 
 using std::chrono::milliseconds;
@@ -56,7 +55,7 @@ Error damaged() {
 
 std::string hex_of_chance() {
     std::array<unsigned char, chance_bytes> chance{};
-    return identify::fill_random(chance) ? identify::to_hex(chance) : std::string();
+    return base::fill_random(chance) ? base::to_hex(chance) : std::string();
 }
 
 bool is_hex(std::string_view text) {
@@ -64,7 +63,7 @@ bool is_hex(std::string_view text) {
 }
 
 /// "until-chance"; what is still being written has something more behind it.
-std::string name_until(AnswerFiles::Wall until, const std::string& chance) {
+std::string name_until(SpillFiles::Wall until, const std::string& chance) {
     std::array<char, time_digits + 1> digits{};
     const auto millis = std::chrono::duration_cast<milliseconds>(until.time_since_epoch()).count();
     (void)std::snprintf(digits.data(), digits.size(), "%016llx", static_cast<unsigned long long>(millis));
@@ -72,11 +71,11 @@ std::string name_until(AnswerFiles::Wall until, const std::string& chance) {
 }
 
 /// Nothing: not a file of ours.
-std::optional<AnswerFiles::Wall> until_of(std::string_view name) {
+std::optional<SpillFiles::Wall> until_of(std::string_view name) {
     if (name.size() < name_size || name[time_digits] != '-' || !is_hex(name.substr(0, time_digits))) return {};
     std::int64_t millis = 0;
     std::from_chars(name.data(), name.data() + time_digits, millis, 16);
-    return AnswerFiles::Wall(milliseconds(millis));
+    return SpillFiles::Wall(milliseconds(millis));
 }
 
 Result<std::string> bytes_of(const std::string& path, std::size_t longest) {
@@ -109,13 +108,13 @@ int write_all(int file, std::string_view bytes) {
 }  // namespace
 
 /// What a record says about a file.
-struct AnswerFiles::Place {
+struct SpillFiles::Place {
     std::string name;
     std::size_t size = 0;
     std::string digest;  ///< of the answer as it is encoded, before it is sealed
 
     static std::optional<Place> in(const Response& kept) {
-        if (!lies_in_a_file(kept)) return {};
+        if (!is_spilled(kept)) return {};
         const std::string_view text = std::string_view(kept.body).substr(mark.size());
         const std::size_t first = text.find(' '), second = text.find(' ', first + 1);
         if (first != name_size || second == std::string_view::npos) return {};
@@ -129,13 +128,13 @@ struct AnswerFiles::Place {
     std::string text() const { return std::string(mark) + name + " " + std::to_string(size) + " " + digest; }
 };
 
-bool lies_in_a_file(const Response& kept) noexcept { return kept.tombstone && kept.body.starts_with(mark); }
+bool is_spilled(const Response& kept) noexcept { return kept.tombstone && kept.body.starts_with(mark); }
 
-void AnswerFiles::tell(const Error& error) const {
+void SpillFiles::tell(const Error& error) const {
     if (trouble_) trouble_(error);
 }
 
-Result<void> AnswerFiles::verify() const {
+Result<void> SpillFiles::verify() const {
     if (folder_.empty()) return {};
     struct stat about {};
     if (::stat(folder_.c_str(), &about) == 0 && S_ISDIR(about.st_mode) &&
@@ -146,7 +145,7 @@ Result<void> AnswerFiles::verify() const {
         .with_code("answer-folder");
 }
 
-bool AnswerFiles::full() {
+bool SpillFiles::full() {
     const std::lock_guard lock(mutex_);
     const auto now = std::chrono::steady_clock::now();
     if (counted_ == std::chrono::steady_clock::time_point() || now - counted_ >= count_is_good_for) {
@@ -162,7 +161,7 @@ bool AnswerFiles::full() {
     return false;
 }
 
-Result<void> AnswerFiles::write(const std::string& name, std::string_view bytes) const {
+Result<void> SpillFiles::write(const std::string& name, std::string_view bytes) const {
     const std::string whole = path(name), part = whole + "." + hex_of_chance();
     int error = 0;
     {
@@ -180,7 +179,7 @@ Result<void> AnswerFiles::write(const std::string& name, std::string_view bytes)
     return {};
 }
 
-Response AnswerFiles::keep(const Response& answer, milliseconds retention) {
+Response SpillFiles::keep(const Response& answer, milliseconds retention) {
     Response kept{answer.status, {}, {}, true};
     const std::string chance = hex_of_chance();
     if (folder_.empty() || chance.empty()) return kept;
@@ -191,7 +190,7 @@ Response AnswerFiles::keep(const Response& answer, milliseconds retention) {
     }
     const std::string bytes = encode_response(answer);
     const Place place{name_until(std::chrono::system_clock::now() + retention + slack, chance), bytes.size(),
-                      identify::to_hex(identify::sha256(bytes))};
+                      base::to_hex(base::sha256(bytes))};
     const auto sealed = sealing_->on() ? sealing_->seal_file(bytes, place.name) : Result<std::string>(bytes);
     const auto written = sealed ? write(place.name, *sealed) : Result<void>(sealed.error());
     if (written)
@@ -201,16 +200,16 @@ Response AnswerFiles::keep(const Response& answer, milliseconds retention) {
     return kept;
 }
 
-Result<Response> AnswerFiles::read(const Place& place) const {
+Result<Response> SpillFiles::read(const Place& place) const {
     const auto bytes = bytes_of(path(place.name), place.size + seal_adds_at_most);
     if (!bytes) return bytes.error();
     const auto plain = sealing_->open_file(*bytes, place.name);
     if (!plain) return plain.error();
-    if (plain->size() != place.size || identify::to_hex(identify::sha256(*plain)) != place.digest) return damaged();
+    if (plain->size() != place.size || base::to_hex(base::sha256(*plain)) != place.digest) return damaged();
     return decode_response(*plain);
 }
 
-Response AnswerFiles::whole(const Response& kept) const {
+Response SpillFiles::whole(const Response& kept) const {
     const auto place = Place::in(kept);
     if (place && !folder_.empty()) {
         auto answer = read(*place);
@@ -220,12 +219,12 @@ Response AnswerFiles::whole(const Response& kept) const {
     return Response{kept.status, {}, {}, true};
 }
 
-void AnswerFiles::drop(const Response& kept) const {
+void SpillFiles::drop(const Response& kept) const {
     const auto place = Place::in(kept);
     if (place && !folder_.empty()) (void)::unlink(path(place->name).c_str());
 }
 
-Result<bool> AnswerFiles::reseal(const Response& kept) const {
+Result<bool> SpillFiles::reseal(const Response& kept) const {
     const auto place = Place::in(kept);
     if (!place) return true;
     if (folder_.empty()) return false;
@@ -242,7 +241,7 @@ Result<bool> AnswerFiles::reseal(const Response& kept) const {
     return true;
 }
 
-std::size_t AnswerFiles::clean(std::size_t limit, Wall now) const {
+std::size_t SpillFiles::clean(std::size_t limit, Wall now) const {
     std::size_t gone = 0;
     if (folder_.empty()) return gone;
     std::error_code error;
@@ -254,11 +253,4 @@ std::size_t AnswerFiles::clean(std::size_t limit, Wall now) const {
     return gone;
 }
 
-Response in_place_of(ExecutionState* state, const Response& answer, milliseconds retention) {
-    if (lies_in_a_file(answer)) return answer;
-    if (!state || !state->answer_files || answer.tombstone || answer.body.size() > state->spilled_max)
-        return Response{answer.status, {}, {}, true};
-    return state->spilled.emplace(state->answer_files->keep(answer, retention));
-}
-
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

@@ -13,9 +13,7 @@
 #include <string_view>
 #include <utility>
 
-namespace nebis::runtime {
-
-struct ExecutionState;
+namespace nebis::payload {
 
 /// S53: answers too large for their record, in files of a folder that all instances share. The record is a tombstone
 /// then, whose body names the file, its length and its SHA-256; without that file it is a tombstone like any other,
@@ -25,13 +23,13 @@ struct ExecutionState;
 /// is still on its way, and needs no agreement between instances.
 ///
 /// **Threads**: safe. **Time**: that of the folder; nothing bounds a file system that hangs.
-class AnswerFiles {
+class SpillFiles {
 public:
     using Wall = std::chrono::system_clock::time_point;
     using Trouble = std::function<void(const Error&)>;
 
     /// `folder` empty: writes nothing and reads nothing. `trouble` hears why an answer became a tombstone.
-    AnswerFiles(std::string folder, std::size_t files_max, std::shared_ptr<const Sealing> sealing, Trouble trouble = {})
+    SpillFiles(std::string folder, std::size_t files_max, std::shared_ptr<const Sealer> sealing, Trouble trouble = {})
         : folder_(std::move(folder)),
           files_max_(files_max),
           sealing_(std::move(sealing)),
@@ -63,7 +61,7 @@ private:
 
     const std::string folder_;
     const std::size_t files_max_;
-    const std::shared_ptr<const Sealing> sealing_;
+    const std::shared_ptr<const Sealer> sealing_;
     const Trouble trouble_;
     std::mutex mutex_;  ///< of the two below
     std::size_t files_ = 0;
@@ -71,10 +69,6 @@ private:
 };
 
 /// Whether a record's answer lies in a file.
-bool lies_in_a_file(const Response& kept) noexcept;
+bool is_spilled(const Response& kept) noexcept;
 
-/// What the record of an attempt holds in place of an answer too large for it: each time another file. The attempt
-/// remembers the last (ExecutionState::spilled).
-Response in_place_of(ExecutionState* state, const Response& answer, std::chrono::milliseconds retention);
-
-}  // namespace nebis::runtime
+}  // namespace nebis::payload

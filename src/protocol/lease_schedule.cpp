@@ -5,7 +5,7 @@
 
 namespace nebis::protocol {
 
-LeaseBook::Slot LeaseBook::add(Millis sent, const Terms& terms, void* tag) {
+LeaseSchedule::Slot LeaseSchedule::add(Millis sent, const Terms& terms, void* tag) {
     Slot slot;
     if (free_.empty()) {
         slot = static_cast<Slot>(entries_.size());
@@ -26,18 +26,18 @@ LeaseBook::Slot LeaseBook::add(Millis sent, const Terms& terms, void* tag) {
     return slot;
 }
 
-void LeaseBook::remove(Slot slot) noexcept {
+void LeaseSchedule::remove(Slot slot) noexcept {
     entries_[slot] = Entry{};
     free_.push_back(slot);
 }
 
-LeaseBook::Millis LeaseBook::due_at(const Entry& entry) noexcept {
+LeaseSchedule::Millis LeaseSchedule::due_at(const Entry& entry) noexcept {
     if (!entry.terms.renew || entry.in_flight || entry.sent + entry.terms.lease >= entry.first + entry.terms.max)
         return none;
     return entry.sent + std::max<Millis>(1, std::min(entry.terms.interval, entry.terms.lease / 3));
 }
 
-void LeaseBook::collect_due(Millis now, std::vector<Due>& out) {
+void LeaseSchedule::collect_due(Millis now, std::vector<Due>& out) {
     for (Slot slot = 0; slot < entries_.size(); ++slot) {
         Entry& entry = entries_[slot];
         if (!entry.used || entry.over || due_at(entry) > now) continue;
@@ -51,7 +51,7 @@ void LeaseBook::collect_due(Millis now, std::vector<Due>& out) {
     }
 }
 
-void LeaseBook::collect_ended(Millis now, std::vector<void*>& out) {
+void LeaseSchedule::collect_ended(Millis now, std::vector<void*>& out) {
     for (Entry& entry : entries_) {
         if (!entry.used || entry.over || entry.ended || entry.end > now) continue;
         out.push_back(entry.tag);
@@ -59,7 +59,7 @@ void LeaseBook::collect_ended(Millis now, std::vector<void*>& out) {
     }
 }
 
-LeaseBook::Millis LeaseBook::renewed(Slot slot, Millis sent, Millis lease) {
+LeaseSchedule::Millis LeaseSchedule::renewed(Slot slot, Millis sent, Millis lease) {
     Entry& entry = entries_[slot];
     entry.in_flight = false;
     if (entry.over) return entry.end;
@@ -69,14 +69,14 @@ LeaseBook::Millis LeaseBook::renewed(Slot slot, Millis sent, Millis lease) {
     return entry.end;
 }
 
-void LeaseBook::lost(Slot slot) noexcept {
+void LeaseSchedule::lost(Slot slot) noexcept {
     entries_[slot].in_flight = false;
     entries_[slot].over = true;
 }
 
-void LeaseBook::failed(Slot slot) noexcept { entries_[slot].in_flight = false; }
+void LeaseSchedule::failed(Slot slot) noexcept { entries_[slot].in_flight = false; }
 
-LeaseBook::Millis LeaseBook::next() const noexcept {
+LeaseSchedule::Millis LeaseSchedule::next() const noexcept {
     Millis earliest = none;
     for (const Entry& entry : entries_) {
         if (!entry.used || entry.over) continue;

@@ -14,7 +14,7 @@ namespace nebis::protocol {
 /// does, once and for good. One that has ended is still renewed while its handler runs: as long as nobody has taken the
 /// row over (the store was away, say), that keeps others from thinking its owner dead; its handler stays told that it
 /// is over.
-class LeaseBook {
+class LeaseSchedule {
 public:
     using Millis = std::int64_t;
     using Slot = std::uint32_t;

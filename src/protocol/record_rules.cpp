@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <limits>
 
-namespace nebis::runtime {
+namespace nebis::protocol {
 
 StoreMillis lease_end(const RowHead& row) noexcept {
     if (row.lease_expire_time > 0) return row.lease_expire_time;
@@ -125,4 +125,4 @@ bool may_clean(const RowHead& row, StoreMillis now) noexcept {
     return is_final(row.status) && retention_over(row, now);
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::protocol

@@ -9,7 +9,7 @@
 /// the stores that read a row, decide, and write it back while nobody else can (memory under its mutex, SQLite under
 /// its write lock). A store that decides inside its SQL statement says the same thing there; the conformance suite
 /// holds both to it.
-namespace nebis::runtime {
+namespace nebis::protocol {
 
 /// The columns that decide.
 struct RowHead {
@@ -84,4 +84,4 @@ bool may_recover(const RowHead& row, const RecoverRequest& request, StoreMillis 
 
 bool may_clean(const RowHead& row, StoreMillis now) noexcept;
 
-}  // namespace nebis::runtime
+}  // namespace nebis::protocol

@@ -63,7 +63,7 @@ std::string real_text(T value) {
     std::memcpy(bytes.data(), &value, bytes.size());
     std::memcpy(usual.data(), &usual_nan, usual.size());
     if (bytes == usual) return text_of(value);
-    return std::string(nan_prefix).append(identify::to_hex(bytes));
+    return std::string(nan_prefix).append(base::to_hex(bytes));
 }
 
 template <class T>

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The stable words for the enumerators of the public headers. They reach metrics, logs and problem types: never change
 // one.
-#include "nebis/answer.hpp"
 #include "nebis/error.hpp"
+
+#include "nebis/answer.hpp"
 #include "nebis/store.hpp"
 
 namespace nebis {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/idempotent.hpp"
+
 #include "public/inner_failures.hpp"
 #include "public/refusals.hpp"
 

@@ -33,7 +33,7 @@ struct FailureMarks {
 };
 
 void destroy_marked(void* object) {
-    auto& marks = process_wide<FailureMarks>();
+    auto& marks = base::process_wide<FailureMarks>();
     std::unique_lock lock(marks.mutex);
     const ExceptionDestructor destructor = marks.by_object.extract(object).mapped().destructor;
     lock.unlock();
@@ -74,7 +74,7 @@ std::pair<FailureMark&, bool> mark_of(FailureMarks& marks, const std::exception_
 }  // namespace
 
 void mark_as_inner(const std::exception_ptr& failure) {
-    auto& marks = process_wide<FailureMarks>();
+    auto& marks = base::process_wide<FailureMarks>();
     const std::lock_guard lock(marks.mutex);
     mark_of(marks, failure);
 }
@@ -82,7 +82,7 @@ void mark_as_inner(const std::exception_ptr& failure) {
 bool came_from_inner_call(const std::exception_ptr& failure, std::string_view operation,
                           std::chrono::steady_clock::time_point handler_started) noexcept {
     const std::size_t name = std::hash<std::string_view>()(operation);
-    auto& marks = process_wide<FailureMarks>();
+    auto& marks = base::process_wide<FailureMarks>();
     const std::lock_guard lock(marks.mutex);
     try {
         const auto [mark, added] = mark_of(marks, failure);

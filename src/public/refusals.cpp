@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "public/refusals.hpp"
 
-#include "nebis/refusals.hpp"
-#include "runtime/attempt/classify_exception.hpp"
 #include "base/fork.hpp"
+#include "base/type_name.hpp"
+#include "nebis/refusals.hpp"
 
 #include <algorithm>
 #include <map>
@@ -33,7 +33,7 @@ private:
 };
 
 std::shared_ptr<const RefusalFactory> refusal_factory(std::string_view type) {
-    auto& factories = runtime::process_wide<RefusalFactories>();
+    auto& factories = base::process_wide<RefusalFactories>();
     const std::lock_guard lock(factories.mutex);
     const auto found = factories.by_type.find(type);
     return found == factories.by_type.end() ? nullptr : found->second;
@@ -43,14 +43,14 @@ std::shared_ptr<const RefusalFactory> refusal_factory(std::string_view type) {
 
 std::string refusal_type(const Rejected& refusal) {
     const auto* const stored = dynamic_cast<const StoredRefusal*>(&refusal);
-    return stored ? stored->type() : runtime::type_name(typeid(refusal));
+    return stored ? stored->type() : base::type_name(typeid(refusal));
 }
 
 void detail::register_refusal(const std::type_info& type, RefusalFactory make) {
     auto factory = std::make_shared<const RefusalFactory>(std::move(make));
-    auto& factories = runtime::process_wide<RefusalFactories>();
+    auto& factories = base::process_wide<RefusalFactories>();
     const std::lock_guard lock(factories.mutex);
-    factories.by_type[runtime::type_name(type)].swap(factory);
+    factories.by_type[base::type_name(type)].swap(factory);
 }
 
 void runtime::add_refusal_type(Response& refusal, std::string_view type) {

@@ -12,7 +12,7 @@
 
 /// What is counted with: relaxed atomics that a scrape reads while requests go on. An update costs a few nanoseconds
 /// and never waits.
-namespace nebis::observe {
+namespace nebis::telemetry {
 
 namespace detail {
 /// A small number for the calling thread, so that threads on different cores touch different cache lines.
@@ -120,4 +120,4 @@ private:
     std::array<Instrument, size> all_{};
 };
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

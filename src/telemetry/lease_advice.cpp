@@ -105,7 +105,7 @@ std::optional<Sample> read_sample(std::string_view line) {
 
 /// What a scrape says of one operation.
 struct Measured {
-    observe::Cumulative handlers;
+    telemetry::Cumulative handlers;
     std::optional<milliseconds> lease;
 };
 
@@ -144,7 +144,7 @@ Result<std::vector<LeaseAdvice>> lease_advice(std::string_view scrape) {
     std::vector<LeaseAdvice> all;
     for (const auto& [operation, one] : measured) {
         if (!one.lease) continue;  // metrics of another kind that happen to have such a label
-        all.push_back(observe::advise_lease(one.handlers, *one.lease));
+        all.push_back(telemetry::advise_lease(one.handlers, *one.lease));
         all.back().operation = operation;
     }
     return all;

@@ -5,7 +5,7 @@
 #include <cmath>
 #include <limits>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 using std::chrono::milliseconds;
@@ -67,4 +67,4 @@ LeaseAdvice advise_lease(const Cumulative& handlers, milliseconds lease) {
     return advice;
 }
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

@@ -12,7 +12,7 @@
 #include <mutex>
 #include <thread>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -132,4 +132,4 @@ public:
 std::unique_ptr<Log> make_log(LogOptions options) { return std::make_unique<QueuedLog>(std::move(options)); }
 std::unique_ptr<Log> make_silent_log() { return std::make_unique<SilentLog>(); }
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

@@ -13,7 +13,7 @@
 #include <string_view>
 
 /// Events as JSON lines. No raw key, token or body is ever in one: records are named by `key_hash`.
-namespace nebis::observe {
+namespace nebis::telemetry {
 
 enum class Level : std::uint8_t { debug, info, warn, error };
 
@@ -74,4 +74,4 @@ std::unique_ptr<Log> make_log(LogOptions options);
 /// A log that drops everything.
 std::unique_ptr<Log> make_silent_log();
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "telemetry/log.hpp"
 #include "base/utf8.hpp"
+#include "telemetry/log.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/string.hpp>
@@ -11,7 +11,7 @@
 #include <array>
 #include <cstdio>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 std::string_view word(Level level) {
@@ -32,7 +32,7 @@ public:
         std::string clean;
         bool cut = false;
         for (std::size_t at = 0; at < value.size();) {
-            const auto length = utf8_sequence(value.substr(at));
+            const auto length = base::utf8_sequence(value.substr(at));
             const auto piece = length == 0 ? std::string_view("\xef\xbf\xbd") : value.substr(at, length);
             if (clean.size() + piece.size() > longest) {
                 cut = true;
@@ -137,4 +137,4 @@ std::string key_hash(std::string_view trace_id) {
     return out;
 }
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

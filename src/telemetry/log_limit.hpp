@@ -8,7 +8,7 @@
 #include <chrono>
 #include <cstdint>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 
 /// Limits one kind of log line to a burst of 100 and then 10 a second. **Threads**: safe.
 class LogLimit {
@@ -36,4 +36,4 @@ private:
     std::atomic<std::uint64_t> suppressed_{0};
 };
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

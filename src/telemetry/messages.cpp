@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 // A mismatch never says what the first request was, and no text tells whether a key exists for somebody else.
@@ -94,4 +94,4 @@ std::string_view Messages::text(std::string_view id, std::string_view otherwise)
     return message ? text(*message) : otherwise;
 }
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

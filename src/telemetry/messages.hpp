@@ -12,7 +12,7 @@
 /// The one catalogue of messages that callers see (S63): titles of problem documents, texts of RepeatSubmitException
 /// and of the default answers of `duplicate-handler: return`. In English and Chinese; overridable once for all
 /// operations by `messages.overrides.<id>`.
-namespace nebis::observe {
+namespace nebis::telemetry {
 
 enum class Message : std::uint8_t {
     in_progress,
@@ -73,4 +73,4 @@ private:
     std::array<std::string, count> texts_;
 };
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

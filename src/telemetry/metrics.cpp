@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 
 struct Metrics::State {
     std::string version;
@@ -398,4 +398,4 @@ std::string Metrics::text() const {
     return prometheus::TextSerializer().Serialize(families);
 }
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

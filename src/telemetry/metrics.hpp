@@ -12,7 +12,7 @@
 #include <string_view>
 
 /// What Nebis counts about itself (S39). Names, labels and help: the one table in metrics.cpp.
-namespace nebis::observe {
+namespace nebis::telemetry {
 
 /// Label `outcome`: those of `Outcome` in the same order, and `unprotected` for requests that ran without protection.
 enum class RequestOutcome : std::uint8_t {
@@ -160,4 +160,4 @@ private:
     std::unique_ptr<State> state_;
 };
 
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

@@ -31,7 +31,7 @@ struct Listener final : JobSink {
 };
 
 /// The driver of a store: it trusts that a batch is sorted, each key once.
-struct Driver final : Carrier {
+struct Driver final : BatchRunner {
     void carry(std::span<Job* const> batch) noexcept override {
         for (std::size_t i = 0; i < batch.size(); ++i) {
             ++static_cast<Told*>(batch[i])->carried;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "eventually.hpp"
 #include "nebis/archive.hpp"
 #include "nebis/nebis.hpp"
-#include "eventually.hpp"
 #include "record_table.hpp"
 
 #include <gtest/gtest.h>

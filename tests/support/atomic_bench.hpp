@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "eventually.hpp"
 #include "nebis/execution.hpp"
 #include "nebis/extend.hpp"
-#include "runtime/attempt/execution_state.hpp"
-#include "eventually.hpp"
 #include "record_table.hpp"
+#include "runtime/attempt/execution_state.hpp"
 
 #include <memory>
 #include <stdexcept>

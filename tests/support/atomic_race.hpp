@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/nebis.hpp"
 #include "eventually.hpp"
+#include "nebis/nebis.hpp"
 
 #include <gtest/gtest.h>
 

@@ -2,8 +2,8 @@
 #include "etcd_server.hpp"
 
 #include "base64.hpp"
-#include "http.hpp"
 #include "gateway_json.hpp"
+#include "http.hpp"
 
 #include <boost/json.hpp>
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/etcd.hpp"
 #include "lock_calls.hpp"
+#include "nebis/etcd.hpp"
 #include "servers.hpp"
 
 #include <cstdint>

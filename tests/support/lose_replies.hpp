@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "faultproxy/fault_proxy.hpp"
 #include "crowd.hpp"
+#include "faultproxy/fault_proxy.hpp"
 
 #include <chrono>
 #include <string>

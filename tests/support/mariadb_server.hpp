@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/mysql.hpp"
 #include "eventually.hpp"
 #include "mysql_dialect.hpp"
+#include "nebis/mysql.hpp"
 #include "servers.hpp"
 
 #include <chrono>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/postgres.hpp"
 #include "eventually.hpp"
+#include "nebis/postgres.hpp"
 #include "servers.hpp"
 
 #include <chrono>

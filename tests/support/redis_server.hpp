@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "eventually.hpp"
 #include "nebis/redis_options.hpp"
 #include "redis_client/connection.hpp"
-#include "eventually.hpp"
 
 #include <sys/types.h>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "admin/reseal.hpp"
 #include "nebis/archive.hpp"
 #include "nebis/rewrite.hpp"
-#include "admin/reseal.hpp"
 #include "payload/sealed_store.hpp"
 
 #include <gtest/gtest.h>
@@ -25,11 +25,11 @@ class ResealingArchive : public ::testing::TestWithParam<ArchivingTable> {};
 TEST_P(ResealingArchive, S52_S22_archived_bodies_come_under_the_new_key_too_whatever_the_settings_say_today) {
     const auto soon = [] { return std::chrono::steady_clock::now() + std::chrono::seconds(20); };
     const auto ring = [](const std::string& id) {
-        return std::make_shared<const runtime::Sealing>(
-            seal::KeyRing::make({{"k1", std::string(32, '1')}, {"k2", std::string(32, '2')}}, id).value(), false);
+        return std::make_shared<const payload::Sealer>(
+            payload::KeyRing::make({{"k1", std::string(32, '1')}, {"k2", std::string(32, '2')}}, id).value(), false);
     };
     const auto open = GetParam()();
-    const auto old_key = runtime::sealed(open({.enabled = true, .after = {}}), ring("k1"))->open(soon()).value();
+    const auto old_key = payload::sealed(open({.enabled = true, .after = {}}), ring("k1"))->open(soon()).value();
     const auto run = [&](const std::string& key, std::int64_t retention) {
         BeginRequest begin;
         begin.trace_id = key;
@@ -69,7 +69,7 @@ TEST_P(ResealingArchive, S52_S22_archived_bodies_come_under_the_new_key_too_what
     EXPECT_EQ(done.sealed, 6U);
     EXPECT_EQ(runtime::reseal(*today, *ring("k2"), {.batch = 2}, soon()).value().sealed, 0U);
 
-    const runtime::Sealing only_new(seal::KeyRing::make({{"k2", std::string(32, '2')}}, "k2").value(), true);
+    const payload::Sealer only_new(payload::KeyRing::make({{"k2", std::string(32, '2')}}, "k2").value(), true);
     const auto session = today->open(soon()).value();
     const auto archive = dynamic_cast<RowRewriter&>(*session).archive(soon()).value();
     ASSERT_TRUE(archive);

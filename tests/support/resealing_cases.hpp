@@ -38,8 +38,8 @@ TEST_P(Resealing, S52_a_rotation_brings_every_record_under_the_new_key_and_chang
     EXPECT_EQ(reseal({"k2", "k1"}).sealed, 0U);  // nothing is left to do
 
     Record after = stored(trace);
-    EXPECT_EQ(seal::key_id_of(after.response->body), "k2");
-    EXPECT_EQ(seal::key_id_of(after.request_body), "k2");
+    EXPECT_EQ(payload::key_id_of(after.response->body), "k2");
+    EXPECT_EQ(payload::key_id_of(after.request_body), "k2");
     EXPECT_EQ(after.status, before.status);
     EXPECT_EQ(after.version, before.version);
     EXPECT_EQ(after.owner, before.owner);
@@ -104,8 +104,8 @@ TEST_P(Resealing, S52_killed_half_way_it_harms_nothing_and_goes_on) {
 
 TEST_P(Resealing, S52_beside_attempts_that_end_meanwhile_no_answer_is_lost) {
     constexpr int count = 60;
-    const auto seals = std::make_shared<const runtime::Sealing>(sealing({"k1"}));
-    const auto store = runtime::sealed(open_(), seals);
+    const auto seals = std::make_shared<const payload::Sealer>(sealing({"k1"}));
+    const auto store = payload::sealed(open_(), seals);
     const auto writer = store->open(soon()).value();
     std::vector<std::string> traces;
     std::vector<std::uint64_t> versions;

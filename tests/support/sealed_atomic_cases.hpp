@@ -63,9 +63,9 @@ protected:
     }
     void expect_sealed() {
         const Record row = stored();
-        ASSERT_TRUE(runtime::is_sealed(row.response.value()));
+        ASSERT_TRUE(payload::is_sealed(row.response.value()));
         EXPECT_EQ(row.response->body.find("answer"), std::string::npos);
-        EXPECT_EQ(seal::key_id_of(row.request_body), "k1");
+        EXPECT_EQ(payload::key_id_of(row.request_body), "k1");
     }
     static Deadline soon() { return std::chrono::steady_clock::now() + std::chrono::seconds(20); }
 

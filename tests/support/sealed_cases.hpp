@@ -120,10 +120,10 @@ protected:
         EXPECT_TRUE(answer.response.body.empty());
     }
 
-    static runtime::Sealing sealing(const std::vector<std::string>& ids) {
-        std::vector<seal::RingKey> all;
+    static payload::Sealer sealing(const std::vector<std::string>& ids) {
+        std::vector<payload::RingKey> all;
         for (const auto& id : ids) all.push_back({id, id + secret});
-        return {seal::KeyRing::make(std::move(all), ids.front()).value(), false};
+        return {payload::KeyRing::make(std::move(all), ids.front()).value(), false};
     }
 
     OpenStore open_;
@@ -138,10 +138,10 @@ TEST_P(Sealed, S52_bodies_rest_sealed_and_are_replayed_whole) {
     EXPECT_EQ(runs_, 1);
 
     const Record row = stored(trace_of(keys({"k1"}), "a"));
-    ASSERT_TRUE(runtime::is_sealed(row.response.value()));
-    EXPECT_EQ(seal::key_id_of(row.response->body), "k1");
+    ASSERT_TRUE(payload::is_sealed(row.response.value()));
+    EXPECT_EQ(payload::key_id_of(row.response->body), "k1");
     EXPECT_EQ(row.response->body.find("answer"), std::string::npos);
-    EXPECT_EQ(seal::key_id_of(row.request_body), "k1");
+    EXPECT_EQ(payload::key_id_of(row.request_body), "k1");
     EXPECT_EQ(row.request_body.find("4111"), std::string::npos);
     Engine one = engine(keys({"k1"}));
     EXPECT_EQ(one.inspect(operation(one), request("a")).value()->request_body, request("a").body);
@@ -211,7 +211,7 @@ TEST_P(Sealed, S52_a_failed_attempt_is_run_again_and_its_record_is_sealed_anew) 
     EXPECT_EQ(one.run(operation(one), request("a"), fails).outcome, Outcome::fresh);
     EXPECT_EQ(run(keys({"k2", "k1"}), "a").outcome, Outcome::fresh);
     EXPECT_EQ(run(keys({"k2"}), "a").response.body, "the answer 1");
-    EXPECT_EQ(seal::key_id_of(stored(trace_of(keys({"k2"}), "a")).request_body), "k2");
+    EXPECT_EQ(payload::key_id_of(stored(trace_of(keys({"k2"}), "a")).request_body), "k2");
 }
 
 }  // namespace nebis::test

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "eventually.hpp"
 #include "nebis/nebis.hpp"
 #include "nebis/sqlite.hpp"
-#include "eventually.hpp"
 
 #include <algorithm>
 #include <atomic>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/zookeeper.hpp"
 #include "lock_calls.hpp"
+#include "nebis/zookeeper.hpp"
 #include "servers.hpp"
 
 #include <cstdint>

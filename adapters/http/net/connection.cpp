@@ -58,7 +58,7 @@ bool begins_a_request(char c) noexcept { return (c >= 'A' && c <= 'Z') || (c >= 
 }  // namespace
 
 Connection::Connection(std::shared_ptr<Worker> worker, std::shared_ptr<Common> common, Socket socket,
-                       std::shared_ptr<Site> site, const WireOptions& options)
+                       std::shared_ptr<RequestSink> site, const WireOptions& options)
     : worker_(*worker),
       worker_alive_(worker),
       common_(std::move(common)),

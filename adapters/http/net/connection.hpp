@@ -3,8 +3,8 @@
 
 #include "chunks.hpp"
 #include "message.hpp"
-#include "net/request_sink.hpp"
 #include "net/listener.hpp"
+#include "net/request_sink.hpp"
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
@@ -85,7 +85,7 @@ private:
 class Connection : public std::enable_shared_from_this<Connection> {
 public:
     Connection(std::shared_ptr<Worker> worker, std::shared_ptr<Common> common, Socket socket,
-               std::shared_ptr<Site> site, const WireOptions& options);
+               std::shared_ptr<RequestSink> site, const WireOptions& options);
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
@@ -135,7 +135,7 @@ private:
     std::weak_ptr<Worker> worker_alive_;
     std::shared_ptr<Common> common_;
     Socket socket_;
-    std::shared_ptr<Site> site_;
+    std::shared_ptr<RequestSink> site_;
     const WireOptions options_;
 
     boost::beast::flat_buffer received_;

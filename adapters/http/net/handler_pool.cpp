@@ -41,7 +41,7 @@ struct HandlerPool::State : std::enable_shared_from_this<State> {
             try {
                 task();
             } catch (...) {
-                if (runtime::thread_is_ending()) lose_this_thread();
+                if (base::thread_is_ending()) lose_this_thread();
                 throw;
             }
             task = nullptr;  // what it holds is let go of outside the lock, and before it counts as done

@@ -112,8 +112,8 @@ Task<> watch_clock(Worker& worker, std::chrono::milliseconds period) {
 
 using Acceptor = asio::basic_socket_acceptor<tcp, Io>;
 
-struct Wire::State {
-    std::shared_ptr<Site> site;
+struct Listener::State {
+    std::shared_ptr<RequestSink> site;
     WireOptions options;
     std::vector<std::shared_ptr<Worker>> workers;
     std::optional<Acceptor> acceptor;
@@ -132,7 +132,7 @@ struct Wire::State {
     void close();
 };
 
-Task<> Wire::State::accept() {
+Task<> Listener::State::accept() {
     Timer pause(workers.front()->io.get_executor());
     bool failing = false;
     for (;;) {
@@ -152,7 +152,7 @@ Task<> Wire::State::accept() {
     }
 }
 
-void Wire::State::welcome(const std::shared_ptr<Worker>& worker, Socket socket) {
+void Listener::State::welcome(const std::shared_ptr<Worker>& worker, Socket socket) {
     const auto count = common->open.fetch_add(1) + 1;
     if (count > options.max_connections + turned_away_at_once) {
         common->open.fetch_sub(1);
@@ -171,7 +171,7 @@ void Wire::State::welcome(const std::shared_ptr<Worker>& worker, Socket socket) 
 }
 
 /// Who is connected as far as he can tell is answered: the system would reset those whom nobody accepted yet.
-void Wire::State::close() {
+void Listener::State::close() {
     error_code code;
     acceptor->non_blocking(true, code);
     while (!code) {
@@ -183,14 +183,14 @@ void Wire::State::close() {
     acceptor->close(code);
 }
 
-Wire::Wire(std::shared_ptr<Site> site, WireOptions options) : state_(std::make_unique<State>()) {
+Listener::Listener(std::shared_ptr<RequestSink> site, WireOptions options) : state_(std::make_unique<State>()) {
     state_->site = std::move(site);
     state_->options = std::move(options);
 }
 
-Wire::~Wire() { stop(std::chrono::milliseconds(0)); }
+Listener::~Listener() { stop(std::chrono::milliseconds(0)); }
 
-Result<void> Wire::start() {
+Result<void> Listener::start() {
     auto& state = *state_;
     const auto endpoint = endpoint_of(state.options.listen);
     if (!endpoint) return endpoint.error();
@@ -223,9 +223,9 @@ Result<void> Wire::start() {
     return {};
 }
 
-std::uint16_t Wire::port() const noexcept { return state_->port; }
+std::uint16_t Listener::port() const noexcept { return state_->port; }
 
-void Wire::wait(const std::function<void()>& asked_to_stop, std::chrono::milliseconds notice) {
+void Listener::wait(const std::function<void()>& asked_to_stop, std::chrono::milliseconds notice) {
     auto& control = state_->control;
     asio::signal_set signals(control, SIGINT, SIGTERM);
     asio::steady_timer over(control);
@@ -239,7 +239,7 @@ void Wire::wait(const std::function<void()>& asked_to_stop, std::chrono::millise
     control.run();
 }
 
-void Wire::stop(std::chrono::milliseconds drain) {
+void Listener::stop(std::chrono::milliseconds drain) {
     auto& state = *state_;
     state.control.stop();
     const std::lock_guard lock(state.stopping);  // two may want it; the second finds nothing left to do

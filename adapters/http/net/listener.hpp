@@ -24,12 +24,12 @@ struct WireOptions {
 };
 
 /// Sockets, I/O threads and the syntax of HTTP/1.1. Boost is behind this header, not in it.
-class Wire {
+class Listener {
 public:
-    Wire(std::shared_ptr<Site> site, WireOptions options);
-    ~Wire();
-    Wire(const Wire&) = delete;
-    Wire& operator=(const Wire&) = delete;
+    Listener(std::shared_ptr<RequestSink> site, WireOptions options);
+    ~Listener();
+    Listener(const Listener&) = delete;
+    Listener& operator=(const Listener&) = delete;
 
     Result<void> start();
     std::uint16_t port() const noexcept;

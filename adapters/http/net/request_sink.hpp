@@ -25,11 +25,11 @@ struct Incoming {
 
 /// What stands behind the wire. The wire knows HTTP's syntax, the site its meaning; neither includes the other's
 /// libraries.
-class Site {
+class RequestSink {
 public:
     using Answered = std::function<void(Response)>;
 
-    virtual ~Site() = default;
+    virtual ~RequestSink() = default;
     /// The header is there and well formed. A Response refuses the request before a byte of its body is read.
     virtual std::optional<Response> admit(Incoming& incoming) = 0;
     /// Calls `answered` exactly once, from any thread, perhaps before it returns. Never blocks.

@@ -31,9 +31,9 @@ struct Trip {
     std::optional<Address> down{};  ///< who couldn't be reached: there is no second try at the same one
 };
 
-class ClusterLine final : public Line {
+class ClusterRouter final : public Router {
 public:
-    ClusterLine(std::shared_ptr<Servers> servers, Confirm confirm)
+    ClusterRouter(std::shared_ptr<ServerTopology> servers, Confirm confirm)
         : servers_(std::move(servers)), confirm_(std::move(confirm)) {}
 
     Result<void> prepare(Deadline deadline) override {
@@ -193,7 +193,7 @@ private:
         return known.get();
     }
 
-    const std::shared_ptr<Servers> servers_;
+    const std::shared_ptr<ServerTopology> servers_;
     const Confirm confirm_;
     std::map<Address, std::unique_ptr<Connection>> connections_;
     bool paused_ = false;  ///< this round met a slot that is being moved
@@ -201,8 +201,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Line> make_cluster_line(std::shared_ptr<Servers> servers, Confirm confirm) {
-    return std::make_unique<ClusterLine>(std::move(servers), std::move(confirm));
+std::unique_ptr<Router> make_cluster_line(std::shared_ptr<ServerTopology> servers, Confirm confirm) {
+    return std::make_unique<ClusterRouter>(std::move(servers), std::move(confirm));
 }
 
 }  // namespace nebis::redis

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "redis_client/connection.hpp"
 
-#include "toolkit/password_file.hpp"
 #include "redis_client/errors.hpp"
+#include "toolkit/password_file.hpp"
 
 #include <array>
 #include <utility>

@@ -13,9 +13,9 @@ namespace nebis::redis {
 namespace {
 
 /// One server takes all: a single one, or the master that Sentinels name.
-class MasterLine final : public Line {
+class MasterRouter final : public Router {
 public:
-    MasterLine(std::shared_ptr<Servers> servers, Confirm confirm)
+    MasterRouter(std::shared_ptr<ServerTopology> servers, Confirm confirm)
         : servers_(std::move(servers)), confirm_(std::move(confirm)) {}
 
     Result<void> prepare(Deadline deadline) override {
@@ -86,7 +86,7 @@ private:
         return unknown;
     }
 
-    const std::shared_ptr<Servers> servers_;
+    const std::shared_ptr<ServerTopology> servers_;
     const Confirm confirm_;
     std::unique_ptr<Connection> connection_;
 };
@@ -119,9 +119,9 @@ void mark_unconfirmed(std::span<const std::size_t> rows, std::span<Result<Reply>
         if (out[row]) out[row]->unconfirmed = true;
 }
 
-std::unique_ptr<Line> make_line(std::shared_ptr<Servers> servers, Confirm confirm) {
+std::unique_ptr<Router> make_line(std::shared_ptr<ServerTopology> servers, Confirm confirm) {
     if (servers->topology() == Topology::cluster) return make_cluster_line(std::move(servers), std::move(confirm));
-    return std::make_unique<MasterLine>(std::move(servers), std::move(confirm));
+    return std::make_unique<MasterRouter>(std::move(servers), std::move(confirm));
 }
 
 }  // namespace nebis::redis

@@ -15,7 +15,7 @@ Script::Script(std::string text) : text(std::move(text)) {
     unsigned size = 0;
     // Redis' choice of a name, not a protection.
     ::EVP_Digest(this->text.data(), this->text.size(), digest.data(), &size, ::EVP_sha1(), nullptr);
-    sha1 = identify::to_hex({digest.data(), size});
+    sha1 = base::to_hex({digest.data(), size});
 }
 
 std::string_view tag_of(std::string_view name) noexcept {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "toolkit/settings_reader.hpp"
 #include "nebis/redis_options.hpp"
+#include "toolkit/settings_reader.hpp"
 
 #include <vector>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "redis_client/address.hpp"
 #include "nebis/error.hpp"
 #include "nebis/store.hpp"
+#include "redis_client/address.hpp"
 
 #include <cstddef>
 #include <string_view>

@@ -37,7 +37,7 @@ bool clean_prefix(const std::string& prefix) {
 
 }  // namespace
 
-Result<std::shared_ptr<Servers>> Servers::make(const Options& options) {
+Result<std::shared_ptr<ServerTopology>> ServerTopology::make(const Options& options) {
     if (options.addresses.empty()) return bad("no address of Redis is given", "set `address`");
     if (!clean_prefix(options.key_prefix))
         return bad("the key prefix can't be used in Redis",
@@ -50,7 +50,7 @@ Result<std::shared_ptr<Servers>> Servers::make(const Options& options) {
     if (options.connect_timeout <= milliseconds::zero())
         return bad("the time to connect to Redis must be above 0", "set `connect-timeout-millis`");
 
-    std::shared_ptr<Servers> made(new Servers);
+    std::shared_ptr<ServerTopology> made(new ServerTopology);
     for (const auto& text : options.addresses) {
         auto address = parse_address(text);
         if (!address) return std::move(address).error();
@@ -74,7 +74,8 @@ Result<std::shared_ptr<Servers>> Servers::make(const Options& options) {
     return made;
 }
 
-Result<std::unique_ptr<Connection>> Servers::open(const Address& address, const Opening& how, Deadline deadline) {
+Result<std::unique_ptr<Connection>> ServerTopology::open(const Address& address, const Opening& how,
+                                                         Deadline deadline) {
     const auto now = Clock::now();
     if (!backoff_.may_try(address, now)) return left_alone(address);
     const Deadline until = std::min(deadline, now + connect_timeout_);
@@ -95,12 +96,12 @@ Result<std::unique_ptr<Connection>> Servers::open(const Address& address, const 
     return made;
 }
 
-Result<std::unique_ptr<Connection>> Servers::connect(const Address& address, Deadline deadline) {
+Result<std::unique_ptr<Connection>> ServerTopology::connect(const Address& address, Deadline deadline) {
     return open(address, opening_, deadline);
 }
 
-Result<std::unique_ptr<Connection>> Servers::first_that_answers(const std::vector<Address>& addresses,
-                                                                Deadline deadline) {
+Result<std::unique_ptr<Connection>> ServerTopology::first_that_answers(const std::vector<Address>& addresses,
+                                                                       Deadline deadline) {
     std::optional<Error> last;
     for (const Address& address : addresses) {
         auto made = connect(address, deadline);
@@ -110,7 +111,7 @@ Result<std::unique_ptr<Connection>> Servers::first_that_answers(const std::vecto
     return *std::move(last);
 }
 
-Result<std::unique_ptr<Connection>> Servers::connect_master(Deadline deadline) {
+Result<std::unique_ptr<Connection>> ServerTopology::connect_master(Deadline deadline) {
     if (topology_ == Topology::sentinel) {
         std::optional<Address> known;
         {
@@ -135,20 +136,20 @@ Result<std::unique_ptr<Connection>> Servers::connect_master(Deadline deadline) {
     return first_that_answers(addresses_, deadline);
 }
 
-void Servers::doubt_master() {
+void ServerTopology::doubt_master() {
     const std::lock_guard lock(mutex_);
     master_.reset();
 }
 
 // ---- Sentinel
 
-bool Servers::is_replaced(const Address& address) {
+bool ServerTopology::is_replaced(const Address& address) {
     if (topology_ != Topology::sentinel) return false;
     const std::lock_guard lock(mutex_);
     return elected_ && elected_->master != address;
 }
 
-void Servers::poll_sentinels(const std::stop_token& stop) {
+void ServerTopology::poll_sentinels(const std::stop_token& stop) {
     std::map<Address, Votes> votes;
     for (const Address& sentinel : addresses_) {
         if (stop.stop_requested()) return;
@@ -167,8 +168,8 @@ void Servers::poll_sentinels(const std::stop_token& stop) {
     }
 }
 
-Result<Servers::Named> Servers::named_by(const Address& sentinel, std::unique_ptr<Connection>& connection,
-                                         Deadline deadline) {
+Result<ServerTopology::Named> ServerTopology::named_by(const Address& sentinel, std::unique_ptr<Connection>& connection,
+                                                       Deadline deadline) {
     if (!connection || !connection->usable()) {
         connection.reset();
         auto opened = open(sentinel, sentinel_opening_, deadline);
@@ -206,7 +207,7 @@ Result<Servers::Named> Servers::named_by(const Address& sentinel, std::unique_pt
 
 /// All are asked, and the one of the newest configuration is tried first, then the one that most of them name: a
 /// Sentinel that was cut off still names the master of before, which may still believe to be one.
-Result<std::unique_ptr<Connection>> Servers::ask_sentinels(Deadline deadline) {
+Result<std::unique_ptr<Connection>> ServerTopology::ask_sentinels(Deadline deadline) {
     std::map<Address, Votes> votes;
     std::optional<Error> last;
     for (std::size_t i = 0; i < addresses_.size(); ++i) {
@@ -244,7 +245,7 @@ Result<std::unique_ptr<Connection>> Servers::ask_sentinels(Deadline deadline) {
     return Error(ErrorKind::unavailable, last->message(), last->detail(), last->hint()).with_code(last->code());
 }
 
-Result<std::unique_ptr<Connection>> Servers::connect_if_master(const Address& address, Deadline deadline) {
+Result<std::unique_ptr<Connection>> ServerTopology::connect_if_master(const Address& address, Deadline deadline) {
     auto made = connect(address, deadline);
     if (!made) return made;
     Commands ask;
@@ -260,7 +261,7 @@ Result<std::unique_ptr<Connection>> Servers::connect_if_master(const Address& ad
 
 // ---- Cluster
 
-Result<std::shared_ptr<const SlotMap>> Servers::slots(Deadline deadline) {
+Result<std::shared_ptr<const SlotMap>> ServerTopology::slots(Deadline deadline) {
     {
         const std::lock_guard lock(mutex_);
         const bool just_read = Clock::now() < slots_read_ + shortest_look;
@@ -313,12 +314,12 @@ Result<std::shared_ptr<const SlotMap>> Servers::slots(Deadline deadline) {
     return *std::move(last);
 }
 
-void Servers::doubt_slots() {
+void ServerTopology::doubt_slots() {
     const std::lock_guard lock(mutex_);
     slots_doubted_ = true;
 }
 
-void Servers::slot_moved(std::uint16_t slot, const Address& owner) {
+void ServerTopology::slot_moved(std::uint16_t slot, const Address& owner) {
     const std::lock_guard lock(mutex_);
     slots_doubted_ = true;  // seldom is it one alone
     if (!slots_) return;

@@ -18,10 +18,10 @@ namespace nebis::redis {
 
 /// What all sessions of a gate or store share: how to open connections, and who is the master of what just now.
 /// **Threads**: safe.
-class Servers {
+class ServerTopology {
 public:
     /// **Errors**: `misconfigured`.
-    static Result<std::shared_ptr<Servers>> make(const Options& options);
+    static Result<std::shared_ptr<ServerTopology>> make(const Options& options);
 
     Topology topology() const noexcept { return topology_; }
     /// True once a server has closed a connection during login, as proxies do on a command that they do not know.
@@ -43,7 +43,7 @@ public:
     void slot_moved(std::uint16_t slot, const Address& owner);
 
 private:
-    Servers() = default;
+    ServerTopology() = default;
     Result<std::unique_ptr<Connection>> open(const Address& address, const Opening& how, Deadline deadline);
     Result<std::unique_ptr<Connection>> first_that_answers(const std::vector<Address>& addresses, Deadline deadline);
     Result<std::unique_ptr<Connection>> ask_sentinels(Deadline deadline);

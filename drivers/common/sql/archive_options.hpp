@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "toolkit/settings_reader.hpp"
 #include "nebis/archive.hpp"
+#include "toolkit/settings_reader.hpp"
 
 #include <cstdint>
 #include <string>

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql/atomic_reports.hpp"
 
+#include "base/this_thread.hpp"
+#include "payload/sealer.hpp"
 #include "payload/spill_files.hpp"
 #include "runtime/attempt/execution_state.hpp"
-#include "payload/sealer.hpp"
-#include "base/this_thread.hpp"
+#include "runtime/attempt/stored_response.hpp"
 
 #include <utility>
 
@@ -70,7 +71,7 @@ BodyEnd run_body(const TransactionRunner::Body& body, void* transaction) {
         end.report.response.status = refusal.status();
         end.report.response.body = refusal.what();
     } catch (...) {
-        if (runtime::thread_is_ending()) throw;
+        if (base::thread_is_ending()) throw;
         end.report.failure = std::current_exception();
         end.threw = true;
     }

@@ -3,7 +3,7 @@
 
 #include "base/digest.hpp"
 
-namespace nebis::runtime {
+namespace nebis::driver {
 
 std::vector<std::string> statements_in(std::string_view sql) {
     std::vector<std::string> all;
@@ -33,10 +33,10 @@ std::int64_t schema_checksum(std::string_view sql) {
     std::string made;
     for (const auto& statement : statements_in(sql))
         if (statement.starts_with("CREATE ")) made.append(statement).append(";");
-    const auto digest = identify::sha256(made);
+    const auto digest = base::sha256(made);
     std::uint64_t number = 0;
     for (std::size_t i = 0; i < sizeof number; ++i) number = number << 8 | digest[i];
     return static_cast<std::int64_t>(number >> 1);
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::driver

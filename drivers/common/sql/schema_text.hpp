@@ -9,7 +9,7 @@
 #include <vector>
 
 /// What every SQL store does with its schema.sql.
-namespace nebis::runtime {
+namespace nebis::driver {
 
 /// The statements, each on one line, without comments.
 std::vector<std::string> statements_in(std::string_view sql);
@@ -22,4 +22,4 @@ std::int64_t schema_checksum(std::string_view sql);
 /// article's own recovery does.
 inline constexpr StoreMillis adopted_lease = 300'000;
 
-}  // namespace nebis::runtime
+}  // namespace nebis::driver

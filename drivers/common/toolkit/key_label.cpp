@@ -5,7 +5,7 @@
 
 namespace nebis::driver {
 
-std::string shown(std::string_view trace_id) { return shown_digest(identify::to_hex(identify::sha256(trace_id))); }
+std::string shown(std::string_view trace_id) { return shown_digest(base::to_hex(base::sha256(trace_id))); }
 
 std::string shown_digest(std::string_view hex) {
     std::string text = "key ";
@@ -13,7 +13,7 @@ std::string shown_digest(std::string_view hex) {
 }
 
 Error damaged(std::string_view trace_id, std::string_view what) {
-    return damaged_digest(identify::to_hex(identify::sha256(trace_id)), what);
+    return damaged_digest(base::to_hex(base::sha256(trace_id)), what);
 }
 
 Error damaged_digest(std::string_view hex, std::string_view what) {

@@ -20,15 +20,15 @@ bool plain(char c) {
 
 }  // namespace
 
-std::string encode(const LockMark& mark) {
-    std::string out(identify::as_text(mark.owner.bytes));
+std::string encode(const LockValue& mark) {
+    std::string out(base::as_text(mark.owner.bytes));
     for (std::size_t i = end_bytes; i-- > 0;)
         out.push_back(static_cast<char>(static_cast<std::uint64_t>(mark.until_millis) >> (8 * i)));
     return out;
 }
 
-std::optional<LockMark> decode_mark(std::string_view bytes) {
-    LockMark mark;
+std::optional<LockValue> decode_mark(std::string_view bytes) {
+    LockValue mark;
     if (bytes.size() != mark.owner.bytes.size() + end_bytes) return std::nullopt;
     std::copy_n(bytes.begin(), mark.owner.bytes.size(), reinterpret_cast<char*>(mark.owner.bytes.data()));
     std::uint64_t until = 0;
@@ -49,7 +49,7 @@ std::int64_t end_of_lease(std::int64_t now_millis, std::int64_t lease_millis) {
 }
 
 std::string lock_name(std::string_view prefix, std::string_view trace_id) {
-    return std::string(prefix) + "idempotent:lock:" + identify::to_hex(identify::sha256(trace_id));
+    return std::string(prefix) + "idempotent:lock:" + base::to_hex(base::sha256(trace_id));
 }
 
 Result<void> check_prefix(std::string_view prefix, const char* word) {

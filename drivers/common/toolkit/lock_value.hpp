@@ -19,15 +19,15 @@ using WallClock = std::function<std::chrono::system_clock::time_point()>;
 /// Whose the lock is, and until when by the wall clock: the one clock that instances have in common with such a service
 /// in between. A clock that is wrong costs reads of the store, never a second effect; the service's own time limit
 /// bounds a lock whose end is wrong.
-struct LockMark {
+struct LockValue {
     Owner owner;
     std::int64_t until_millis = 0;  ///< since 1970
 };
 
 /// 24 bytes: the owner, 16; the end, 8, big endian. So of two marks of one owner the later one is the greater text.
-std::string encode(const LockMark& mark);
+std::string encode(const LockValue& mark);
 /// Empty: not ours, as if nothing lay there.
-std::optional<LockMark> decode_mark(std::string_view bytes);
+std::optional<LockValue> decode_mark(std::string_view bytes);
 
 /// By this clock, or the system's if it is empty.
 std::int64_t wall_millis(const WallClock& clock);

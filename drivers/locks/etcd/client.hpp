@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "http.hpp"
 #include "gateway_json.hpp"
+#include "http.hpp"
 
 #include <atomic>
 #include <memory>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client.hpp"
-#include "toolkit/lock_value.hpp"
 #include "nebis/etcd.hpp"
+#include "toolkit/lock_value.hpp"
 
 #include <algorithm>
 #include <exception>

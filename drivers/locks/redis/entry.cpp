@@ -41,7 +41,7 @@ std::uint32_t checksum(std::string_view bytes) {
 }  // namespace
 
 Names names_of(std::string_view prefix, std::string_view trace_id) {
-    const std::string tag = identify::to_hex(identify::sha256(trace_id));
+    const std::string tag = base::to_hex(base::sha256(trace_id));
     const auto name = [&](std::string_view kind) {
         std::string whole;
         whole.reserve(prefix.size() + kind.size() + tag.size() + 1);
@@ -57,27 +57,26 @@ std::string beginning_of(const RequestHash& hash) {
     std::string out;
     out.reserve(beginning_bytes);
     out.append(magic).push_back(static_cast<char>(hash.scheme));
-    out.append(identify::as_text(hash.digest));
+    out.append(base::as_text(hash.digest));
     return out;
 }
 
 std::string encode(const CachedResult& result) {
     std::string out = beginning_of(result.request_hash);
-    out.append(identify::as_text(identify::sha256(result.trace_id)));
+    out.append(base::as_text(base::sha256(result.trace_id)));
     out.push_back(static_cast<char>(result.status));
     put_number(out, result.version, 8);
     put_number(out, result.attempts, 4);
     put_number(out, checksum(out), checksum_bytes);
-    return out + runtime::encode_response(result.response);
+    return out + payload::encode_response(result.response);
 }
 
 std::optional<CachedResult> decode(std::string_view bytes, std::string_view trace_id) {
     if (bytes.size() < head_bytes + checksum_bytes || !bytes.starts_with(magic)) return std::nullopt;
     if (number_at(bytes, head_bytes, checksum_bytes) != checksum(bytes.substr(0, head_bytes))) return std::nullopt;
     // A connection that got mixed up must never replay somebody else's answer.
-    if (bytes.substr(beginning_bytes, digest_bytes) != identify::as_text(identify::sha256(trace_id)))
-        return std::nullopt;
-    auto response = runtime::decode_response(bytes.substr(head_bytes + checksum_bytes));
+    if (bytes.substr(beginning_bytes, digest_bytes) != base::as_text(base::sha256(trace_id))) return std::nullopt;
+    auto response = payload::decode_response(bytes.substr(head_bytes + checksum_bytes));
     if (!response) return std::nullopt;
 
     CachedResult result;

@@ -46,7 +46,8 @@ private:
 
 class RedisGate final : public Gate {
 public:
-    RedisGate(std::shared_ptr<Servers> servers, Usage usage) : servers_(std::move(servers)), usage_(std::move(usage)) {}
+    RedisGate(std::shared_ptr<ServerTopology> servers, Usage usage)
+        : servers_(std::move(servers)), usage_(std::move(usage)) {}
 
     std::string_view name() const noexcept override { return "redis"; }
     GateTraits traits() const noexcept override {
@@ -91,16 +92,16 @@ public:
     }
 
 private:
-    const std::shared_ptr<Servers> servers_;
+    const std::shared_ptr<ServerTopology> servers_;
     const Usage usage_;
 };
 
 /// Idle lines for those whose interface has no sessions.
 class Lines {
 public:
-    explicit Lines(std::shared_ptr<Servers> servers) : servers_(std::move(servers)) {}
+    explicit Lines(std::shared_ptr<ServerTopology> servers) : servers_(std::move(servers)) {}
 
-    std::unique_ptr<Line> take() {
+    std::unique_ptr<Router> take() {
         const std::lock_guard lock(mutex_);
         if (idle_.empty()) return make_line(servers_);
         auto line = std::move(idle_.back());
@@ -108,7 +109,7 @@ public:
         return line;
     }
     /// A line that lost its connection makes a new one by itself.
-    void give_back(std::unique_ptr<Line> line) {
+    void give_back(std::unique_ptr<Router> line) {
         const std::lock_guard lock(mutex_);
         if (idle_.size() < most_idle) idle_.push_back(std::move(line));
     }
@@ -129,14 +130,14 @@ public:
 
 private:
     static constexpr std::size_t most_idle = 8;
-    const std::shared_ptr<Servers> servers_;
+    const std::shared_ptr<ServerTopology> servers_;
     std::mutex mutex_;
-    std::vector<std::unique_ptr<Line>> idle_;
+    std::vector<std::unique_ptr<Router>> idle_;
 };
 
 class RedisLock final : public Lock {
 public:
-    RedisLock(std::shared_ptr<Servers> servers, std::string prefix)
+    RedisLock(std::shared_ptr<ServerTopology> servers, std::string prefix)
         : gate_(std::move(servers), Usage{std::move(prefix), false, true}) {}
 
     std::string_view name() const noexcept override { return "redis"; }
@@ -194,7 +195,7 @@ private:
 
 class RedisResults final : public ResultCache {
 public:
-    RedisResults(std::shared_ptr<Servers> servers, std::string prefix)
+    RedisResults(std::shared_ptr<ServerTopology> servers, std::string prefix)
         : lines_(std::move(servers)), prefix_(std::move(prefix)) {}
 
     Result<std::optional<CachedResult>> get(std::string_view trace_id, Deadline deadline) override {
@@ -224,7 +225,7 @@ private:
 }  // namespace
 
 Result<std::shared_ptr<Gate>> gate(Options options) {
-    auto servers = Servers::make(options);
+    auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();
     Usage usage{std::move(options.key_prefix), options.results, options.wake, options.v1_compat};
     return std::shared_ptr<Gate>(std::make_shared<RedisGate>(*std::move(servers), std::move(usage)));
@@ -235,13 +236,13 @@ Result<std::shared_ptr<Lock>> lock(Options options) {
         return Error(ErrorKind::misconfigured, "a lock alone doesn't know keys as version 1 names them", "`v1_compat`",
                      "use redis::gate, which is lock and results in one")
             .with_code("redis-setting");
-    auto servers = Servers::make(options);
+    auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();
     return std::shared_ptr<Lock>(std::make_shared<RedisLock>(*std::move(servers), std::move(options.key_prefix)));
 }
 
 Result<std::shared_ptr<ResultCache>> result_cache(Options options) {
-    auto servers = Servers::make(options);
+    auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();
     return std::shared_ptr<ResultCache>(
         std::make_shared<RedisResults>(*std::move(servers), std::move(options.key_prefix)));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "entry.hpp"
 #include "base/digest.hpp"
+#include "entry.hpp"
 #include "scripts.hpp"
 
 #include <algorithm>
@@ -19,7 +19,7 @@ Error strange() {
         .with_code("redis-protocol");
 }
 
-std::string bytes_of(const Owner& owner) { return std::string(identify::as_text(owner.bytes)); }
+std::string bytes_of(const Owner& owner) { return std::string(base::as_text(owner.bytes)); }
 
 /// A lock without a time limit would stand for ever.
 std::string lease_of(std::int64_t millis) { return std::to_string(std::max<std::int64_t>(millis, 1)); }
@@ -35,7 +35,7 @@ std::vector<std::string> list_of(Words... words) {
 
 class Session final : public GateSession {
 public:
-    Session(std::unique_ptr<Line> line, Usage usage)
+    Session(std::unique_ptr<Router> line, Usage usage)
         : line_(std::move(line)), usage_(std::move(usage)), channel_(usage_.wake ? channel_of(usage_.prefix) : "") {}
 
     void enter(std::span<const EnterRequest> in, std::span<Result<EnterOutcome>> out, Deadline deadline) override {
@@ -167,14 +167,14 @@ private:
         });
     }
 
-    const std::unique_ptr<Line> line_;
+    const std::unique_ptr<Router> line_;
     const Usage usage_;
     const std::string channel_;
 };
 
 }  // namespace
 
-std::unique_ptr<GateSession> make_session(std::unique_ptr<Line> line, Usage usage) {
+std::unique_ptr<GateSession> make_session(std::unique_ptr<Router> line, Usage usage) {
     return std::make_unique<Session>(std::move(line), std::move(usage));
 }
 

@@ -17,6 +17,6 @@ struct Usage {
     bool v1_compat = false;  ///< see v1_compat.hpp
 };
 
-std::unique_ptr<GateSession> make_session(std::unique_ptr<Line> line, Usage usage);
+std::unique_ptr<GateSession> make_session(std::unique_ptr<Router> line, Usage usage);
 
 }  // namespace nebis::redis

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "toolkit/key_label.hpp"
 #include "nebis/redis_v1.hpp"
 #include "redis_client/errors.hpp"
 #include "redis_client/topology.hpp"
 #include "scripts.hpp"
+#include "toolkit/key_label.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -43,7 +43,7 @@ Result<std::vector<Reply>> ask_all(Connection& connection, const Commands& comma
 }
 
 /// Every server that holds keys of its own.
-Result<std::vector<std::unique_ptr<Connection>>> masters(Servers& servers, Deadline deadline) {
+Result<std::vector<std::unique_ptr<Connection>>> masters(ServerTopology& servers, Deadline deadline) {
     std::vector<std::unique_ptr<Connection>> all;
     if (servers.topology() != Topology::cluster) {
         auto master = servers.connect_master(deadline);
@@ -86,7 +86,7 @@ Result<std::vector<std::string>> page(Connection& connection, std::string& curso
 /// Calls `visit` with the names of each page. SCAN may show a name twice; what is counted is counted once a page.
 template <class Visit>
 Result<void> each_page(const Options& options, std::size_t size, Deadline deadline, Visit visit) {
-    auto servers = Servers::make(options);
+    auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();
     auto all = masters(**servers, deadline);
     if (!all) return std::move(all).error();

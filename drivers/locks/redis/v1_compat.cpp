@@ -16,14 +16,14 @@ namespace {
 
 Call call_of(const Script& script, std::string_view key, const Owner& owner) {
     // What version 1 compares with its own request id, and never equals one.
-    std::string mark = "nebis:" + identify::to_hex(owner.bytes);
+    std::string mark = "nebis:" + base::to_hex(owner.bytes);
     return {&script, {"idempotent:" + std::string(key)}, {std::move(mark)}};
 }
 
 /// Nebis' lock comes first and goes first: who has it alone handles version 1's for this key.
 class V1Session final : public GateSession {
 public:
-    V1Session(std::unique_ptr<GateSession> inner, std::unique_ptr<Line> line)
+    V1Session(std::unique_ptr<GateSession> inner, std::unique_ptr<Router> line)
         : inner_(std::move(inner)), line_(std::move(line)) {}
 
     void enter(std::span<const EnterRequest> in, std::span<Result<EnterOutcome>> out, Deadline deadline) override {
@@ -132,12 +132,12 @@ private:
     }
 
     const std::unique_ptr<GateSession> inner_;
-    const std::unique_ptr<Line> line_;
+    const std::unique_ptr<Router> line_;
 };
 
 }  // namespace
 
-std::unique_ptr<GateSession> with_v1_locks(std::unique_ptr<GateSession> inner, std::unique_ptr<Line> line) {
+std::unique_ptr<GateSession> with_v1_locks(std::unique_ptr<GateSession> inner, std::unique_ptr<Router> line) {
     return std::make_unique<V1Session>(std::move(inner), std::move(line));
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "address.hpp"
-#include "toolkit/lock_value.hpp"
-#include "orphan_nodes.hpp"
 #include "names.hpp"
 #include "nodes.hpp"
+#include "orphan_nodes.hpp"
+#include "toolkit/lock_value.hpp"
 
 #include <exception>
 #include <utility>
@@ -18,7 +18,7 @@ public:
     ZookeeperLock(std::shared_ptr<const Options> options, std::string hosts, Names names)
         : options_(std::move(options)),
           names_(std::move(names)),
-          leftovers_(std::make_shared<Leftovers>()),
+          leftovers_(std::make_shared<OrphanNodes>()),
           // The session's thread may outlive us: it holds what it needs.
           session_(std::make_shared<Session>(options_, std::move(hosts),
                                              [options = options_, leftovers = leftovers_](Session& session) {
@@ -73,7 +73,7 @@ private:
         }
     }
 
-    static void sweep(Leftovers& leftovers, Session& session, const Options& options) {
+    static void sweep(OrphanNodes& leftovers, Session& session, const Options& options) {
         try {
             leftovers.sweep(session, driver::wall_millis(options.clock));
         } catch (const std::exception&) {  // no memory: in a second again
@@ -150,7 +150,7 @@ private:
 
     const std::shared_ptr<const Options> options_;
     const Names names_;
-    const std::shared_ptr<Leftovers> leftovers_;
+    const std::shared_ptr<OrphanNodes> leftovers_;
     const std::shared_ptr<Session> session_;
 };
 

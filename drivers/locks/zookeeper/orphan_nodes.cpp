@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "orphan_nodes.hpp"
 
-#include "toolkit/lock_value.hpp"
 #include "nodes.hpp"
+#include "toolkit/lock_value.hpp"
 
 namespace nebis::zookeeper {
 namespace {
@@ -13,31 +13,31 @@ constexpr std::chrono::milliseconds longest_sweep{500};
 
 }  // namespace
 
-void Leftovers::note(const std::string& path, const Owner& owner, std::int64_t lease_millis) {
+void OrphanNodes::note(const std::string& path, const Owner& owner, std::int64_t lease_millis) {
     const std::chrono::milliseconds lease(driver::end_of_lease(0, lease_millis));
     const std::lock_guard lock(mutex_);
     noted_[path] = {Clock::now() + lease + grace, ++last_, owner};
 }
 
-Leftovers::Stamp Leftovers::stamp(const std::string& path) const {
+OrphanNodes::Stamp OrphanNodes::stamp(const std::string& path) const {
     const std::lock_guard lock(mutex_);
     const auto at = noted_.find(path);
     return at == noted_.end() ? 0 : at->second.stamp;
 }
 
-void Leftovers::forget(const std::string& path, Stamp stamp) {
+void OrphanNodes::forget(const std::string& path, Stamp stamp) {
     const std::lock_guard lock(mutex_);
     const auto at = noted_.find(path);
     if (at != noted_.end() && at->second.stamp == stamp) noted_.erase(at);
 }
 
-void Leftovers::look_later(const std::string& path, Stamp stamp) {
+void OrphanNodes::look_later(const std::string& path, Stamp stamp) {
     const std::lock_guard lock(mutex_);
     const auto at = noted_.find(path);
     if (at != noted_.end() && at->second.stamp == stamp) at->second.until = Clock::now() + grace;
 }
 
-std::vector<std::pair<std::string, Leftovers::Noted>> Leftovers::due() const {
+std::vector<std::pair<std::string, OrphanNodes::Noted>> OrphanNodes::due() const {
     const auto now = Clock::now();
     std::vector<std::pair<std::string, Noted>> out;
     const std::lock_guard lock(mutex_);
@@ -46,7 +46,7 @@ std::vector<std::pair<std::string, Leftovers::Noted>> Leftovers::due() const {
     return out;
 }
 
-void Leftovers::sweep(Session& session, std::int64_t now_millis) {
+void OrphanNodes::sweep(Session& session, std::int64_t now_millis) {
     const auto deadline = Clock::now() + longest_sweep;
     for (const auto& [path, noted] : due()) {
         const Stamp stamp = noted.stamp;

@@ -10,7 +10,7 @@ namespace nebis::zookeeper {
 
 /// The nodes that this process may still have in ZooKeeper. They live as long as its session: a lock that nobody
 /// leaves, or whose release was lost, has to be taken away when it is over. **Threads**: safe.
-class Leftovers {
+class OrphanNodes {
 public:
     using Stamp = std::uint64_t;
 

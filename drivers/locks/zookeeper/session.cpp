@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "toolkit/password_file.hpp"
 #include "errors.hpp"
+#include "toolkit/password_file.hpp"
 
 #include <algorithm>
 #include <exception>

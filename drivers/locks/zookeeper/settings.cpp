@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "toolkit/settings_reader.hpp"
 #include "nebis/zookeeper.hpp"
+#include "toolkit/settings_reader.hpp"
 
 #include <utility>
 

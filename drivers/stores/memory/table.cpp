@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "table.hpp"
 
-#include "toolkit/backlog.hpp"
 #include "payload/response_format.hpp"
+#include "toolkit/backlog.hpp"
 
 #include <chrono>
 #include <limits>
@@ -12,8 +12,8 @@
 
 namespace nebis::memory {
 
-using runtime::BeginVerdict;
-using runtime::StoreTime;
+using protocol::BeginVerdict;
+using protocol::StoreTime;
 
 StoreTime Table::now() const {
     if (clock_) {
@@ -41,7 +41,7 @@ const Table::Origin* Table::origin_of(const BeginRequest& request, Shard& shard)
 Result<Record> Table::record_of(const Row& row, StoreMillis now) {
     Record record;
     if (!row.response.empty()) {
-        auto response = runtime::decode_response(row.response);
+        auto response = payload::decode_response(row.response);
         if (!response) return std::move(response).error();
         record.response = *std::move(response);
     }
@@ -87,17 +87,17 @@ Result<BeginOutcome> Table::begin(const BeginRequest& request) {
     const StoreTime now = this->now();
     BeginOutcome out;
     out.now = now.millis;
-    if (runtime::late(request, now.millis)) return out;
+    if (protocol::late(request, now.millis)) return out;
 
     const auto at = shard.rows.find(key);
     const bool fresh = at == shard.rows.end();
     BeginVerdict verdict = BeginVerdict::counts_as_new;
     if (!fresh) {
         Row& row = *at->row;
-        verdict = runtime::judge_begin(row.head, request, now.millis);
-        if (!runtime::acquires(verdict)) {
-            if (verdict == BeginVerdict::lapse) runtime::lapse_row(row.head, now);
-            out = runtime::refused_begin(row.head, verdict, now.millis);
+        verdict = protocol::judge_begin(row.head, request, now.millis);
+        if (!protocol::acquires(verdict)) {
+            if (verdict == BeginVerdict::lapse) protocol::lapse_row(row.head, now);
+            out = protocol::refused_begin(row.head, verdict, now.millis);
             if (out.kind != BeginOutcome::Kind::in_progress && out.kind != BeginOutcome::Kind::mismatch) {
                 auto record = record_of(row, now.millis);
                 if (!record) return std::move(record).error();
@@ -113,7 +113,7 @@ Result<BeginOutcome> Table::begin(const BeginRequest& request) {
     const Origin* const origin = origin_of(request, shard);
     Row& row = fresh ? insert(shard, key) : *at->row;
     const bool counts_as_new = verdict == BeginVerdict::counts_as_new;
-    row.head = runtime::begun_row(fresh ? nullptr : &row.head, verdict, request, shard.version_floor, now);
+    row.head = protocol::begun_row(fresh ? nullptr : &row.head, verdict, request, shard.version_floor, now);
     if (counts_as_new) row.create_time = now.millis;
     row.origin = origin;
     row.extras = std::move(extras);
@@ -139,19 +139,19 @@ Result<FinishOutcome> Table::finish(const FinishRequest& request) {
         const auto at = shard.rows.find(key);
         if (at == shard.rows.end()) return out;
         Row& row = *at->row;
-        if (!runtime::may_finish(row.head, request)) {
+        if (!protocol::may_finish(row.head, request)) {
             auto current = record_of(row, now.millis);
             if (!current) return std::move(current).error();
             out.current = *std::move(current);
             return out;
         }
         // What may fail for want of memory comes before what changes the row.
-        std::string response = request.response ? runtime::encode_response(*request.response) : std::string();
+        std::string response = request.response ? payload::encode_response(*request.response) : std::string();
         if (!request.outcome_ref.empty()) {
             if (!row.extras) row.extras = std::make_unique<Extras>();
             row.extras->outcome_ref = request.outcome_ref;
         }
-        runtime::finish_row(row.head, request, now);
+        protocol::finish_row(row.head, request, now);
         row.response = std::move(response);
         out.applied = true;
     }
@@ -167,8 +167,8 @@ Result<RenewOutcome> Table::renew(const RenewRequest& request) {
     const auto at = shard.rows.find(key);
     RenewOutcome out;
     out.now = now.millis;
-    if (at == shard.rows.end() || !runtime::may_renew(at->row->head, request, now.millis)) return out;
-    runtime::renew_row(at->row->head, request, now);
+    if (at == shard.rows.end() || !protocol::may_renew(at->row->head, request, now.millis)) return out;
+    protocol::renew_row(at->row->head, request, now);
     out.kind = RenewOutcome::Kind::renewed;
     return out;
 }
@@ -195,9 +195,9 @@ Result<std::vector<Record>> Table::recover(const RecoverRequest& request) {
         for (const Place& place : shard.rows) {
             Row& row = *place.row;
             if (moved.size() >= request.limit) break;
-            if (!runtime::may_recover(row.head, request, now.millis)) continue;
+            if (!protocol::may_recover(row.head, request, now.millis)) continue;
             if (!request.own_instance.empty() && row.origin->instance != request.own_instance) continue;
-            runtime::lapse_row(row.head, now);
+            protocol::lapse_row(row.head, now);
             auto record = record_of(row, now.millis);
             if (!record) return std::move(record).error();
             moved.push_back(*std::move(record));
@@ -215,7 +215,7 @@ std::size_t Table::clean(const CleanRequest& request) {
         const std::lock_guard lock(shard.mutex);
         const StoreMillis now = this->now().millis;
         for (auto at = shard.rows.begin(); at != shard.rows.end() && deleted < request.limit;) {
-            const bool over = runtime::may_clean(at->row->head, now);
+            const bool over = protocol::may_clean(at->row->head, now);
             deleted += over ? 1 : 0;
             at = over ? erase(shard, at) : std::next(at);
         }
@@ -237,7 +237,7 @@ Backlog Table::backlog() {
         const StoreMillis now = this->now().millis;
         for (const Place& place : shard.rows) {
             const Row& row = *place.row;
-            if (runtime::may_clean(row.head, now))
+            if (protocol::may_clean(row.head, now))
                 backlog.cleanup_lag_millis = std::max(backlog.cleanup_lag_millis, now - row.head.expire_time);
             if (is_final(row.head.status)) continue;
             Count& count = counts[{row.origin->operation, row.head.status}];

@@ -33,7 +33,7 @@ public:
     bool purge(std::string_view trace_id, std::uint64_t version);
     std::string key_rule(std::string_view operation, std::string_view digest, bool accept);
 
-    runtime::StoreTime now() const;
+    protocol::StoreTime now() const;
     bool wait_for_change(Deadline deadline);
 
 private:
@@ -50,7 +50,7 @@ private:
     };
     struct Row {
         std::string trace_id;
-        runtime::RowHead head;
+        protocol::RowHead head;
         StoreMillis create_time = 0;
         const Origin* origin = nullptr;
         std::string response;  ///< encoded: one block of memory, not one for each part; empty: none

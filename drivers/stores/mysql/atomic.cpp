@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/atomic_reports.hpp"
-
-#include "commit_locks.hpp"
-#include "toolkit/begin_outcomes.hpp"
 #include "client/errors.hpp"
+#include "client/pool.hpp"
+#include "commit_locks.hpp"
 #include "idle_timeout.hpp"
 #include "incomplete_rollback.hpp"
 #include "mysql_store.hpp"
-#include "client/pool.hpp"
 #include "requests.hpp"
+#include "sql/atomic_reports.hpp"
+#include "toolkit/begin_outcomes.hpp"
 #include "transaction.hpp"
 
 #include <algorithm>
@@ -20,7 +19,7 @@ namespace {
 using driver::ended;
 using driver::found;
 using driver::not_committed;
-using runtime::BeginVerdict;
+using protocol::BeginVerdict;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 using Kind = AtomicReport::Kind;
@@ -154,17 +153,17 @@ private:
         auto answers = connection_->run(script, bounded());
         if (!answers) return failed(std::move(answers).error());
         const StoreMillis now = (*answers)[clock].number(0, 0);
-        if (runtime::late(claim_.begin, now)) return found(driver::late_at(now));
+        if (protocol::late(claim_.begin, now)) return found(driver::late_at(now));
         if ((*answers)[row].size() == 0) return tell_what_is_committed();
         return judge((*answers)[row], {now, static_cast<std::uint64_t>((*answers)[clock].number(0, 1))});
     }
 
     /// A row was there, and is locked.
-    Refused judge(const Answer& locked, const runtime::StoreTime& now) {
+    Refused judge(const Answer& locked, const protocol::StoreTime& now) {
         auto head = read_head(locked, 0);
         if (!head) return failed(std::move(head).error());
         const auto verdict = judge_row(locked, 0, *head, claim_.begin, now.millis);
-        if (runtime::acquires(verdict)) return take(*head, verdict, now);
+        if (protocol::acquires(verdict)) return take(*head, verdict, now);
         auto begun = refused(locked, 0, *head, verdict, now.millis);
         if (!begun) return failed(std::move(begun).error());
         if (verdict == BeginVerdict::lapse) {
@@ -175,8 +174,8 @@ private:
         return found(*std::move(begun));
     }
 
-    Refused take(const runtime::RowHead& head, BeginVerdict verdict, const runtime::StoreTime& now) {
-        const auto made = runtime::begun_row(&head, verdict, claim_.begin, 0, now);
+    Refused take(const protocol::RowHead& head, BeginVerdict verdict, const protocol::StoreTime& now) {
+        const auto made = protocol::begun_row(&head, verdict, claim_.begin, 0, now);
         Script script;
         transaction_->write_ours(script);
         const auto written = script.statements();
@@ -191,7 +190,7 @@ private:
     }
 
     /// An abandoned attempt that was found has become UNKNOWN: that much is kept.
-    Result<void> lapse(const runtime::RowHead& head, StoreMillis now) {
+    Result<void> lapse(const protocol::RowHead& head, StoreMillis now) {
         Script script;
         script.open("UPDATE ").sql(quoted_).sql(" SET status=4,update_time=").number(now);
         write_mine(script, claim_.trace_id, head.version, head.owner);
@@ -232,7 +231,7 @@ private:
         if (!head) return failed(std::move(head).error());
         const auto verdict = judge_row(seen, 0, *head, claim_.begin, now);
         // It might be had, but somebody is about to.
-        if (runtime::acquires(verdict) || verdict == BeginVerdict::lapse) return found(driver::held_by_somebody(now));
+        if (protocol::acquires(verdict) || verdict == BeginVerdict::lapse) return found(driver::held_by_somebody(now));
         auto begun = refused(seen, 0, *head, verdict, now);
         if (!begun) return failed(std::move(begun).error());
         return found(*std::move(begun));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "commit_locks.hpp"
-#include "toolkit/begin_outcomes.hpp"
-#include "toolkit/batch_fallback.hpp"
 #include "client/errors.hpp"
+#include "commit_locks.hpp"
 #include "idle_timeout.hpp"
 #include "requests.hpp"
 #include "session.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "toolkit/begin_outcomes.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -20,9 +20,9 @@ namespace nebis::mysql {
 using driver::acquired;
 using driver::held_by_somebody;
 using driver::late_at;
-using runtime::BeginVerdict;
-using runtime::RowHead;
-using runtime::StoreTime;
+using protocol::BeginVerdict;
+using protocol::RowHead;
+using protocol::StoreTime;
 
 namespace {
 
@@ -185,15 +185,15 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
     const StoreMillis now = (*answers)[clock].number(0, 0);
     const Answer& rows = (*answers)[found];
     // A key without a row: somebody inserts it just now, unless its time had passed.
-    for (const auto i : which) out[i] = runtime::late(in[i], now) ? late_at(now) : held_by_somebody(now);
+    for (const auto i : which) out[i] = protocol::late(in[i], now) ? late_at(now) : held_by_somebody(now);
     std::vector<std::size_t> existing;
     for (std::size_t row = 0; row < rows.size(); ++row) {
         const auto i = place(in, rows.bytes(row, 0));
-        if (runtime::late(in[i], now)) continue;
+        if (protocol::late(in[i], now)) continue;
         if (auto head = read_head(rows, row); !head) {
             out[i] = std::move(head).error();
         } else if (const auto verdict = judge_row(rows, row, *head, in[i], now);
-                   runtime::acquires(verdict) || verdict == BeginVerdict::lapse) {
+                   protocol::acquires(verdict) || verdict == BeginVerdict::lapse) {
             existing.push_back(i);
         } else {
             out[i] = refused(rows, row, *head, verdict, now);
@@ -232,13 +232,13 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
             out[i] = std::move(head).error();
             continue;
         }
-        if (runtime::late(in[i], time.millis)) {
+        if (protocol::late(in[i], time.millis)) {
             out[i] = late_at(time.millis);
             continue;
         }
         const auto verdict = judge_row(rows, row, *head, in[i], time.millis);
-        if (runtime::acquires(verdict)) {
-            const RowHead made = runtime::begun_row(&*head, verdict, in[i], 0, time);
+        if (protocol::acquires(verdict)) {
+            const RowHead made = protocol::begun_row(&*head, verdict, in[i], 0, time);
             write_taken(writing, quoted_, in[i], *head, made);
             out[i] = acquired(made.version, made.attempts, made.owner, time.millis);
             out[i]->took_over = verdict == BeginVerdict::take_over;

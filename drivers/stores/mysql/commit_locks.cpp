@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "commit_locks.hpp"
 
+#include "base/digest.hpp"
 #include "client/codec.hpp"
 #include "idle_timeout.hpp"
-#include "base/digest.hpp"
 
 namespace nebis::mysql {
 namespace {
@@ -14,7 +14,7 @@ constexpr std::size_t commit_lock_digits = 24;
 
 void CommitLocks::add(RecordStatus status, const Owner& owner, std::string_view trace_id) {
     const auto written = std::to_string(static_cast<int>(status)).append(bytes_of(owner)).append(trace_id);
-    taking_.append(",GET_LOCK('nebis!").append(identify::to_hex(identify::sha256(written)), 0, commit_lock_digits);
+    taking_.append(",GET_LOCK('nebis!").append(base::to_hex(base::sha256(written)), 0, commit_lock_digits);
     taking_.append("',1)");
 }
 

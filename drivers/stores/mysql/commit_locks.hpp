@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/store.hpp"
 #include "client/script.hpp"
+#include "nebis/store.hpp"
 
 #include <span>
 #include <string>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connection.hpp"
-#include "sql/atomic_reports.hpp"
 #include "client/errors.hpp"
 #include "requests.hpp"
 #include "schema/schema.hpp"
+#include "sql/atomic_reports.hpp"
 
 #include <utility>
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "commit_locks.hpp"
-#include "toolkit/batch_fallback.hpp"
 #include "client/errors.hpp"
+#include "commit_locks.hpp"
 #include "held_rows.hpp"
 #include "idle_timeout.hpp"
-#include "requests.hpp"
 #include "payload/response_format.hpp"
+#include "requests.hpp"
 #include "session.hpp"
+#include "toolkit/batch_fallback.hpp"
 
 #include <utility>
 
@@ -51,7 +51,7 @@ Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished o
 /// The outcome must be recorded even if the server can't take the response.
 Result<void> Session::finish_with_tombstone(FinishRequest request, Finished out, Deadline deadline) {
     const int status = request.response->status;
-    const Response tombstone{status == runtime::sealed_status ? 0 : status, {}, {}, true};
+    const Response tombstone{status == payload::sealed_status ? 0 : status, {}, {}, true};
     request.response = &tombstone;
     return finish_batch(std::span(&request, 1), out, deadline);
 }
@@ -72,11 +72,11 @@ void Session::settle_finishes(std::span<const FinishRequest> in, const Answer& t
         auto found = read_back(in[i].trace_id, deadline);
         // Still as it was asked for: somebody held it, a renewal most likely.
         if (found && found->record) {
-            runtime::RowHead head;
+            protocol::RowHead head;
             head.status = found->record->status;
             head.version = found->record->version;
             head.owner = found->record->owner;
-            if (runtime::may_finish(head, in[i])) {
+            if (protocol::may_finish(head, in[i])) {
                 Script alone;
                 write_open(alone);
                 write_clock(alone);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "client/codec.hpp"
 #include "base/ascii.hpp"
+#include "client/codec.hpp"
 #include "client/script.hpp"
 
 #include <algorithm>
@@ -65,7 +65,7 @@ std::size_t close_for_held(Script& script, std::span<const Request> in) {
 struct Held {
     Held(const Answer& told, std::size_t rows) : now(told.number(0, 0)), written(rows) {
         for (std::string_view list = told.bytes(0, 1); !list.empty();) {
-            const std::string_view digits = identify::next_piece(list, ',');
+            const std::string_view digits = base::next_piece(list, ',');
             std::size_t place = rows;
             std::from_chars(digits.data(), digits.data() + digits.size(), place);
             if (place < rows) written[place] = true;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "requests.hpp"
 
+#include "base/digest.hpp"
 #include "commit_locks.hpp"
 #include "held_rows.hpp"
-#include "base/digest.hpp"
 #include "payload/response_format.hpp"
 
 #include <algorithm>
@@ -12,8 +12,8 @@
 
 namespace nebis::mysql {
 
-using runtime::BeginVerdict;
-using runtime::RowHead;
+using protocol::BeginVerdict;
+using protocol::RowHead;
 using std::chrono::milliseconds;
 
 namespace {
@@ -42,8 +42,8 @@ void write_clock(Script& script) {
 }
 
 void write_key_lock(Script& script, const std::string& table, std::string_view trace_id, milliseconds wait) {
-    const auto digest = identify::sha256(table + "/" + std::string(trace_id));
-    script.sql("GET_LOCK('nebis:").sql(identify::to_hex(digest).substr(0, name_digits)).sql("',");
+    const auto digest = base::sha256(table + "/" + std::string(trace_id));
+    script.sql("GET_LOCK('nebis:").sql(base::to_hex(digest).substr(0, name_digits)).sql("',");
     // MySQL would round a part of a second, also up and beyond the caller's deadline.
     const auto whole = std::chrono::floor<std::chrono::seconds>(wait);
     script.number(whole.count());
@@ -92,12 +92,12 @@ BeginVerdict judge_row(const Answer& rows, std::size_t row, const RowHead& head,
     constexpr unsigned outcome_ref_column = 12;
     BeginRequest allowed = request;
     if (rows.bytes(row, outcome_ref_column) == incomplete_rollback_mark) allowed.take_over_unknown = false;
-    return runtime::judge_begin(head, allowed, now);
+    return protocol::judge_begin(head, allowed, now);
 }
 
 Result<BeginOutcome> refused(const Answer& rows, std::size_t row, const RowHead& head, BeginVerdict verdict,
                              StoreMillis now) {
-    BeginOutcome out = runtime::refused_begin(head, verdict, now);
+    BeginOutcome out = protocol::refused_begin(head, verdict, now);
     if (out.kind != BeginOutcome::Kind::in_progress && out.kind != BeginOutcome::Kind::mismatch) {
         auto record = read_record(rows, row, now);
         if (!record) return std::move(record).error();
@@ -134,7 +134,7 @@ void write_finished(Script& script, std::span<const FinishRequest> in) {
                  [&](Script& to, One one) { to.sql(goes_on(one) ? "lease_expire_time" : "@ms"); });
     write_shared(script.sql(",status="), in, [](Script& to, One one) { to.number(static_cast<int>(one.status)); });
     write_by_key(script.sql(",response_body="), in, [](Script& to, One one) {
-        one.response ? to.bytes(runtime::encode_response(*one.response)) : to.sql("NULL");
+        one.response ? to.bytes(payload::encode_response(*one.response)) : to.sql("NULL");
     });
     write_shared(script.sql(",update_time=@ms,owner="), in,
                  [](Script& to, One one) { one.new_owner ? to.bytes(bytes_of(*one.new_owner)) : to.sql("owner"); });

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "client/codec.hpp"
-#include "protocol/record_rules.hpp"
 #include "client/script.hpp"
+#include "protocol/record_rules.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -47,16 +47,16 @@ void write_insert_if_free(Script& script, const std::string& quoted, const Begin
 /// `SELECT … FROM `, what records are judged by and what is told of them. Another request than the recorded one is told
 /// nothing of it, and must not wait longer for a longer one.
 void open_look(Script& script, std::span<const BeginRequest> in, std::span<const std::size_t> which);
-/// `runtime::judge_begin` for a row of `open_look`. `atomic` takes UNKNOWN records over, because an attempt that did
+/// `protocol::judge_begin` for a row of `open_look`. `atomic` takes UNKNOWN records over, because an attempt that did
 /// not commit had no effect. That is not true after an incomplete rollback, so such a record is held.
-runtime::BeginVerdict judge_row(const Answer& rows, std::size_t row, const runtime::RowHead& head,
-                                const BeginRequest& request, StoreMillis now);
+protocol::BeginVerdict judge_row(const Answer& rows, std::size_t row, const protocol::RowHead& head,
+                                 const BeginRequest& request, StoreMillis now);
 /// The row stays whose it is. With its record where the verdict needs one.
-Result<BeginOutcome> refused(const Answer& rows, std::size_t row, const runtime::RowHead& head,
-                             runtime::BeginVerdict verdict, StoreMillis now);
+Result<BeginOutcome> refused(const Answer& rows, std::size_t row, const protocol::RowHead& head,
+                             protocol::BeginVerdict verdict, StoreMillis now);
 /// The UPDATE by which a row changes hands.
-void write_taken(Script& script, const std::string& quoted, const BeginRequest& request, const runtime::RowHead& found,
-                 const runtime::RowHead& row);
+void write_taken(Script& script, const std::string& quoted, const BeginRequest& request, const protocol::RowHead& found,
+                 const protocol::RowHead& row);
 
 // ---- finishes
 

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "commit_locks.hpp"
-#include "sql/archive_options.hpp"
-#include "toolkit/backlog.hpp"
-#include "sql/lease_counts.hpp"
-#include "toolkit/batch_fallback.hpp"
-#include "toolkit/recovery_cutoff.hpp"
+#include "session.hpp"
+
 #include "client/errors.hpp"
+#include "commit_locks.hpp"
 #include "idle_timeout.hpp"
 #include "requests.hpp"
-#include "session.hpp"
+#include "sql/archive_options.hpp"
+#include "sql/lease_counts.hpp"
+#include "toolkit/backlog.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "toolkit/recovery_cutoff.hpp"
 
 #include <algorithm>
 #include <utility>

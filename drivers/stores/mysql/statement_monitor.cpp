@@ -47,14 +47,16 @@ bool reads_or_writes_rows(std::string_view text) {
 
 }  // namespace
 
-int BodyWatch::hear(MYSQL* handle, enum_server_command command, const char* text, std::size_t size, my_bool, void*) {
+int StatementMonitor::hear(MYSQL* handle, enum_server_command command, const char* text, std::size_t size, my_bool,
+                           void*) {
     void* watch = nullptr;
     mysql_get_optionv(handle, MARIADB_OPT_USERDATA, const_cast<char*>(name), &watch);
-    if (watch) static_cast<BodyWatch*>(watch)->hear(command, text ? std::string_view(text, size) : std::string_view());
+    if (watch)
+        static_cast<StatementMonitor*>(watch)->hear(command, text ? std::string_view(text, size) : std::string_view());
     return 0;  // go on
 }
 
-void BodyWatch::hear(enum_server_command command, std::string_view text) noexcept {
+void StatementMonitor::hear(enum_server_command command, std::string_view text) noexcept {
     works_ = true;
     if (!listening_) return;
     switch (command) {
@@ -74,8 +76,8 @@ void BodyWatch::hear(enum_server_command command, std::string_view text) noexcep
     }
 }
 
-void BodyWatch::join(MYSQL* handle) {
-    static ConnectionPlugin plugin{.each_command = &BodyWatch::hear};
+void StatementMonitor::join(MYSQL* handle) {
+    static ConnectionPlugin plugin{.each_command = &StatementMonitor::hear};
     auto* const ours = reinterpret_cast<st_mysql_client_plugin*>(&plugin);
     // As a rule it is registered already. Another's of this name, as of a second copy of Nebis, is none of ours.
     if (!mysql_client_register_plugin(handle, ours) &&

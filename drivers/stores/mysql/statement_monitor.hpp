@@ -10,7 +10,7 @@ namespace nebis::mysql {
 /// Hears what a body sends on the connection that it was lent, by the client library's own hook for commands. To ask
 /// the server what a body has tried costs more than a small transaction does; about one that has sent nothing but reads
 /// and writes of rows there is nothing to ask.
-class BodyWatch {
+class StatementMonitor {
 public:
     /// Before `handle` connects, and as long as it lives.
     void join(MYSQL* handle);

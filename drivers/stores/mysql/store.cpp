@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/archive_options.hpp"
 #include "client/errors.hpp"
-#include "mysql_store.hpp"
 #include "client/replication.hpp"
+#include "mysql_store.hpp"
 #include "requests.hpp"
 #include "schema/schema.hpp"
 #include "session.hpp"
+#include "sql/archive_options.hpp"
 
 namespace nebis::mysql {
 

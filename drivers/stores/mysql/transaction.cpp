@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transaction.hpp"
 
-#include "sql/atomic_reports.hpp"
+#include "base/digest.hpp"
 #include "client/errors.hpp"
 #include "idle_timeout.hpp"
-#include "base/digest.hpp"
 #include "requests.hpp"
+#include "sql/atomic_reports.hpp"
 
 #include <algorithm>
 #include <array>
@@ -40,7 +40,7 @@ bool surely_failed(const Error& error) {
 
 Transaction::Transaction(Connection& connection, const Options& options, const Owner& owner)
     : connection_(connection), options_(options) {
-    const std::string digits = identify::to_hex(owner.bytes);
+    const std::string digits = base::to_hex(owner.bytes);
     // Two attempts of one owner may meet on the server when the first one's connection is being given up.
     name_ = "'nebis-" + digits + "','" + std::to_string(connection.number()) + "'";
     savepoint_ = "nebis_" + digits.substr(0, savepoint_digits);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "commit_locks.hpp"
 #include "client/connection.hpp"
+#include "commit_locks.hpp"
 
 /// The transaction around the body of an `atomic` attempt: XA with one phase. While it is active the server refuses
 /// whatever would end it, a COMMIT as well as DDL that commits by itself; after a deadlock it refuses further writes.

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/atomic_reports.hpp"
-
-#include "toolkit/begin_outcomes.hpp"
 #include "client/errors.hpp"
 #include "client/pool.hpp"
+#include "payload/response_format.hpp"
 #include "postgres_store.hpp"
 #include "requests.hpp"
-#include "payload/response_format.hpp"
+#include "sql/atomic_reports.hpp"
+#include "toolkit/begin_outcomes.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -18,7 +17,7 @@ namespace {
 using driver::ended;
 using driver::found;
 using driver::not_committed;
-using runtime::BeginVerdict;
+using protocol::BeginVerdict;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 using Kind = AtomicReport::Kind;
@@ -121,7 +120,7 @@ private:
         if (!rows) return failed(std::move(rows).error());
         const Rows& locked = rows->at(1);
         const StoreMillis now = rows->at(2).number(0, 0);
-        if (runtime::late(claim_.begin, now)) return found(driver::late_at(now));
+        if (protocol::late(claim_.begin, now)) return found(driver::late_at(now));
         if (locked.size() == 0) return tell_what_is_committed();
         return judge(locked, now);
     }
@@ -131,7 +130,7 @@ private:
         auto head = read_head(locked, 0, record_column);
         if (!head) return failed(std::move(head).error());
         const auto verdict = judge_row(locked, 0, *head, claim_.begin, now);
-        if (runtime::acquires(verdict)) return take(*head, verdict, now);
+        if (protocol::acquires(verdict)) return take(*head, verdict, now);
         auto begun = refused(locked, 0, *head, verdict, now);
         if (!begun) return failed(std::move(begun).error());
         if (verdict == BeginVerdict::lapse) {
@@ -142,9 +141,9 @@ private:
         return found(*std::move(begun));
     }
 
-    Refused take(const runtime::RowHead& head, BeginVerdict verdict, StoreMillis now) {
-        const runtime::StoreTime time{now, static_cast<std::uint64_t>(now) * 1000};
-        const auto made = runtime::begun_row(&head, verdict, claim_.begin, 0, time);
+    Refused take(const protocol::RowHead& head, BeginVerdict verdict, StoreMillis now) {
+        const protocol::StoreTime time{now, static_cast<std::uint64_t>(now) * 1000};
+        const auto made = protocol::begun_row(&head, verdict, claim_.begin, 0, time);
         Taking taking;
         taking.add(claim_.begin, head, made);
         const Params row = taking.params();
@@ -158,7 +157,7 @@ private:
     }
 
     /// An abandoned attempt that was found has become UNKNOWN: that much is kept.
-    Result<void> lapse(const runtime::RowHead& head, StoreMillis now) {
+    Result<void> lapse(const protocol::RowHead& head, StoreMillis now) {
         Array keys(bytea_type), versions(int8_type), owners(bytea_type), times(int8_type);
         keys.add(claim_.trace_id);
         versions.add(to_signed(head.version));
@@ -191,7 +190,7 @@ private:
         if (!head) return failed(std::move(head).error());
         const auto verdict = judge_row(seen, 0, *head, claim_.begin, now);
         // It might be had, but somebody is about to.
-        if (runtime::acquires(verdict) || verdict == BeginVerdict::lapse) return found(driver::held_by_somebody(now));
+        if (protocol::acquires(verdict) || verdict == BeginVerdict::lapse) return found(driver::held_by_somebody(now));
         auto begun = refused(seen, 0, *head, verdict, now);
         if (!begun) return failed(std::move(begun).error());
         return found(*std::move(begun));
@@ -279,7 +278,7 @@ private:
             return not_committed(std::move(report),
                                  surely_not_applied(lost("the connection ended"))
                                      .with_hint("the server also ends a transaction that is idle for 10 s"));
-        const Params row = finished_row(report.status, runtime::encode_response(*response));
+        const Params row = finished_row(report.status, payload::encode_response(*response));
         const Sql first = report.status == RecordStatus::rejected ? Sql::undo_body : Sql::release_body;
         auto committed = commit(first, row);
         if (!committed && connection_->refused().value_or(Sql::commit) != Sql::commit)

@@ -8,19 +8,19 @@
 
 namespace nebis::postgres {
 
-using runtime::BeginVerdict;
-using runtime::RowHead;
+using protocol::BeginVerdict;
+using protocol::RowHead;
 
 BeginVerdict judge_row(const Rows& rows, int row, const RowHead& head, const BeginRequest& request, StoreMillis now) {
     constexpr int outcome_ref_column = record_column + 12;
-    if (rows.bytes(row, outcome_ref_column) != escaped_mark) return runtime::judge_begin(head, request, now);
+    if (rows.bytes(row, outcome_ref_column) != escaped_mark) return protocol::judge_begin(head, request, now);
     BeginRequest held = request;
     held.take_over_unknown = false;
-    return runtime::judge_begin(head, held, now);
+    return protocol::judge_begin(head, held, now);
 }
 
 Result<BeginOutcome> refused(const Rows& rows, int row, const RowHead& head, BeginVerdict verdict, StoreMillis now) {
-    BeginOutcome out = runtime::refused_begin(head, verdict, now);
+    BeginOutcome out = protocol::refused_begin(head, verdict, now);
     if (out.kind != BeginOutcome::Kind::in_progress && out.kind != BeginOutcome::Kind::mismatch) {
         auto record = read_record(rows, row, record_column, now);
         if (!record) return std::move(record).error();
@@ -74,7 +74,7 @@ Params rewritten_rows(std::span<const RewriteRequest> in) {
         statuses.add(static_cast<std::int64_t>(seen.status));
         times.add(seen.update_time);
         requests.add(one.request_body);
-        one.response ? responses.add(runtime::encode_response(*one.response)) : responses.add_null();
+        one.response ? responses.add(payload::encode_response(*one.response)) : responses.add_null();
     }
     Params params;
     for (Array* const array : {&keys, &versions, &owners, &statuses, &times, &requests, &responses})
@@ -95,7 +95,7 @@ Params finished_rows(std::span<const FinishRequest> in) {
         froms.add(bit(RecordStatus::processing, one.from_processing) | bit(RecordStatus::unknown, one.from_unknown) |
                   bit(RecordStatus::marked, one.from_marked));
         status.add(std::int64_t{static_cast<int>(one.status)});
-        one.response ? responses.add(runtime::encode_response(*one.response)) : responses.add_null();
+        one.response ? responses.add(payload::encode_response(*one.response)) : responses.add_null();
         retentions.add(one.retention_millis);
         new_owners.add(bytes_of(one.new_owner ? *one.new_owner : one.owner));
         references.add(one.outcome_ref);

@@ -20,11 +20,11 @@ std::int64_t to_signed(Number number) {
 
 /// `judge_begin` for a row of `lock` or `look`. `atomic` takes UNKNOWN records over, because an attempt that didn't
 /// commit had no effect. That isn't true of a record with `escaped_mark`, which is held.
-runtime::BeginVerdict judge_row(const Rows& rows, int row, const runtime::RowHead& head, const BeginRequest& request,
-                                StoreMillis now);
+protocol::BeginVerdict judge_row(const Rows& rows, int row, const protocol::RowHead& head, const BeginRequest& request,
+                                 StoreMillis now);
 
 /// The row stays whose it is. With its record where the verdict needs one.
-Result<BeginOutcome> refused(const Rows& rows, int row, const runtime::RowHead& head, runtime::BeginVerdict verdict,
+Result<BeginOutcome> refused(const Rows& rows, int row, const protocol::RowHead& head, protocol::BeginVerdict verdict,
                              StoreMillis now);
 
 /// For `look` and `lock`: some of them, by their places.
@@ -36,7 +36,7 @@ Params rewritten_rows(std::span<const RewriteRequest> in);
 /// The rows that a take-over writes.
 class Taking {
 public:
-    void add(const BeginRequest& request, const runtime::RowHead& found, const runtime::RowHead& row) {
+    void add(const BeginRequest& request, const protocol::RowHead& found, const protocol::RowHead& row) {
         keys_.add(request.trace_id);
         operations_.add(request.operation);
         status_.add(std::int64_t{static_cast<int>(row.status)});

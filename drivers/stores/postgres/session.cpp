@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "sql/archive_options.hpp"
-#include "toolkit/backlog.hpp"
-#include "toolkit/begin_outcomes.hpp"
-#include "sql/lease_counts.hpp"
-#include "toolkit/batch_fallback.hpp"
-#include "toolkit/recovery_cutoff.hpp"
 #include "client/errors.hpp"
 #include "requests.hpp"
+#include "sql/archive_options.hpp"
+#include "sql/lease_counts.hpp"
+#include "toolkit/backlog.hpp"
+#include "toolkit/batch_fallback.hpp"
+#include "toolkit/begin_outcomes.hpp"
+#include "toolkit/recovery_cutoff.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -19,9 +19,9 @@ using driver::acquired;
 using driver::fill;
 using driver::held_by_somebody;
 using driver::late_at;
-using runtime::BeginVerdict;
-using runtime::RowHead;
-using runtime::StoreTime;
+using protocol::BeginVerdict;
+using protocol::RowHead;
+using protocol::StoreTime;
 
 namespace {
 
@@ -122,14 +122,14 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
     for (int row = 0; row < seen.size(); ++row) {
         const auto i = which[place(seen, row)];
         const auto now = seen.number(row, now_column);
-        if (runtime::late(in[i], now)) {
+        if (protocol::late(in[i], now)) {
             out[i] = late_at(now);
         } else if (seen.is_null(row, record_column)) {
             out[i] = held_by_somebody(now);
         } else if (auto head = read_head(seen, row, record_column); !head) {
             out[i] = std::move(head).error();
         } else if (const auto verdict = judge_row(seen, row, *head, in[i], now);
-                   runtime::acquires(verdict) || verdict == BeginVerdict::lapse) {
+                   protocol::acquires(verdict) || verdict == BeginVerdict::lapse) {
             existing.push_back(i);
         } else {
             out[i] = refused(seen, row, *head, verdict, now);
@@ -164,13 +164,13 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
             out[i] = std::move(head).error();
             continue;
         }
-        if (runtime::late(in[i], now)) {
+        if (protocol::late(in[i], now)) {
             out[i] = late_at(now);
             continue;
         }
         const auto verdict = judge_row(locked, row, *head, in[i], now);
-        if (runtime::acquires(verdict)) {
-            const RowHead made = runtime::begun_row(&*head, verdict, in[i], 0, time);
+        if (protocol::acquires(verdict)) {
+            const RowHead made = protocol::begun_row(&*head, verdict, in[i], 0, time);
             taking.add(in[i], *head, made);
             taken.push_back(i);
             out[i] = acquired(made.version, made.attempts, made.owner, now);
@@ -258,7 +258,7 @@ void Session::settle_finished(std::span<const FinishRequest> in, const Rows& fin
             head.status = found->record->status;
             head.version = found->record->version;
             head.owner = found->record->owner;
-            if (runtime::may_finish(head, in[i])) {
+            if (protocol::may_finish(head, in[i])) {
                 const Params alone = finished_rows(in.subspan(i, 1));
                 auto waited = run({{Sql::finish_waiting, &alone}}, deadline);
                 if (!waited) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/archive_options.hpp"
-#include "schema/migrations.hpp"
+#include "client/connect_options.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/postgres.hpp"
-#include "client/connect_options.hpp"
+#include "schema/migrations.hpp"
 #include "schema/schema.hpp"
 #include "schema/shard_table.hpp"
+#include "sql/archive_options.hpp"
 
 #include <string>
 #include <utility>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "backlog.hpp"
 
-#include "script_replies.hpp"
-#include "script_calls.hpp"
-#include "toolkit/backlog.hpp"
 #include "redis_client/errors.hpp"
+#include "script_calls.hpp"
+#include "script_replies.hpp"
+#include "toolkit/backlog.hpp"
 
 #include <algorithm>
 #include <array>

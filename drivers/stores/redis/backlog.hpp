@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "round_trip.hpp"
 #include "names.hpp"
 #include "nebis/backlog.hpp"
+#include "round_trip.hpp"
 
 namespace nebis::redis::records {
 

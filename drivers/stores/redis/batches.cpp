@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "batches.hpp"
 
-#include "script_replies.hpp"
-#include "script_calls.hpp"
 #include "redis_client/errors.hpp"
+#include "script_calls.hpp"
+#include "script_replies.hpp"
 
 #include <algorithm>
 #include <utility>

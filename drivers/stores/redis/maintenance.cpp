@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "maintenance.hpp"
 
-#include "script_calls.hpp"
 #include "redis_client/errors.hpp"
+#include "script_calls.hpp"
 
 #include <algorithm>
 #include <array>

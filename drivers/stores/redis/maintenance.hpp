@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "script_replies.hpp"
-#include "round_trip.hpp"
 #include "names.hpp"
+#include "round_trip.hpp"
+#include "script_replies.hpp"
 
 #include <atomic>
 #include <functional>

@@ -10,7 +10,7 @@ constexpr std::string_view digits = "0123456789abcdef";
 
 }  // namespace
 
-std::string member_of(std::string_view trace_id) { return identify::to_hex(identify::sha256(trace_id)); }
+std::string member_of(std::string_view trace_id) { return base::to_hex(base::sha256(trace_id)); }
 
 Names::Names(const std::string& prefix, const std::string& table, std::size_t buckets)
     : prefix_(prefix + "idempotent:") {

@@ -25,13 +25,13 @@ std::optional<Error> guarded(Step step) noexcept {
 /// Calls by one line, and replies that may be believed: what too few replicas have is `maybe_applied`.
 class Asking {
 public:
-    explicit Asking(std::unique_ptr<Line> line) : line_(std::move(line)) {}
+    explicit Asking(std::unique_ptr<Router> line) : line_(std::move(line)) {}
     /// One pipeline. May throw; see `guarded`.
     std::vector<Result<Reply>> run(const std::vector<Call>& calls, Deadline deadline);
     Result<Reply> run_one(const Call& call, Deadline deadline) noexcept;
 
 private:
-    std::unique_ptr<Line> line_;
+    std::unique_ptr<Router> line_;
 };
 
 }  // namespace nebis::redis::records

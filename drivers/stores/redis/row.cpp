@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "row.hpp"
 
-#include "toolkit/key_label.hpp"
 #include "base/digest.hpp"
 #include "names.hpp"
 #include "payload/response_format.hpp"
+#include "toolkit/key_label.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -100,8 +100,8 @@ std::string begun_row(const BeginRequest& request, std::string_view member) {
     const std::size_t size = 3 * size_bytes + request.operation.size() + request.instance.size() +
                              request.trace_id.size() + request.request_snapshot.size();
     Packed row(asker_bytes + size);
-    row.bytes(identify::as_text(request.owner.bytes));
-    row.number(request.request_hash.scheme, 1).bytes(identify::as_text(request.request_hash.digest));
+    row.bytes(base::as_text(request.owner.bytes));
+    row.number(request.request_hash.scheme, 1).bytes(base::as_text(request.request_hash.digest));
     row.bytes(member).number(size, size_bytes).number(0, size_bytes).number(0, size_bytes);
     row.sized(request.operation).sized(request.instance).sized(request.trace_id).bytes(request.request_snapshot);
     return row.take();
@@ -113,7 +113,7 @@ Result<Record> read_record(std::string_view row, std::string_view member, StoreM
     if (const char* const why = read_state(in, record)) return driver::damaged_digest(member, why);
     if (const char* const why = read_request(in, member, record)) return driver::damaged_digest(member, why);
     if (!in.rest().empty()) {
-        auto response = runtime::decode_response(in.rest());
+        auto response = payload::decode_response(in.rest());
         if (!response) return driver::damaged_digest(member, response.error().message());
         record.response = *std::move(response);
     }

@@ -2,8 +2,8 @@
 #include "script_calls.hpp"
 
 #include "base/digest.hpp"
-#include "row.hpp"
 #include "payload/response_format.hpp"
+#include "row.hpp"
 #include "scripts.hpp"
 
 #include <algorithm>
@@ -17,7 +17,7 @@ constexpr std::int64_t longest_span = 1'000'000'000'000'000;
 std::uint64_t span_of(std::int64_t millis) {
     return static_cast<std::uint64_t>(std::clamp<std::int64_t>(millis, 0, longest_span));
 }
-std::string_view bytes_of(const Owner& owner) { return identify::as_text(owner.bytes); }
+std::string_view bytes_of(const Owner& owner) { return base::as_text(owner.bytes); }
 std::string flag(bool on) { return on ? "1" : "0"; }
 std::uint64_t number_of(RecordStatus status) { return static_cast<std::uint64_t>(status); }
 
@@ -53,7 +53,7 @@ void add_row(Call& call, const Names& names, const FinishRequest& one, std::stri
     asked.flag(one.from_processing).flag(one.from_unknown).flag(one.from_marked);
     call.keys.push_back(names.row(member));
     call.arguments.push_back(asked.take());
-    call.arguments.push_back(one.response ? runtime::encode_response(*one.response) : std::string());
+    call.arguments.push_back(one.response ? payload::encode_response(*one.response) : std::string());
     call.arguments.back().insert(0, one.outcome_ref);
 }
 

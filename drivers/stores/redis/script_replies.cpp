@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "script_replies.hpp"
 
-#include "toolkit/begin_outcomes.hpp"
 #include "redis_client/errors.hpp"
 #include "row.hpp"
+#include "toolkit/begin_outcomes.hpp"
 
 #include <algorithm>
 #include <utility>

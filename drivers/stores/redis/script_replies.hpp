@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "toolkit/key_label.hpp"
 #include "nebis/store.hpp"
 #include "redis_client/reply.hpp"
+#include "toolkit/key_label.hpp"
 
 #include <string_view>
 

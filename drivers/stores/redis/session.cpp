@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "script_replies.hpp"
-#include "round_trip.hpp"
-#include "batches.hpp"
-#include "script_calls.hpp"
 #include "backlog.hpp"
+#include "batches.hpp"
+#include "maintenance.hpp"
+#include "redis_client/errors.hpp"
+#include "round_trip.hpp"
+#include "row.hpp"
+#include "script_calls.hpp"
+#include "script_replies.hpp"
 #include "toolkit/batch_fallback.hpp"
 #include "toolkit/recovery_cutoff.hpp"
-#include "redis_client/errors.hpp"
-#include "row.hpp"
-#include "maintenance.hpp"
 
 #include <utility>
 #include <vector>
@@ -20,7 +20,7 @@ namespace {
 
 class Session final : public StoreSession, public BacklogCensus {
 public:
-    Session(std::unique_ptr<Line> line, std::shared_ptr<Shared> shared)
+    Session(std::unique_ptr<Router> line, std::shared_ptr<Shared> shared)
         : asking_(std::move(line)), shared_(std::move(shared)) {}
 
     void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override {
@@ -136,7 +136,7 @@ private:
 
 }  // namespace
 
-std::unique_ptr<StoreSession> make_session(std::unique_ptr<Line> line, std::shared_ptr<Shared> shared) {
+std::unique_ptr<StoreSession> make_session(std::unique_ptr<Router> line, std::shared_ptr<Shared> shared) {
     return std::make_unique<Session>(std::move(line), std::move(shared));
 }
 

@@ -18,12 +18,12 @@ struct Rounds {
 
 /// What all sessions of a store share.
 struct Shared {
-    std::shared_ptr<Servers> servers;
+    std::shared_ptr<ServerTopology> servers;
     Names names;
     Confirm confirm;
     Rounds rounds;
 };
 
-std::unique_ptr<StoreSession> make_session(std::unique_ptr<Line> line, std::shared_ptr<Shared> shared);
+std::unique_ptr<StoreSession> make_session(std::unique_ptr<Router> line, std::shared_ptr<Shared> shared);
 
 }  // namespace nebis::redis::records

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "round_trip.hpp"
-#include "script_calls.hpp"
 #include "nebis/redis_store.hpp"
 #include "redis_client/errors.hpp"
+#include "round_trip.hpp"
+#include "script_calls.hpp"
 #include "session.hpp"
 
 #include <algorithm>
@@ -245,7 +245,7 @@ Result<std::shared_ptr<Store>> store(StoreOptions options) {
             .with_code("redis-setting");
     if (options.buckets == 0)
         options.buckets = options.servers.topology == Topology::cluster ? records::most_buckets : 1;
-    auto servers = Servers::make(options.servers);
+    auto servers = ServerTopology::make(options.servers);
     if (!servers) return std::move(servers).error();
     records::Names names(options.servers.key_prefix, options.table, options.buckets);
     Confirm confirm{options.wait_replicas, options.wait_timeout, names.marker_prefix()};

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/atomic_reports.hpp"
-
 #include "errors.hpp"
 #include "rows.hpp"
+#include "sql/atomic_reports.hpp"
 #include "sqlite_store.hpp"
 
 #include <algorithm>
@@ -14,7 +13,7 @@ namespace {
 using driver::body_ended_it;
 using driver::ended;
 using driver::found;
-using runtime::StoreTime;
+using protocol::StoreTime;
 using Kind = AtomicReport::Kind;
 
 /// Claim inside: how long the write lock is waited for before a snapshot is asked whether the key is answered already.

@@ -39,7 +39,7 @@ bool is_denied(int error) { return error == EACCES || error == EROFS; }
 File::File(Options options)
     : path_as_given_(options.path),
       options_(with_absolute_path(std::move(options))),
-      turn_(WriteTurn::of(options_.path)) {}
+      turn_(WriterQueue::of(options_.path)) {}
 
 Result<void> File::check_access(bool create) const {
     if (!names_a_file(options_.path)) return {};  // `connect` reports it
@@ -67,7 +67,7 @@ Result<void> File::check_access(bool create) const {
     return {};
 }
 
-runtime::StoreTime File::now() const {
+protocol::StoreTime File::now() const {
     if (options_.clock) {
         const StoreMillis millis = options_.clock();
         return {millis, static_cast<std::uint64_t>(millis) * 1000};

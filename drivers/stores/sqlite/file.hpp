@@ -23,8 +23,8 @@ public:
     const std::string& path_as_given() const noexcept { return path_as_given_; }
     /// Checks what no retry can fix: a missing file (unless `create`) or folder, and missing write permission.
     Result<void> check_access(bool create) const;
-    const std::shared_ptr<WriteTurn>& turn() const noexcept { return turn_; }
-    runtime::StoreTime now() const;
+    const std::shared_ptr<WriterQueue>& turn() const noexcept { return turn_; }
+    protocol::StoreTime now() const;
     /// The caller's deadline, and no more than `busy_timeout` from now.
     Deadline bounded(Deadline deadline) const;
 
@@ -41,7 +41,7 @@ private:
 
     const std::string path_as_given_;
     const Options options_;
-    const std::shared_ptr<WriteTurn> turn_;
+    const std::shared_ptr<WriterQueue> turn_;
     std::mutex mutex_;
     std::condition_variable returned_;
     std::vector<std::unique_ptr<Connection>> idle_;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/error.hpp"
 #include "base/fork.hpp"
+#include "nebis/error.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -42,11 +42,11 @@ inline Result<void> restore_inherited_locks(const std::string& path) {
         std::mutex mutex;
         std::map<std::string, std::pair<unsigned, bool>> by_file;  ///< the generation, and whether the file is usable
     };
-    const unsigned generation = runtime::process_generation();
+    const unsigned generation = base::process_generation();
     if (generation == 1) return {};
     std::error_code failed;
     const std::string file = std::filesystem::weakly_canonical(std::filesystem::absolute(path, failed), failed);
-    auto& checked = runtime::process_wide<Checked>();
+    auto& checked = base::process_wide<Checked>();
     const std::lock_guard lock(checked.mutex);
     auto& [checked_in, usable] = checked.by_file[file];
     if (checked_in != generation) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rows.hpp"
 
-#include "toolkit/backlog.hpp"
-#include "sql/lease_counts.hpp"
 #include "errors.hpp"
 #include "payload/response_format.hpp"
+#include "sql/lease_counts.hpp"
+#include "toolkit/backlog.hpp"
 
 #include <array>
 #include <cstring>
@@ -12,9 +12,9 @@
 
 namespace nebis::sqlite {
 
-using runtime::BeginVerdict;
-using runtime::RowHead;
-using runtime::StoreTime;
+using protocol::BeginVerdict;
+using protocol::RowHead;
+using protocol::StoreTime;
 
 namespace {
 
@@ -236,7 +236,7 @@ Result<Record> Rows::record(std::string_view trace_id, StoreMillis now) {
     record.outcome_ref = select_.bytes(outcome_ref_);
     record.request_body = select_.bytes(request_body_);
     if (!select_.is_null(response_body_)) {
-        auto response = runtime::decode_response(select_.bytes(response_body_));
+        auto response = payload::decode_response(select_.bytes(response_body_));
         if (!response) return damaged(trace_id, response.error().detail());
         record.response = std::move(*response);
     }
@@ -280,12 +280,12 @@ void Rows::bind_new_row(Statement& statement, const BeginRequest& request, std::
 Result<BeginOutcome> Rows::begin(const BeginRequest& request, const StoreTime& now, const Stalls& stalls) {
     BeginOutcome out;
     out.now = now.millis;
-    if (runtime::late(request, now.millis)) return out;
+    if (protocol::late(request, now.millis)) return out;
 
     const StoredHash hash = stored(request.request_hash);
 
     // Most keys are new: try that first; the conflict that counts is the one with our own index.
-    const RowHead row = runtime::begun_row(nullptr, BeginVerdict::counts_as_new, request, floor_, now);
+    const RowHead row = protocol::begun_row(nullptr, BeginVerdict::counts_as_new, request, floor_, now);
     {
         const Resetting reset(insert_);
         bind_new_row(insert_, request, hash, row, now.millis);
@@ -306,12 +306,12 @@ Result<BeginOutcome> Rows::claim(const BeginRequest& request, const StoreTime& n
     unwritten = false;
     BeginOutcome out;
     out.now = now.millis;
-    if (runtime::late(request, now.millis)) return out;
+    if (protocol::late(request, now.millis)) return out;
     auto outcome = begin_over(request, now, stalls);
     if (!outcome) return std::move(outcome).error();
     if (*outcome) return *std::move(*outcome);
     unwritten = true;
-    return acquired(runtime::begun_row(nullptr, BeginVerdict::counts_as_new, request, floor_, now), now);
+    return acquired(protocol::begun_row(nullptr, BeginVerdict::counts_as_new, request, floor_, now), now);
 }
 
 Result<std::optional<BeginOutcome>> Rows::begin_over(const BeginRequest& request, const StoreTime& now,
@@ -328,14 +328,14 @@ Result<std::optional<BeginOutcome>> Rows::begin_over(const BeginRequest& request
         auto read = head(request.trace_id);
         if (!read) return std::move(read).error();
         found = *read;
-        verdict = runtime::judge_begin(found, request, now.millis);
+        verdict = protocol::judge_begin(found, request, now.millis);
         std::int64_t grace = 0;
         if (found.status == RecordStatus::processing && verdict != BeginVerdict::mismatch &&
             verdict != BeginVerdict::other_scheme && verdict != BeginVerdict::in_progress)
             grace = stalls.grace_left(found.lease_expire_time - found.update_time);
         if (grace > 0) verdict = BeginVerdict::in_progress;
-        if (!runtime::acquires(verdict)) {
-            out = runtime::refused_begin(found, verdict, now.millis);
+        if (!protocol::acquires(verdict)) {
+            out = protocol::refused_begin(found, verdict, now.millis);
             if (grace > 0) out.remaining_millis = grace;
             if (out.kind != BeginOutcome::Kind::in_progress && out.kind != BeginOutcome::Kind::mismatch) {
                 auto whole = record(request.trace_id, now.millis);
@@ -352,9 +352,9 @@ Result<std::optional<BeginOutcome>> Rows::begin_over(const BeginRequest& request
         out.record->status = RecordStatus::unknown;
         out.record->update_time = now.millis;
     }
-    if (!runtime::acquires(verdict)) return std::optional(std::move(out));
+    if (!protocol::acquires(verdict)) return std::optional(std::move(out));
 
-    const RowHead row = runtime::begun_row(&found, verdict, request, floor_, now);
+    const RowHead row = protocol::begun_row(&found, verdict, request, floor_, now);
     const Resetting reset(take_);
     take_.bind_blob(1, request.trace_id);
     take_.bind_text(2, request.operation);
@@ -377,7 +377,7 @@ Result<std::optional<BeginOutcome>> Rows::begin_over(const BeginRequest& request
 
 Result<bool> Rows::insert_finished(const BeginRequest& begin, const BeginOutcome& begun, const FinishRequest& finish,
                                    const StoreTime& now) {
-    const std::string response = finish.response ? runtime::encode_response(*finish.response) : std::string();
+    const std::string response = finish.response ? payload::encode_response(*finish.response) : std::string();
     RowHead row;
     row.status = finish.status;
     row.version = begun.version;
@@ -398,20 +398,20 @@ Result<bool> Rows::insert_finished(const BeginRequest& begin, const BeginOutcome
 Result<std::optional<BeginOutcome>> Rows::peek(const BeginRequest& request, StoreMillis now, bool processing_counts) {
     BeginOutcome out;
     out.now = now;
-    if (runtime::late(request, now)) return std::optional(out);
+    if (protocol::late(request, now)) return std::optional(out);
     const Resetting reset(select_);
     const int code = seek(request.trace_id);
     if (code == SQLITE_DONE) return std::optional<BeginOutcome>();
     if (code != SQLITE_ROW) return failed("read a record");
     auto row = head(request.trace_id);
     if (!row) return std::move(row).error();
-    BeginVerdict verdict = runtime::judge_begin(*row, request, now);
-    const bool would_write = runtime::acquires(verdict) || verdict == BeginVerdict::lapse;
+    BeginVerdict verdict = protocol::judge_begin(*row, request, now);
+    const bool would_write = protocol::acquires(verdict) || verdict == BeginVerdict::lapse;
     if (would_write) {
         if (!processing_counts || row->status != RecordStatus::processing) return std::optional<BeginOutcome>();
         verdict = BeginVerdict::in_progress;
     }
-    out = runtime::refused_begin(*row, verdict, now);
+    out = protocol::refused_begin(*row, verdict, now);
     if (out.kind != BeginOutcome::Kind::in_progress && out.kind != BeginOutcome::Kind::mismatch) {
         auto whole = record(request.trace_id, now);
         if (!whole) return std::move(whole).error();
@@ -423,7 +423,7 @@ Result<std::optional<BeginOutcome>> Rows::peek(const BeginRequest& request, Stor
 Result<FinishOutcome> Rows::finish(const FinishRequest& request, const StoreTime& now) {
     FinishOutcome out;
     out.now = now.millis;
-    const std::string response = request.response ? runtime::encode_response(*request.response) : std::string();
+    const std::string response = request.response ? payload::encode_response(*request.response) : std::string();
     const auto bit = [](RecordStatus status, bool set) {
         return set ? std::int64_t{1} << static_cast<int>(status) : 0;
     };
@@ -657,7 +657,7 @@ Result<RowPage> Rows::page(std::string_view after, std::size_t limit, StoreMilli
 
 Result<bool> Rows::rewrite(const RewriteRequest& request) {
     const Record& seen = *request.seen;
-    const std::string response = request.response ? runtime::encode_response(*request.response) : std::string();
+    const std::string response = request.response ? payload::encode_response(*request.response) : std::string();
     const Resetting reset(rewrite_);
     rewrite_.bind_blob(1, seen.trace_id);
     rewrite_.bind(2, signed_version(seen.version));

@@ -30,21 +30,21 @@ public:
     Result<void> read_floor();
 
     /// Takes nothing over from an owner that `stalls` may have kept from renewing.
-    Result<BeginOutcome> begin(const BeginRequest& request, const runtime::StoreTime& now, const Stalls& stalls);
+    Result<BeginOutcome> begin(const BeginRequest& request, const protocol::StoreTime& now, const Stalls& stalls);
     /// `begin` for an effect and its record in one transaction: a key that has no row yet gets none now, and
     /// `unwritten` tells so. The write lock keeps its place free until `insert_finished`. A row that began and ended in
     /// the same transaction would grow, move, and pass through the index of leases, for nobody to see (measured: a page
     /// more in each commit and a fifth of its CPU).
-    Result<BeginOutcome> claim(const BeginRequest& request, const runtime::StoreTime& now, const Stalls& stalls,
+    Result<BeginOutcome> claim(const BeginRequest& request, const protocol::StoreTime& now, const Stalls& stalls,
                                bool& unwritten);
     /// The row of an `unwritten` claim, finished. False: something else has written a row of that key meanwhile, in
     /// this very transaction.
     Result<bool> insert_finished(const BeginRequest& begin, const BeginOutcome& begun, const FinishRequest& finish,
-                                 const runtime::StoreTime& now);
+                                 const protocol::StoreTime& now);
     /// What begin would answer if it needs no write for it; empty when it would have to write.
     Result<std::optional<BeginOutcome>> peek(const BeginRequest& request, StoreMillis now, bool processing_counts);
-    Result<FinishOutcome> finish(const FinishRequest& request, const runtime::StoreTime& now);
-    Result<RenewOutcome> renew(const RenewRequest& request, const runtime::StoreTime& now);
+    Result<FinishOutcome> finish(const FinishRequest& request, const protocol::StoreTime& now);
+    Result<RenewOutcome> renew(const RenewRequest& request, const protocol::StoreTime& now);
     Result<FindOutcome> find(std::string_view trace_id, StoreMillis now);
     /// Is the record still this attempt's to finish?
     Result<bool> holds(std::string_view trace_id, std::uint64_t version, const Owner& owner);
@@ -68,7 +68,7 @@ public:
 private:
     Error failed(std::string_view doing);
     Error damaged(std::string_view trace_id, std::string_view what);
-    Result<runtime::RowHead> head(std::string_view trace_id);
+    Result<protocol::RowHead> head(std::string_view trace_id);
     Result<Record> record(std::string_view trace_id, StoreMillis now);
     /// SQLITE_ROW with the row in `select_`, SQLITE_DONE when there is none.
     /// With a request hash the bodies of another request aren't read: a mismatch would take the longer, the larger they
@@ -77,9 +77,9 @@ private:
     int raise_floor(std::uint64_t version);
     /// The first eleven parameters of both inserts. Views: what is given must outlive the step.
     static void bind_new_row(Statement& statement, const BeginRequest& request, std::span<const unsigned char> hash,
-                             const runtime::RowHead& row, StoreMillis create_time);
+                             const protocol::RowHead& row, StoreMillis create_time);
     /// Begins over the row that is there; empty when there is none.
-    Result<std::optional<BeginOutcome>> begin_over(const BeginRequest& request, const runtime::StoreTime& now,
+    Result<std::optional<BeginOutcome>> begin_over(const BeginRequest& request, const protocol::StoreTime& now,
                                                    const Stalls& stalls);
 
     /// Where a row was put. A guess: whoever goes there looks whether it is that row.

@@ -10,7 +10,7 @@
 
 namespace nebis::sqlite {
 
-using runtime::StoreTime;
+using protocol::StoreTime;
 
 namespace {
 

@@ -33,13 +33,13 @@ std::int64_t earlier(std::int64_t a, std::int64_t b, std::int64_t now) {
 
 }  // namespace
 
-StallBook::StallBook(std::string database_path) : database_path_(std::move(database_path)) {}
+StallHistory::StallHistory(std::string database_path) : database_path_(std::move(database_path)) {}
 
-StallBook::~StallBook() {
+StallHistory::~StallHistory() {
     if (file_ >= 0) close(file_);
 }
 
-bool StallBook::open(bool create) noexcept {
+bool StallHistory::open(bool create) noexcept {
     if (file_ >= 0) return true;
     try {
         const std::string path = database_path_ + "-stall";
@@ -59,11 +59,11 @@ bool StallBook::open(bool create) noexcept {
     }
 }
 
-bool StallBook::read(Entry& entry) noexcept {
+bool StallHistory::read(Entry& entry) noexcept {
     return open(false) && pread(file_, &entry, sizeof entry, 0) >= 0;  // a file just made is shorter: nothing yet
 }
 
-void StallBook::blocked(Deadline asked) noexcept {
+void StallHistory::blocked(Deadline asked) noexcept {
     const std::lock_guard lock(mutex_);
     const std::int64_t now = now_nanos();
     seen_.blocked_since = earlier(seen_.blocked_since, nanos_of(asked), now);
@@ -77,7 +77,7 @@ void StallBook::blocked(Deadline asked) noexcept {
     (void)!pwrite(file_, &since, sizeof since, 0);
 }
 
-Stalls StallBook::passed(Deadline asked) noexcept {
+Stalls StallHistory::passed(Deadline asked) noexcept {
     const std::lock_guard lock(mutex_);
     const std::int64_t now = now_nanos();
     Entry shared;

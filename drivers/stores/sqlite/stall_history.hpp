@@ -53,12 +53,12 @@ private:
 ///
 /// Thread-safe. Times are CLOCK_MONOTONIC, one clock for all processes of a machine; what an earlier boot left behind
 /// costs at most one lease of patience.
-class StallBook {
+class StallHistory {
 public:
-    explicit StallBook(std::string database_path);
-    ~StallBook();
-    StallBook(const StallBook&) = delete;
-    StallBook& operator=(const StallBook&) = delete;
+    explicit StallHistory(std::string database_path);
+    ~StallHistory();
+    StallHistory(const StallHistory&) = delete;
+    StallHistory& operator=(const StallHistory&) = delete;
 
     /// A write that was asked for at `asked` could not begin: somebody holds the file.
     void blocked(Deadline asked) noexcept;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/digest.hpp"
 #include "change_watch.hpp"
 #include "errors.hpp"
-#include "base/digest.hpp"
-#include "schema/migrations.hpp"
 #include "nebis/engine.hpp"
+#include "schema/migrations.hpp"
 #include "schema/schema.hpp"
 #include "session.hpp"
 #include "sqlite_store.hpp"
@@ -26,7 +26,7 @@ Error in_file(const Error& error, const detail::File& file) {
 }  // namespace
 
 std::string shown(std::string_view trace_id) {
-    return "key " + identify::to_hex(identify::sha256(trace_id)).substr(0, 12) + "…";
+    return "key " + base::to_hex(base::sha256(trace_id)).substr(0, 12) + "…";
 }
 
 StoreTraits SqliteStore::traits() const noexcept {

@@ -8,9 +8,9 @@
 
 namespace nebis::sqlite {
 
-std::shared_ptr<WriteTurn> WriteTurn::of(const std::string& path) {
+std::shared_ptr<WriterQueue> WriterQueue::of(const std::string& path) {
     static std::mutex mutex;
-    static std::map<std::string, std::weak_ptr<WriteTurn>> turns;
+    static std::map<std::string, std::weak_ptr<WriterQueue>> turns;
     std::error_code ignored;
     std::string canonical = std::filesystem::weakly_canonical(path, ignored).string();
     if (canonical.empty()) canonical = path;
@@ -18,11 +18,11 @@ std::shared_ptr<WriteTurn> WriteTurn::of(const std::string& path) {
     std::erase_if(turns, [](const auto& entry) { return entry.second.expired(); });
     auto& known = turns[canonical];
     auto turn = known.lock();
-    if (!turn) known = turn = std::make_shared<WriteTurn>(canonical);
+    if (!turn) known = turn = std::make_shared<WriterQueue>(canonical);
     return turn;
 }
 
-WriteTurn::Taken WriteTurn::take(Deadline deadline) {
+WriterQueue::Taken WriterQueue::take(Deadline deadline) {
     const std::thread::id me = std::this_thread::get_id();
     std::unique_lock lock(mutex_);
     if (taken_ && holder_ == me) return Taken::by_this_thread;
@@ -39,7 +39,7 @@ WriteTurn::Taken WriteTurn::take(Deadline deadline) {
     return Taken::yes;
 }
 
-void WriteTurn::give_back() noexcept {
+void WriterQueue::give_back() noexcept {
     const std::lock_guard lock(mutex_);
     taken_ = false;
     holder_ = {};
@@ -54,17 +54,17 @@ void WriteTurn::give_back() noexcept {
     oldest->wake.notify_one();  // under the mutex: the waiter lives on its thread's stack
 }
 
-bool WriteTurn::is_with_this_thread() const noexcept {
+bool WriterQueue::is_with_this_thread() const noexcept {
     const std::lock_guard lock(mutex_);
     return taken_ && holder_ == std::this_thread::get_id();
 }
 
 Result<void> Turn::check() const {
     switch (taken_) {
-        case WriteTurn::Taken::yes: return {};
-        case WriteTurn::Taken::too_late:
+        case WriterQueue::Taken::yes: return {};
+        case WriterQueue::Taken::too_late:
             return error_of(SQLITE_BUSY, "begin a transaction", "waited for another of this process");
-        case WriteTurn::Taken::by_this_thread: break;
+        case WriterQueue::Taken::by_this_thread: break;
     }
     return Error(ErrorKind::unsupported,
                  "a protected call inside the `atomic` body of another one on the same SQLite file", {},

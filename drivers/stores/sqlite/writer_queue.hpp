@@ -20,10 +20,10 @@ namespace nebis::sqlite {
 ///
 /// Whoever comes while it is free takes it, which saves a thread switch; but one that has waited for `patience` is
 /// handed it next. So nobody starves, renewals of leases least of all, however tight the loops of others are.
-class WriteTurn {
+class WriterQueue {
 public:
-    explicit WriteTurn(std::string path) : stalls_(std::move(path)) {}
-    static std::shared_ptr<WriteTurn> of(const std::string& path);
+    explicit WriterQueue(std::string path) : stalls_(std::move(path)) {}
+    static std::shared_ptr<WriterQueue> of(const std::string& path);
 
     enum class Taken : std::uint8_t { yes, too_late, by_this_thread };
     Taken take(Deadline deadline);
@@ -33,7 +33,7 @@ public:
     /// itself.
     bool is_with_this_thread() const noexcept;
 
-    StallBook& stalls() noexcept { return stalls_; }
+    StallHistory& stalls() noexcept { return stalls_; }
 
 private:
     static constexpr std::chrono::milliseconds patience{10};
@@ -48,15 +48,16 @@ private:
     std::list<Waiter*> waiting_;  // oldest first
     bool taken_ = false;
     std::thread::id holder_;
-    StallBook stalls_;
+    StallHistory stalls_;
 };
 
 /// Holds the turn until the end of a block.
 class Turn {
 public:
-    Turn(std::shared_ptr<WriteTurn> turn, Deadline deadline) : turn_(std::move(turn)), taken_(turn_->take(deadline)) {}
+    Turn(std::shared_ptr<WriterQueue> turn, Deadline deadline)
+        : turn_(std::move(turn)), taken_(turn_->take(deadline)) {}
     ~Turn() {
-        if (taken_ == WriteTurn::Taken::yes) turn_->give_back();
+        if (taken_ == WriterQueue::Taken::yes) turn_->give_back();
     }
     Turn(const Turn&) = delete;
     Turn& operator=(const Turn&) = delete;
@@ -64,8 +65,8 @@ public:
     Result<void> check() const;
 
 private:
-    std::shared_ptr<WriteTurn> turn_;
-    WriteTurn::Taken taken_;
+    std::shared_ptr<WriterQueue> turn_;
+    WriterQueue::Taken taken_;
 };
 
 }  // namespace nebis::sqlite

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/input/connections.hpp"
 
-#include "config/input/value_spellings.hpp"
 #include "config/input/url.hpp"
+#include "config/input/value_spellings.hpp"
 
 #include <algorithm>
 #include <set>
@@ -24,7 +24,7 @@ std::string built_in_driver(std::string_view name) {
 class ConnectionSection {
 public:
     ConnectionSection(std::vector<std::string> path, std::map<std::string, Written>& all, const Drivers* drivers,
-                      std::vector<Fault>& faults, std::vector<Fault>& warnings)
+                      std::vector<Diagnostic>& faults, std::vector<Diagnostic>& warnings)
         : path_(std::move(path)), all_(all), drivers_(drivers), faults_(faults), warnings_(warnings) {}
 
     void translate() {
@@ -186,16 +186,16 @@ private:
     const std::vector<std::string> path_;
     std::map<std::string, Written>& all_;
     const Drivers* drivers_;
-    std::vector<Fault>& faults_;
-    std::vector<Fault>& warnings_;
+    std::vector<Diagnostic>& faults_;
+    std::vector<Diagnostic>& warnings_;
     std::string driver_;                   ///< empty until a key or a URL names it
     std::vector<Endpoint> url_endpoints_;  ///< if `address` was made of a URL: without the default ports
 };
 
 }  // namespace
 
-void translate_connections(std::map<std::string, Written>& all, const Drivers* drivers, std::vector<Fault>& faults,
-                           std::vector<Fault>& warnings) {
+void translate_connections(std::map<std::string, Written>& all, const Drivers* drivers, std::vector<Diagnostic>& faults,
+                           std::vector<Diagnostic>& warnings) {
     std::set<std::vector<std::string>> sections;
     for (const auto& [text, written] : all) {
         const std::string& top = written.path[0];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/key_names.hpp"
 #include "config/input/sources.hpp"
+#include "config/key_names.hpp"
 
 #include <algorithm>
 #include <array>
@@ -34,7 +34,7 @@ bool is_distinctive_setting(std::string_view key) {
 
 }  // namespace
 
-void Writer::read_file(const Node& root) {
+void SourceMerger::read_file(const Node& root) {
     if (root.kind == Node::Kind::nothing) return;
     if (root.kind != Node::Kind::map)
         return blame(root.at, "a configuration is a map of keys", "begin with nebis: and idempotent: below it");
@@ -59,7 +59,7 @@ void Writer::read_file(const Node& root) {
                              "put the settings under nebis: and idempotent:"});
 }
 
-void Writer::read_below_root(const Node& key, const Node& value) {
+void SourceMerger::read_below_root(const Node& key, const Node& value) {
     const auto name = first_part(key.text);
     std::vector<std::string> path;
     if (key.text == "idempotent") return walk(value, slots(), path);
@@ -71,7 +71,7 @@ void Writer::read_below_root(const Node& key, const Node& value) {
     if (is_distinctive_setting(name)) blame(key.at, unknown, "it belongs under idempotent:");
 }
 
-void Writer::check_application_key(const Node& key, const Node& value, bool has_section) {
+void SourceMerger::check_application_key(const Node& key, const Node& value, bool has_section) {
     const auto name = first_part(key.text);
     const std::string shown = "'" + key.text.substr(0, 80) + "'";
     // A line that is indented with these looks nested, but is at the top level.

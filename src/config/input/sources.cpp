@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/input/sources.hpp"
 
-#include "config/value_checks.hpp"
-#include "config/key_names.hpp"
 #include "config/input/placeholders.hpp"
 #include "config/input/value_spellings.hpp"
+#include "config/key_names.hpp"
+#include "config/value_checks.hpp"
 #include "telemetry/messages.hpp"
 
 #include <algorithm>
@@ -140,7 +140,7 @@ const Slot& slots() {
 
 // ---- the file
 
-void Writer::walk(const Node& node, const Slot& slot, std::vector<std::string>& path) {
+void SourceMerger::walk(const Node& node, const Slot& slot, std::vector<std::string>& path) {
     if (node.kind == Node::Kind::nothing) return;
     if (node.kind != Node::Kind::map) {
         return blame(node.at,
@@ -152,7 +152,7 @@ void Writer::walk(const Node& node, const Slot& slot, std::vector<std::string>& 
     }
 }
 
-void Writer::member(const Node& key, const Node& value, const Slot& slot, std::vector<std::string>& path) {
+void SourceMerger::member(const Node& key, const Node& value, const Slot& slot, std::vector<std::string>& path) {
     if (dotted_member(key, value, slot, path)) return;
     const auto found = slot.children.find(key.text);
     const Slot* next = found != slot.children.end() ? found->second.get() : slot.named.get();
@@ -170,7 +170,8 @@ void Writer::member(const Node& key, const Node& value, const Slot& slot, std::v
 }
 
 // Reads `a.b: value` as `a: {b: value}`. Returns false if the key is not such a path.
-bool Writer::dotted_member(const Node& key, const Node& value, const Slot& slot, const std::vector<std::string>& path) {
+bool SourceMerger::dotted_member(const Node& key, const Node& value, const Slot& slot,
+                                 const std::vector<std::string>& path) {
     if (key.text.find('.') == std::string::npos || slot.driver) return false;
     const bool empty = value.kind == Node::Kind::nothing;
     const bool section = empty || value.kind == Node::Kind::map;
@@ -201,7 +202,7 @@ bool Writer::dotted_member(const Node& key, const Node& value, const Slot& slot,
 }
 
 // Appends the scalar to the items of `into`, with its placeholders expanded.
-bool Writer::expand(const Node& scalar, Written& into) {
+bool SourceMerger::expand(const Node& scalar, Written& into) {
     auto result = expand_placeholders(scalar.text, variables_);
     if (auto* complaint = std::get_if<Complaint>(&result)) {
         Location at = scalar.at;
@@ -218,7 +219,7 @@ bool Writer::expand(const Node& scalar, Written& into) {
     return true;
 }
 
-void Writer::leaf(const Node& node, const Row* row, const std::vector<std::string>& path) {
+void SourceMerger::leaf(const Node& node, const Row* row, const std::vector<std::string>& path) {
     const auto name = shown(dotted(path));
     const auto unclear = [&](const Node& scalar) {
         if (!means_another_type(scalar, row)) return false;
@@ -257,7 +258,7 @@ void Writer::leaf(const Node& node, const Row* row, const std::vector<std::strin
     add(std::move(written));
 }
 
-void Writer::unknown(const Node& key, const Slot& slot, const std::vector<std::string>& path) {
+void SourceMerger::unknown(const Node& key, const Slot& slot, const std::vector<std::string>& path) {
     const auto names = slot.names();
     std::string hint;
     if (const auto elsewhere = same_key_elsewhere(key.text)) {
@@ -272,15 +273,15 @@ void Writer::unknown(const Node& key, const Slot& slot, const std::vector<std::s
     blame(key.at, "unknown key " + shown(key.text) + (path.empty() ? "" : " under " + shown(dotted(path))), hint);
 }
 
-bool Writer::good_name(const std::vector<std::string>& path, const std::string& name, const Location& at) {
+bool SourceMerger::good_name(const std::vector<std::string>& path, const std::string& name, const Location& at) {
     const auto section = dotted(path);
     std::optional<Complaint> complaint;
     if (section == "operations") {
         complaint = check_operation_name(name);
     } else if (section == "messages.overrides") {
-        if (!observe::message_of(name)) {
+        if (!telemetry::message_of(name)) {
             std::vector<std::string_view> ids;
-            for (const auto& row : observe::message_table()) ids.push_back(row.id);
+            for (const auto& row : telemetry::message_table()) ids.push_back(row.id);
             const auto near = nearest(name, ids);
             complaint = Complaint{"is no message", near ? "did you mean '" + std::string(*near) + "'?"
                                                         : "docs/configuration.md lists their ids"};
@@ -300,11 +301,11 @@ bool Writer::good_name(const std::vector<std::string>& path, const std::string& 
 // ---- environment and flags
 
 // A name that the file gave (or that every configuration has), spelled as the environment spells it.
-std::optional<std::string> Writer::known_name(const std::vector<std::string>& path, std::string_view part) const {
+std::optional<std::string> SourceMerger::known_name(const std::vector<std::string>& path, std::string_view part) const {
     std::vector<std::string> names;
     if (dotted(path) == "datasources") names.emplace_back("primary");
     if (dotted(path) == "messages.overrides") {
-        for (const auto& row : observe::message_table()) names.emplace_back(row.id);
+        for (const auto& row : telemetry::message_table()) names.emplace_back(row.id);
     }
     for (const auto& [text, written] : all_) {
         if (written.path.size() > path.size() && std::equal(path.begin(), path.end(), written.path.begin()))
@@ -319,7 +320,7 @@ std::optional<std::string> Writer::known_name(const std::vector<std::string>& pa
     return std::nullopt;
 }
 
-void Writer::read_environment(const std::map<std::string, std::string>& environment) {
+void SourceMerger::read_environment(const std::map<std::string, std::string>& environment) {
     for (const auto& [variable, value] : environment) {
         if (!variable.starts_with("NEBIS__")) continue;
         const Location at{.source = "environment variable " + variable.substr(0, 200)};
@@ -368,7 +369,7 @@ void Writer::read_environment(const std::map<std::string, std::string>& environm
     }
 }
 
-void Writer::read_sets(const std::vector<std::string>& sets) {
+void SourceMerger::read_sets(const std::vector<std::string>& sets) {
     for (const auto& set : sets) {
         const auto equals = set.find('=');
         std::string_view name = std::string_view(set).substr(0, equals);
@@ -402,19 +403,20 @@ void Writer::read_sets(const std::vector<std::string>& sets) {
     }
 }
 
-void Writer::text(const Row* row, std::vector<std::string> path, const std::string& text, Location at, Source source) {
+void SourceMerger::text(const Row* row, std::vector<std::string> path, const std::string& text, Location at,
+                        Source source) {
     Value value = row && row->kind == Kind::list ? Value(list_of(text)) : Value(text);
     add({row, std::move(path), std::move(value), std::move(at), source});
 }
 
-void Writer::add(Written written) {
+void SourceMerger::add(Written written) {
     auto path = dotted(written.path);
     if (written.row && !written.value.list)
         written.value.items[0] = standard_spelling(*written.row, written.value.items[0]);
     // The YAML reader reports a key that stands twice in one map; dotted keys can reach one path from two maps.
     if (const auto first = all_.find(path);
         first != all_.end() && written.source == Source::file &&
-        std::ranges::none_of(faults_, [&](const Fault& fault) { return fault.at.line == written.at.line; }))
+        std::ranges::none_of(faults_, [&](const Diagnostic& fault) { return fault.at.line == written.at.line; }))
         blame(written.at, shown(path) + " is set twice",
               "the first one is in line " + std::to_string(first->second.at.line));
     if (written.row && !written.row->alternative.empty()) {

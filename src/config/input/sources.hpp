@@ -2,9 +2,9 @@
 #pragma once
 
 #include "config/diagnostics.hpp"
-#include "config/load.hpp"
-#include "config/key_table.hpp"
 #include "config/input/yaml.hpp"
+#include "config/key_table.hpp"
+#include "config/load.hpp"
 
 #include <map>
 #include <memory>
@@ -44,11 +44,11 @@ struct Written {
 
 /// Collects what was written. A higher source replaces what a lower one said; two spellings of one value in the same
 /// source are a fault.
-class Writer {
+class SourceMerger {
 public:
     /// `variables`: where placeholders are looked up before the environment of the process.
-    Writer(std::vector<Fault>& faults, std::vector<Fault>& warnings,
-           const std::map<std::string, std::string>& variables)
+    SourceMerger(std::vector<Diagnostic>& faults, std::vector<Diagnostic>& warnings,
+                 const std::map<std::string, std::string>& variables)
         : faults_(faults), warnings_(warnings), variables_(variables) {}
 
     void read_file(const Node& root);
@@ -74,8 +74,8 @@ private:
         faults_.push_back({std::move(at), std::move(what), std::move(hint)});
     }
 
-    std::vector<Fault>& faults_;
-    std::vector<Fault>& warnings_;
+    std::vector<Diagnostic>& faults_;
+    std::vector<Diagnostic>& warnings_;
     const std::map<std::string, std::string>& variables_;
     bool original_root_ = false;          // the keys being read are under `forgeadmin`
     std::map<std::string, Written> all_;  // by dotted path

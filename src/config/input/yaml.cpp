@@ -46,7 +46,7 @@ bool is_for_a_spring_profile(const Node& document) {
 
 class Builder final : public YAML::EventHandler {
 public:
-    Builder(const std::string& name, std::vector<Fault>& faults) : name_(name), faults_(faults) {}
+    Builder(const std::string& name, std::vector<Diagnostic>& faults) : name_(name), faults_(faults) {}
 
     Node root() && { return std::move(root_); }
 
@@ -169,7 +169,7 @@ private:
     }
 
     const std::string& name_;
-    std::vector<Fault>& faults_;
+    std::vector<Diagnostic>& faults_;
     std::vector<Open> stack_;
     Node root_;
     Location start_;
@@ -185,7 +185,7 @@ public:
 };
 
 // What must be seen in the bytes, before a parser makes the best of them.
-bool check_bytes(std::string_view text, const std::string& name, std::vector<Fault>& faults) {
+bool check_bytes(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults) {
     const auto before = faults.size();
     if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
         faults.push_back({{name, 1, 1}, "this is UTF-16", "save the file as UTF-8"});
@@ -196,7 +196,7 @@ bool check_bytes(std::string_view text, const std::string& name, std::vector<Fau
     bool indentation = true;
     for (std::size_t at = 0; at < text.size();) {
         const auto c = static_cast<unsigned char>(text[at]);
-        const auto length = observe::utf8_sequence(text.substr(at));
+        const auto length = base::utf8_sequence(text.substr(at));
         if (length == 0) {
             faults.push_back({{name, line, column}, "this is not UTF-8", "save the file as UTF-8"});
             return false;
@@ -246,7 +246,7 @@ std::string hint_for(const YAML::ParserException& fault, std::string_view text) 
 }
 
 // Adds the top-level keys of a further document to `root`.
-void merge_document(Node& root, Node document, const Location& start, std::vector<Fault>& faults) {
+void merge_document(Node& root, Node document, const Location& start, std::vector<Diagnostic>& faults) {
     if (document.kind == Node::Kind::nothing) return;
     if (holds_settings(document) && is_for_a_spring_profile(document))
         faults.push_back({start, "the settings of Nebis are in a document for one Spring profile",
@@ -274,7 +274,7 @@ bool holds_settings(const Node& root) {
     });
 }
 
-Node read_yaml(std::string_view text, const std::string& name, std::vector<Fault>& faults) {
+Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults) {
     if (text.size() > largest_file) {
         faults.push_back({{name, 0, 0}, "the file is larger than 1 MiB", "this can't be a configuration of Nebis"});
         return {};

@@ -39,6 +39,6 @@ bool holds_settings(const Node& root);
 
 /// The top-level keys of all documents as one root. Only one document may hold settings. It adds what is wrong to
 /// `faults` and reads on as far as it can. An empty document is a Node of kind `nothing`.
-Node read_yaml(std::string_view text, const std::string& name, std::vector<Fault>& faults);
+Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults);
 
 }  // namespace nebis::config

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/body/body.hpp"
 
-#include "identify/body/content_encoding.hpp"
 #include "base/ascii.hpp"
+#include "identify/body/content_encoding.hpp"
 #include "identify/body/xml.hpp"
 
 #include <algorithm>
@@ -20,15 +20,15 @@ BodyKind kind_by_type(const Request& request) {
 }  // namespace
 
 std::string_view media_type(std::string_view content_type) noexcept {
-    return trim(content_type.substr(0, content_type.find(';')));
+    return base::trim(content_type.substr(0, content_type.find(';')));
 }
 
 std::string_view media_parameter(std::string_view content_type, std::string_view name) noexcept {
-    next_piece(content_type, ';');
+    base::next_piece(content_type, ';');
     while (!content_type.empty()) {
-        std::string_view value = next_piece(content_type, ';');
-        if (!equal_ignoring_case(trim(next_piece(value, '=')), name)) continue;
-        value = trim(value);
+        std::string_view value = base::next_piece(content_type, ';');
+        if (!base::equal_ignoring_case(base::trim(base::next_piece(value, '=')), name)) continue;
+        value = base::trim(value);
         if (value.size() >= 2 && value.front() == '"' && value.back() == '"') value = value.substr(1, value.size() - 2);
         return value;
     }
@@ -37,21 +37,23 @@ std::string_view media_parameter(std::string_view content_type, std::string_view
 
 bool is_json(std::string_view type) noexcept {
     constexpr std::string_view suffix = "+json";
-    return equal_ignoring_case(type, "application/json") || equal_ignoring_case(type, "text/json") ||
-           (type.size() > suffix.size() && equal_ignoring_case(type.substr(type.size() - suffix.size()), suffix));
+    return base::equal_ignoring_case(type, "application/json") || base::equal_ignoring_case(type, "text/json") ||
+           (type.size() > suffix.size() && base::equal_ignoring_case(type.substr(type.size() - suffix.size()), suffix));
 }
 
-bool is_form(std::string_view type) noexcept { return equal_ignoring_case(type, "application/x-www-form-urlencoded"); }
+bool is_form(std::string_view type) noexcept {
+    return base::equal_ignoring_case(type, "application/x-www-form-urlencoded");
+}
 
 bool is_multipart(std::string_view type) noexcept {
     constexpr std::string_view front = "multipart/";
-    return equal_ignoring_case(type.substr(0, front.size()), front);
+    return base::equal_ignoring_case(type.substr(0, front.size()), front);
 }
 
 bool is_compressed(const Request& request) noexcept {
     return std::ranges::any_of(request.headers, [](const Header& header) {
-        return equal_ignoring_case(header.name, "content-encoding") &&
-               !equal_ignoring_case(trim(header.value), "identity");
+        return base::equal_ignoring_case(header.name, "content-encoding") &&
+               !base::equal_ignoring_case(base::trim(header.value), "identity");
     });
 }
 
@@ -91,7 +93,8 @@ Result<void> Body::parse() {
     if (kind == BodyKind::multipart) return parse_parts();
     if (request_.arguments) return tape_->parse_json(text, limits_, JsonTape::Strings::bytes);
     if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);  // a byte order mark
-    if (kind != BodyKind::json && trim(text).starts_with('<')) return parse_xml(*tape_, trim(text), limits_);
+    if (kind != BodyKind::json && base::trim(text).starts_with('<'))
+        return parse_xml(*tape_, base::trim(text), limits_);
     return tape_->parse_json(text, limits_);
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "identify/body/json_tape.hpp"
-#include "identify/limits.hpp"
 #include "identify/body/multipart.hpp"
+#include "identify/limits.hpp"
 #include "nebis/request.hpp"
 
 #include <optional>

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/body/canonical.hpp"
 
-#include "base/digest.hpp"
-#include "base/big_endian.hpp"
-#include "base/per_thread.hpp"
 #include "base/ascii.hpp"
+#include "base/big_endian.hpp"
+#include "base/digest.hpp"
+#include "base/per_thread.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -64,11 +64,11 @@ public:
         bytes(text);
     }
     void framed_lower(std::string_view text) noexcept {
-        if (std::ranges::all_of(text, [](char c) { return c == lower(c); })) return framed(text);
+        if (std::ranges::all_of(text, [](char c) { return c == base::lower(c); })) return framed(text);
         length(text.size());
-        for (const char c : text) byte(lower(c));
+        for (const char c : text) byte(base::lower(c));
     }
-    Digest finish() noexcept {
+    base::Digest finish() noexcept {
         flush();
         return hash_.finish();
     }
@@ -105,7 +105,7 @@ private:
         used_ = 0;
     }
 
-    Sha256 hash_;
+    base::Sha256 hash_;
     std::size_t used_ = 0;
     char buffer_[2048];
 };
@@ -116,7 +116,7 @@ std::string_view parameter_name(std::string_view piece) noexcept { return piece.
 
 bool has_query_noise(std::string_view query, const NoiseFilter& noise) {
     while (!query.empty())
-        if (noise.drops_query_parameter(parameter_name(next_piece(query, '&')))) return true;
+        if (noise.drops_query_parameter(parameter_name(base::next_piece(query, '&')))) return true;
     return false;
 }
 
@@ -124,7 +124,7 @@ std::size_t write_query(Sink& sink, std::string_view query, const NoiseFilter& n
     auto& pieces = PerThread<Scratch>::get().pieces;
     pieces.clear();
     while (!query.empty()) {
-        const std::string_view piece = next_piece(query, '&');
+        const std::string_view piece = base::next_piece(query, '&');
         if (piece.empty() || (scheme == current_scheme && noise.drops_query_parameter(parameter_name(piece)))) continue;
         pieces.push_back(piece);
     }
@@ -147,39 +147,41 @@ void write_content_type(Sink& sink, std::string_view content_type, BodyKind kind
 
 /// Headers that change what a request means: an answer to an older precondition is no answer to this one.
 bool counts(std::string_view name, std::span<const std::string> chosen) noexcept {
-    return equal_ignoring_case(name.substr(0, 3), "if-") || equal_ignoring_case(name, "range") ||
-           equal_ignoring_case(name, "content-encoding") || equal_ignoring_case(name, "x-http-method-override") ||
-           std::ranges::any_of(chosen, [name](const std::string& one) { return equal_ignoring_case(name, one); });
+    return base::equal_ignoring_case(name.substr(0, 3), "if-") || base::equal_ignoring_case(name, "range") ||
+           base::equal_ignoring_case(name, "content-encoding") ||
+           base::equal_ignoring_case(name, "x-http-method-override") ||
+           std::ranges::any_of(chosen, [name](const std::string& one) { return base::equal_ignoring_case(name, one); });
 }
 
 void write_headers(Sink& sink, const std::vector<Header>& headers, std::span<const std::string> chosen, bool decoded) {
     auto& counted = PerThread<Scratch>::get().headers;
     counted.clear();
     for (const Header& header : headers) {
-        if (counts(header.name, chosen) && !(decoded && equal_ignoring_case(header.name, "content-encoding")))
+        if (counts(header.name, chosen) && !(decoded && base::equal_ignoring_case(header.name, "content-encoding")))
             counted.push_back(&header);
     }
     if (counted.size() > 1) {
         std::stable_sort(counted.begin(), counted.end(), [](const Header* a, const Header* b) {
             return std::lexicographical_compare(a->name.begin(), a->name.end(), b->name.begin(), b->name.end(),
-                                                [](char x, char y) { return lower(x) < lower(y); });
+                                                [](char x, char y) { return base::lower(x) < base::lower(y); });
         });
     }
     for (const Header* header : counted) {
         sink.byte('h');
         sink.framed_lower(header->name);
-        sink.framed(trim(header->value));
+        sink.framed(base::trim(header->value));
     }
 }
 
 // ---- the body
 
 std::uint64_t prefix_of(std::string_view name) noexcept {
-    if (name.size() >= 8) return load_big_endian<std::uint64_t>(name.data());
+    if (name.size() >= 8) return base::load_big_endian<std::uint64_t>(name.data());
     if (name.size() >= 4) {
         // Two loads that overlap; the second one's upper bytes are there already.
-        const std::uint64_t tail = load_big_endian<std::uint32_t>(name.data() + name.size() - 4);
-        return load_big_endian<std::uint32_t>(name.data()) << 32 | ((tail << (8 * (8 - name.size()))) & 0xffffffff);
+        const std::uint64_t tail = base::load_big_endian<std::uint32_t>(name.data() + name.size() - 4);
+        return base::load_big_endian<std::uint32_t>(name.data()) << 32 |
+               ((tail << (8 * (8 - name.size()))) & 0xffffffff);
     }
     std::uint64_t prefix = 0;
     for (std::size_t i = 0; i < name.size(); ++i)
@@ -444,8 +446,8 @@ bool varied_before_scheme_3(const Request& request, const Body& body, const Nois
     return body.decoded() || body.kind() == BodyKind::multipart || has_query_noise(request.query, noise);
 }
 
-Result<Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, const HashLimits& limits,
-                              const HashOptions& options) {
+Result<base::Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, const HashLimits& limits,
+                                    const HashOptions& options) {
     Sink sink;
     sink.byte(static_cast<char>(options.digest_like_scheme_2 ? previous_scheme : current_scheme));
     BodyWriter writer(sink, *value.tape, noise, limits, value.may_repeat);
@@ -457,7 +459,7 @@ Result<Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, co
     return sink.finish();
 }
 
-Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options) {
+base::Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options) {
     Sink sink;
     sink.byte(static_cast<char>(kind));
     sink.byte(request.arguments ? 'a' : 'b');  // they have their own noise

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "identify/body/body.hpp"
 #include "base/digest.hpp"
+#include "identify/body/body.hpp"
 #include "identify/limits.hpp"
 #include "identify/noise.hpp"
 #include "nebis/error.hpp"
@@ -83,13 +83,13 @@ struct Subtree {
     bool may_repeat = false;  ///< its members are the fields of a form or a query
 };
 /// The digest of an object or array that is used as a key. **Errors**: "body-invalid".
-Result<Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, const HashLimits& limits,
-                              const HashOptions& options);
+Result<base::Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, const HashLimits& limits,
+                                    const HashOptions& options);
 
 /// SHA-256 of everything the request hash is made of, byte for byte as it came: equal for two requests only if they are
 /// the same text, so that their request hashes are equal, too. A client's retry usually is, and this costs half as
 /// much. Never stored, never compared between processes.
-Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options = {});
+base::Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options = {});
 
 Result<RequestHash> hash_request(const Request& request, const NoiseFilter& noise, const HashLimits& limits,
                                  std::uint8_t scheme = current_scheme);

@@ -49,10 +49,10 @@ std::optional<std::string> inflated(std::string_view bytes, int format, std::siz
 std::optional<std::string> decoded_body(const Request& request, std::size_t max_bytes) {
     const auto header = request.header("Content-Encoding");
     if (!header || *header == nullptr) return std::nullopt;
-    const std::string_view encoding = trim(**header);
-    if (equal_ignoring_case(encoding, "gzip") || equal_ignoring_case(encoding, "x-gzip"))
+    const std::string_view encoding = base::trim(**header);
+    if (base::equal_ignoring_case(encoding, "gzip") || base::equal_ignoring_case(encoding, "x-gzip"))
         return inflated(request.body, gzip_stream, max_bytes);
-    if (!equal_ignoring_case(encoding, "deflate")) return std::nullopt;
+    if (!base::equal_ignoring_case(encoding, "deflate")) return std::nullopt;
     // Some clients send "deflate" without the zlib wrapper that RFC 9110 requires.
     auto wrapped = inflated(request.body, zlib_stream, max_bytes);
     return wrapped ? wrapped : inflated(request.body, bare_stream, max_bytes);

@@ -12,7 +12,7 @@ namespace {
 
 std::size_t digits_at(std::string_view text, std::size_t from) noexcept {
     std::size_t at = from;
-    while (at < text.size() && is_digit(text[at])) ++at;
+    while (at < text.size() && base::is_digit(text[at])) ++at;
     return at - from;
 }
 

@@ -131,7 +131,7 @@ struct TapeParserOf : TapeParser {
 /// The offset of the first byte that is not UTF-8, or the size of the text.
 std::size_t utf8_prefix(std::string_view text) noexcept {
     std::size_t at = 0;
-    while (const std::size_t size = observe::utf8_sequence(text.substr(at))) at += size;
+    while (const std::size_t size = base::utf8_sequence(text.substr(at))) at += size;
     return at;
 }
 

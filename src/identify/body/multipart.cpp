@@ -19,28 +19,28 @@ Error bad_multipart(std::string_view why) {
 
 /// Removes one parameter value, quoted or not, from the front of `rest`. Escapes are left as they are.
 std::optional<std::string_view> take_parameter_value(std::string_view& rest) {
-    if (!rest.starts_with('"')) return trim(next_piece(rest, ';'));
+    if (!rest.starts_with('"')) return base::trim(base::next_piece(rest, ';'));
     std::size_t end = 1;
     while (end < rest.size() && rest[end] != '"') end += rest[end] == '\\' ? 2 : 1;
     if (end >= rest.size()) return std::nullopt;
     const std::string_view value = rest.substr(1, end - 1);
     rest.remove_prefix(end + 1);
-    if (!trim(next_piece(rest, ';')).empty()) return std::nullopt;
+    if (!base::trim(base::next_piece(rest, ';')).empty()) return std::nullopt;
     return value;
 }
 
 bool read_disposition(std::string_view value, Part& part) {
-    part.headers.emplace_back("content-disposition", trim(next_piece(value, ';')));
+    part.headers.emplace_back("content-disposition", base::trim(base::next_piece(value, ';')));
     bool named = false;
-    while (!trim(value).empty()) {
-        const std::string_view parameter = trim(next_piece(value, '='));
-        value = trim(value);
+    while (!base::trim(value).empty()) {
+        const std::string_view parameter = base::trim(base::next_piece(value, '='));
+        value = base::trim(value);
         const auto text = take_parameter_value(value);
         if (!text) return false;
-        if (equal_ignoring_case(parameter, "name")) {
+        if (base::equal_ignoring_case(parameter, "name")) {
             if (std::exchange(named, true)) return false;
             part.name = *text;
-        } else if (equal_ignoring_case(parameter, "filename")) {
+        } else if (base::equal_ignoring_case(parameter, "filename")) {
             if (part.file_name) return false;
             part.file_name = text;
         } else {
@@ -59,12 +59,13 @@ std::optional<Part> read_part(std::string_view text) {
         std::string_view line = text.substr(0, end);
         text.remove_prefix(end + crlf.size());
         if (line.empty()) break;
-        if (is_blank(line.front()) || line.find(':') == line.npos || line.find('\n') != line.npos) return std::nullopt;
-        const std::string_view name = next_piece(line, ':');
-        if (equal_ignoring_case(name, "content-disposition")) {
+        if (base::is_blank(line.front()) || line.find(':') == line.npos || line.find('\n') != line.npos)
+            return std::nullopt;
+        const std::string_view name = base::next_piece(line, ':');
+        if (base::equal_ignoring_case(name, "content-disposition")) {
             if (std::exchange(has_disposition, true) || !read_disposition(line, part)) return std::nullopt;
-        } else if (!equal_ignoring_case(name, "content-length")) {
-            part.headers.emplace_back(name, trim(line));
+        } else if (!base::equal_ignoring_case(name, "content-length")) {
+            part.headers.emplace_back(name, base::trim(line));
         }
     }
     part.content = text;

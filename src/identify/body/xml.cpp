@@ -80,7 +80,7 @@ private:
         has_children_ = false;
     }
     void close() {
-        const bool only_attributes = tape_.nodes().size() > open_.back() + 1 && trim(text_).empty();
+        const bool only_attributes = tape_.nodes().size() > open_.back() + 1 && base::trim(text_).empty();
         if (has_children_ || only_attributes || open_.size() == 1)
             tape_.close_object(open_.back());
         else

@@ -9,8 +9,8 @@
 namespace nebis::identify {
 namespace {
 
-constexpr bool begins_name(char c) noexcept { return is_alpha(c) || c == '_' || c == '$' || (c & 0x80) != 0; }
-constexpr bool continues_name(char c) noexcept { return begins_name(c) || is_digit(c); }
+constexpr bool begins_name(char c) noexcept { return base::is_alpha(c) || c == '_' || c == '$' || (c & 0x80) != 0; }
+constexpr bool continues_name(char c) noexcept { return begins_name(c) || base::is_digit(c); }
 
 }  // namespace
 
@@ -19,7 +19,7 @@ void fail(std::size_t offset, std::string message, std::string hint) {
 }
 
 Token Lexer::next() {
-    while (at_ < text_.size() && is_blank(text_[at_])) ++at_;
+    while (at_ < text_.size() && base::is_blank(text_[at_])) ++at_;
     Token token;
     token.begin = at_;
     if (at_ < text_.size()) read(token);
@@ -32,7 +32,7 @@ void Lexer::read(Token& token) {
     if (c == '\'' || c == '"') {
         token.kind = Token::Kind::string;
         read_string(token, c);
-    } else if (is_digit(c)) {
+    } else if (base::is_digit(c)) {
         token.kind = Token::Kind::number;
         read_number(token);
     } else if (begins_name(c)) {
@@ -56,9 +56,9 @@ void Lexer::read_string(Token& token, char quote) {
 }
 
 void Lexer::read_number(Token& token) {
-    while (at_ < text_.size() && is_digit(text_[at_])) ++at_;
-    if (at_ + 1 < text_.size() && text_[at_] == '.' && is_digit(text_[at_ + 1])) {
-        for (++at_; at_ < text_.size() && is_digit(text_[at_]);) ++at_;
+    while (at_ < text_.size() && base::is_digit(text_[at_])) ++at_;
+    if (at_ + 1 < text_.size() && text_[at_] == '.' && base::is_digit(text_[at_ + 1])) {
+        for (++at_; at_ < text_.size() && base::is_digit(text_[at_]);) ++at_;
     }
     if (at_ < text_.size() && continues_name(text_[at_]))
         fail(token.begin, "a number with letters behind it", "put text in quotes");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/ascii.hpp"
 #include "identify/body/decimal.hpp"
 #include "identify/expression/expression_lexer.hpp"
-#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -297,10 +297,10 @@ private:
 
     Expression method(Expression receiver, const Token& name, bool null_safe) {
         const std::size_t begin = receiver.begin;
-        if (name.text.size() > 3 && name.text.starts_with("get") && name.text[3] == upper(name.text[3])) {
+        if (name.text.size() > 3 && name.text.starts_with("get") && name.text[3] == base::upper(name.text[3])) {
             advance();
             std::string member = name.text.substr(3);
-            member[0] = lower(member[0]);
+            member[0] = base::lower(member[0]);
             Expression result = property(std::move(receiver), std::move(member), token_.end, null_safe);
             expect(")", "a getter with arguments");
             return result;
@@ -432,7 +432,7 @@ private:
 
     /// SpEL spells its words in any case.
     bool is_word(std::string_view word) const noexcept {
-        return token_.kind == Token::Kind::name && equal_ignoring_case(token_.text, word);
+        return token_.kind == Token::Kind::name && base::equal_ignoring_case(token_.text, word);
     }
     void advance() { token_ = lexer_.next(); }
     void expect(std::string_view symbol, std::string message) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/expression/key_expression.hpp"
 
+#include "base/ascii.hpp"
 #include "base/digest.hpp"
 #include "identify/expression/key_parts.hpp"
-#include "base/ascii.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -184,7 +184,7 @@ private:
         }
         if (of.kind == Value::Kind::headers) {
             const std::string* header = take(request_.header(e.text));
-            return header != nullptr ? text(std::string(trim(*header))) : Value{};
+            return header != nullptr ? text(std::string(base::trim(*header))) : Value{};
         }
         if (of.kind == Value::Kind::parameters) return text_or_null(request_.parameter(e.text));
         if (of.kind != Value::Kind::inner || (*of.inner.tape)[of.inner.index].kind != JsonKind::object) {
@@ -215,10 +215,10 @@ private:
         if (value.kind == Value::Kind::joined) return std::move(value.parts);
         if (value.kind == Value::Kind::inner) {
             if (request_.partial_arguments) throw Refusal{partial_arguments_error()};
-            return {{.text = to_hex(take(subtree_digest(value.inner, noise_, limits_, options_)))}};
+            return {{.text = base::to_hex(take(subtree_digest(value.inner, noise_, limits_, options_)))}};
         }
         if (value.is_group()) refuse(e, "key-invalid", "is no single value");
-        if (!value.fixed && nebis::identify::trim(value.text).empty()) refuse(e, "key-missing", "is blank");
+        if (!value.fixed && nebis::base::trim(value.text).empty()) refuse(e, "key-missing", "is blank");
         return {{.text = std::move(value.text), .fixed = value.fixed}};
     }
 
@@ -273,11 +273,11 @@ private:
             refuse(argument, "key-invalid", "is no single value");
         }
         switch (e.op) {
-            case Op::lower: return mapped(std::move(value), [](char c) { return nebis::identify::lower(c); });
-            case Op::upper: return mapped(std::move(value), [](char c) { return nebis::identify::upper(c); });
+            case Op::lower: return mapped(std::move(value), [](char c) { return nebis::base::lower(c); });
+            case Op::upper: return mapped(std::move(value), [](char c) { return nebis::base::upper(c); });
             case Op::trim: return trimmed(std::move(value));
             case Op::sha256:
-                return text(to_hex(nebis::identify::sha256(take(join_key(parts(std::move(value), argument))))));
+                return text(base::to_hex(nebis::base::sha256(take(join_key(parts(std::move(value), argument))))));
             case Op::substring: return substring(e, value);
             case Op::length: return {.kind = Value::Kind::number, .text = std::to_string(length(value))};
             default: return boolean(length(value) == 0);
@@ -297,7 +297,7 @@ private:
         const auto cut = [](std::string& text, std::string_view kept) { text = std::string(kept); };
         if (value.kind != Value::Kind::joined) {
             value.kind = Value::Kind::text;
-            cut(value.text, nebis::identify::trim(value.text));
+            cut(value.text, nebis::base::trim(value.text));
             return value;
         }
         // The ends of the whole are the front of the first piece and the back of the last.
@@ -352,7 +352,7 @@ bool collect_fixed(const Expression& e, std::string& fixed) {
         case Op::string:
         case Op::number:
         case Op::boolean:
-            for (const char c : e.text) fixed.append({c, lower(c), upper(c)});
+            for (const char c : e.text) fixed.append({c, base::lower(c), base::upper(c)});
             return false;
         case Op::conditional:
         case Op::elvis:

@@ -44,7 +44,7 @@ Result<std::string> join_key(const std::vector<KeyPart>& parts, std::string_view
     bool taken = false;
     std::string key;
     for (const KeyPart& part : parts) {
-        if (!part.fixed && trim(part.text).empty()) {
+        if (!part.fixed && base::trim(part.text).empty()) {
             return Error(ErrorKind::rejected_input, "a part of the idempotency key is blank").with_code("key-missing");
         }
         taken = taken || !part.fixed;

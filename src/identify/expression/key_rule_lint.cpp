@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/expression/key_rule_lint.hpp"
 
-#include "identify/body/json_pointer.hpp"
 #include "base/ascii.hpp"
+#include "identify/body/json_pointer.hpp"
 
 #include <algorithm>
 #include <array>
@@ -21,15 +21,15 @@ std::vector<std::string> words_of(std::string_view name) {
     std::vector<std::string> words(1);
     bool after_small = false;
     for (const char c : name) {
-        const bool letter = lower(c) >= 'a' && lower(c) <= 'z';
+        const bool letter = base::lower(c) >= 'a' && base::lower(c) <= 'z';
         if (!letter) {
             words.emplace_back();
             after_small = false;
             continue;
         }
-        if (c != lower(c) && after_small) words.emplace_back();
-        after_small = c == lower(c);
-        words.back().push_back(lower(c));
+        if (c != base::lower(c) && after_small) words.emplace_back();
+        after_small = c == base::lower(c);
+        words.back().push_back(base::lower(c));
     }
     return words;
 }

@@ -22,8 +22,8 @@ nanoseconds each(const CallerQuota::Terms& terms) {
 CallerQuota::Caller CallerQuota::caller(std::string_view operation, std::string_view tenant,
                                         std::string_view principal) {
     std::string framed;
-    for (const auto& part : {operation, tenant, principal}) identify::append_framed(framed, part);
-    const identify::Digest digest = identify::sha256(framed);
+    for (const auto& part : {operation, tenant, principal}) base::append_framed(framed, part);
+    const base::Digest digest = base::sha256(framed);
     Caller caller;
     std::copy_n(digest.begin(), caller.size(), caller.begin());
     return caller;

@@ -5,8 +5,8 @@
 
 namespace nebis::runtime {
 
-observe::Would ObserveBook::begin(std::string_view trace_id, const RequestHash& hash, Clock::time_point now) {
-    using observe::Would;
+telemetry::Would DryRunTable::begin(std::string_view trace_id, const RequestHash& hash, Clock::time_point now) {
+    using telemetry::Would;
     const std::lock_guard lock(mutex_);
     if (const auto place = by_trace_id_.find(trace_id); place != by_trace_id_.end()) {
         Seen& seen = *place->second;
@@ -36,7 +36,7 @@ observe::Would ObserveBook::begin(std::string_view trace_id, const RequestHash& 
     return Would::run;
 }
 
-void ObserveBook::finish(std::string_view trace_id, RecordStatus status, Clock::time_point expires) {
+void DryRunTable::finish(std::string_view trace_id, RecordStatus status, Clock::time_point expires) {
     const std::lock_guard lock(mutex_);
     const auto place = by_trace_id_.find(trace_id);
     if (place == by_trace_id_.end()) return;

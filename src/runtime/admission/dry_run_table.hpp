@@ -16,13 +16,13 @@ namespace nebis::runtime {
 
 /// Observe mode (S50): what this process would have written, kept in memory alone, so that it can count what it would
 /// have refused or replayed without touching the store. Bounded; the oldest go first. **Threads**: safe.
-class ObserveBook {
+class DryRunTable {
 public:
     using Clock = std::chrono::steady_clock;
     static constexpr std::size_t max_entries = 100'000;
 
     /// What enforcement would have done with this request; remembers it as running when it would have run.
-    observe::Would begin(std::string_view trace_id, const RequestHash& hash, Clock::time_point now);
+    telemetry::Would begin(std::string_view trace_id, const RequestHash& hash, Clock::time_point now);
     void finish(std::string_view trace_id, RecordStatus status, Clock::time_point expires);
 
 private:

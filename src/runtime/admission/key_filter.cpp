@@ -32,14 +32,14 @@ struct Filter {
 
 /// Two generations, because a filter can't forget: when the younger one is full, the older one is emptied and begins
 /// anew as the younger. So neither memory nor the share of wrong answers grows.
-struct alignas(64) SeenKeys::Shard {
+struct alignas(64) KeyFilter::Shard {
     std::mutex mutex;
     std::array<Filter, 2> generations;
     std::size_t young = 0;
     std::size_t added = 0;
 };
 
-SeenKeys::SeenKeys(std::size_t keys) {
+KeyFilter::KeyFilter(std::size_t keys) {
     if (keys == 0) return;
     const std::size_t each = std::max(fewest, (keys + shard_count - 1) / shard_count);
     shards_ = std::make_unique<Shard[]>(shard_count);
@@ -47,9 +47,9 @@ SeenKeys::SeenKeys(std::size_t keys) {
         for (auto& generation : shards_[i].generations) ready_ = ready_ && generation.make(each);
 }
 
-SeenKeys::~SeenKeys() = default;
+KeyFilter::~KeyFilter() = default;
 
-bool SeenKeys::meet(const TraceKey& key) {
+bool KeyFilter::meet(const base::HashedKey& key) {
     Shard& shard = shards_[key.shard(shard_count)];
     const std::lock_guard lock(shard.mutex);
     const bool older = shard.generations[1 - shard.young].holds(key.text);
@@ -62,7 +62,7 @@ bool SeenKeys::meet(const TraceKey& key) {
     return older;
 }
 
-std::size_t SeenKeys::bytes() const noexcept {
+std::size_t KeyFilter::bytes() const noexcept {
     std::size_t sum = 0;
     for (std::size_t i = 0; on() && i < shard_count; ++i)
         for (const auto& generation : shards_[i].generations) sum += static_cast<std::size_t>(generation.bloom.bytes);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/attempt/classify_exception.hpp"
 
+#include "base/type_name.hpp"
 #include "nebis/error.hpp"
 #include "nebis/extend.hpp"
 #include "public/refusals.hpp"
@@ -17,15 +18,9 @@
 namespace nebis::runtime {
 namespace {
 
-std::string demangled(const char* name) {
-    int status = 0;
-    const std::unique_ptr<char, void (*)(void*)> text(abi::__cxa_demangle(name, nullptr, nullptr, &status), std::free);
-    return status == 0 && text ? std::string(text.get()) : std::string(name);
-}
-
 /// The dynamic type first, then its bases.
 void add_types(const std::type_info* type, std::vector<std::string>& names) {
-    std::string name = demangled(type->name());
+    std::string name = base::type_name(*type);
     names.push_back(name);
     // Users write std::filesystem::filesystem_error and std::ios_base::failure without the library's ABI tags.
     for (const std::string_view tag : {"__cxx11::", "[abi:cxx11]"})
@@ -80,13 +75,14 @@ bool listed(const std::vector<std::string>& list, const std::vector<std::string>
     });
 }
 
-Ending refused(const Seen& seen) {
-    Ending ending{RecordStatus::rejected, {seen.rejected ? seen.rejected->status() : 422, {}, seen.text, false}};
+Classification refused(const Seen& seen) {
+    Classification ending{RecordStatus::rejected,
+                          {seen.rejected ? seen.rejected->status() : 422, {}, seen.text, false}};
     if (!seen.types.empty()) add_refusal_type(ending.refusal, seen.types.front());
     return ending;
 }
 
-Ending by_certainty(Certainty certainty, const Seen& seen, RecordStatus unlisted) {
+Classification by_certainty(Certainty certainty, const Seen& seen, RecordStatus unlisted) {
     switch (certainty) {
         case Certainty::done: return {RecordStatus::success, {200, {}, {}, false}};
         case Certainty::not_executed: return {RecordStatus::fail, {}};
@@ -99,20 +95,18 @@ Ending by_certainty(Certainty certainty, const Seen& seen, RecordStatus unlisted
 
 }  // namespace
 
-std::string type_name(const std::type_info& type) { return demangled(type.name()); }
-
 Thrown describe(const std::exception_ptr& failure) {
     try {
         std::rethrow_exception(failure);
     } catch (const std::exception& thrown) {
-        return {type_name(typeid(thrown)), thrown.what()};
+        return {base::type_name(typeid(thrown)), thrown.what()};
     } catch (...) {
         const std::type_info* const type = abi::__cxa_current_exception_type();
-        return {type ? type_name(*type) : std::string(), {}};
+        return {type ? base::type_name(*type) : std::string(), {}};
     }
 }
 
-Ending classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept {
+Classification classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept {
     try {
         const Seen seen = look_at(failure);
         if (settings.exception_classifier.object) {

@@ -12,7 +12,7 @@
 namespace nebis::runtime {
 
 /// What a handler's exception says about the effect.
-struct Ending {
+struct Classification {
     RecordStatus status = RecordStatus::unknown;  ///< SUCCESS, FAIL, REJECTED or UNKNOWN
     Response refusal;                             ///< REJECTED: what every duplicate is told
 };
@@ -21,10 +21,7 @@ struct Ending {
 /// then the configured lists (a listed type stands for the types derived from it), then known time-outs and lost
 /// connections, then `unlisted`. In an `atomic` transaction, which surely rolled back, what isn't said to be rejected
 /// or unknown is FAIL. Never throws.
-Ending classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept;
-
-/// The demangled name.
-std::string type_name(const std::type_info& type);
+Classification classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept;
 
 struct Thrown {
     std::string type;

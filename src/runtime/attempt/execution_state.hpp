@@ -14,10 +14,12 @@
 #include <stop_token>
 #include <string>
 
-namespace nebis::runtime {
+namespace nebis::payload {
+class SpillFiles;
+class Sealer;
+}  // namespace nebis::payload
 
-class AnswerFiles;
-class Sealing;
+namespace nebis::runtime {
 
 /// What an `Execution` points at. Written by the call that runs the attempt and by the renewer, read by handlers on any
 /// thread.
@@ -39,15 +41,16 @@ struct ExecutionState {
     /// unprotected).
     std::atomic<Clock::rep> lease_end{std::numeric_limits<Clock::rep>::max()};
 
-    const Sealing* sealing = nullptr;  ///< of the engine, which outlives this; what a runner writes goes through it
+    const payload::Sealer* sealing =
+        nullptr;  ///< of the engine, which outlives this; what a runner writes goes through it
 
-    AnswerFiles* answer_files = nullptr;  ///< of the engine; null: this operation keeps no answer in files
-    std::size_t spilled_max = 0;          ///< no larger body goes there
-    std::optional<Response> spilled;      ///< what stands for the last one that went
+    payload::SpillFiles* answer_files = nullptr;  ///< of the engine; null: this operation keeps no answer in files
+    std::size_t spilled_max = 0;                  ///< no larger body goes there
+    std::optional<Response> spilled;              ///< what stands for the last one that went
 
     bool keeps_no_answer = false;  ///< `atomic` with max-response-bytes 0: the record is a tombstone
 
-    std::size_t store_limit = std::numeric_limits<std::size_t>::max();  ///< see StoreLine::response_limit
+    std::size_t store_limit = std::numeric_limits<std::size_t>::max();  ///< see StoreClient::response_limit
     std::string refusal_type;  ///< `atomic`: the type of the `Rejected` that the body threw
 
     std::uint32_t lease_slot = 0;  ///< the renewer's own

@@ -11,7 +11,7 @@
 namespace nebis::runtime {
 namespace {
 
-using protocol::LeaseBook;
+using protocol::LeaseSchedule;
 using std::chrono::milliseconds;
 
 /// A renewal that isn't answered within a third of its lease, or by then, counts as failed and is tried again; the
@@ -24,12 +24,12 @@ constexpr auto retry_step = milliseconds(100);
 }  // namespace
 
 /// One batch of renewals under way. Shared with the workers, which may answer after the round has been given up.
-struct Renewer::Round final : JobSink, std::enable_shared_from_this<Renewer::Round> {
+struct LeaseRenewer::Round final : JobSink, std::enable_shared_from_this<LeaseRenewer::Round> {
     struct Row {
         Slot slot = 0;
         std::shared_ptr<ExecutionState> execution;
-        StoreLine* store = nullptr;
-        GateLine* gate = nullptr;
+        StoreClient* store = nullptr;
+        GateClient* gate = nullptr;
         std::int64_t asked = 0;
         std::optional<Result<RenewOutcome>> outcome;
     };
@@ -52,9 +52,9 @@ struct Renewer::Round final : JobSink, std::enable_shared_from_this<Renewer::Rou
     }
 };
 
-Renewer::Slot Renewer::add(std::int64_t sent, const LeaseBook::Terms& terms, std::shared_ptr<ExecutionState> execution,
-                           StoreLine* store, GateLine* gate) {
-    const auto lock = brief_lock(mutex_);
+LeaseRenewer::Slot LeaseRenewer::add(std::int64_t sent, const LeaseSchedule::Terms& terms,
+                                     std::shared_ptr<ExecutionState> execution, StoreClient* store, GateClient* gate) {
+    const auto lock = base::lock_with_spin(mutex_);
     const bool alone = background_ && !stopping_;
     // What may fail comes first: a lease is in the book whole, or not at all.
     if (alone && !thread_.joinable()) thread_ = std::thread([this] { loop(); });
@@ -69,16 +69,16 @@ Renewer::Slot Renewer::add(std::int64_t sent, const LeaseBook::Terms& terms, std
     return slot;
 }
 
-void Renewer::remove(Slot slot) {
+void LeaseRenewer::remove(Slot slot) {
     std::shared_ptr<ExecutionState> dropped;  // perhaps the last handle of its call: let go without the mutex
-    const auto lock = brief_lock(mutex_);
+    const auto lock = base::lock_with_spin(mutex_);
     leases_[slot].removed = true;
     if (leases_[slot].in_flight) return;
     dropped = std::move(leases_[slot].execution);
     book_.remove(slot);
 }
 
-void Renewer::ended(std::int64_t now) {
+void LeaseRenewer::ended(std::int64_t now) {
     std::vector<void*> over;
     std::vector<std::shared_ptr<ExecutionState>> executions;
     {
@@ -97,12 +97,12 @@ void Renewer::ended(std::int64_t now) {
 }
 
 /// Once for each lease, whether its end or the store's word was seen first. Under the mutex.
-void Renewer::count_lost(Slot slot) {
-    if (!std::exchange(leases_[slot].lost, true)) metrics_.renewals[observe::Renewal::lost].add();
+void LeaseRenewer::count_lost(Slot slot) {
+    if (!std::exchange(leases_[slot].lost, true)) metrics_.renewals[telemetry::Renewal::lost].add();
 }
 
 /// The answer about a lease has come, or none will: the book may look at it again. Under the mutex.
-void Renewer::back(Slot slot) {
+void LeaseRenewer::back(Slot slot) {
     Lease& lease = leases_[slot];
     lease.in_flight = false;
     if (!lease.removed) return book_.failed(slot);
@@ -111,8 +111,8 @@ void Renewer::back(Slot slot) {
 }
 
 /// False: there is no memory to ask for them; they are due still.
-bool Renewer::collect(Round& round, std::int64_t now) {
-    std::vector<LeaseBook::Due> due;
+bool LeaseRenewer::collect(Round& round, std::int64_t now) {
+    std::vector<LeaseSchedule::Due> due;
     std::vector<Round::Row> rows;
     const std::lock_guard lock(mutex_);
     try {
@@ -120,10 +120,10 @@ bool Renewer::collect(Round& round, std::int64_t now) {
         rows.reserve(due.size());
         round.jobs.reserve(due.size());
     } catch (const std::bad_alloc&) {
-        for (const LeaseBook::Due& one : due) book_.failed(one.slot);
+        for (const LeaseSchedule::Due& one : due) book_.failed(one.slot);
         return false;
     }
-    for (const LeaseBook::Due& one : due) {
+    for (const LeaseSchedule::Due& one : due) {
         Lease& lease = leases_[one.slot];
         lease.in_flight = true;
         rows.push_back({one.slot, lease.execution, lease.store, lease.gate, one.lease, std::nullopt});
@@ -132,7 +132,7 @@ bool Renewer::collect(Round& round, std::int64_t now) {
     return true;
 }
 
-Renewer::Clock::time_point Renewer::tick() {
+LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
     const std::lock_guard one_at_a_time(ticking_);
     if (const std::lock_guard lock(mutex_); stopping_) return Clock::time_point::max();
     const Clock::time_point started = Clock::now();
@@ -198,7 +198,7 @@ Renewer::Clock::time_point Renewer::tick() {
                 leases_[row.slot].in_flight = false;
                 if (!answered) {
                     book_.failed(row.slot);
-                    metrics_.renewals[observe::Renewal::failed].add();
+                    metrics_.renewals[telemetry::Renewal::failed].add();
                     trouble = true;
                     continue;
                 }
@@ -217,8 +217,8 @@ Renewer::Clock::time_point Renewer::tick() {
                 row.execution->lose();
             else
                 metrics_
-                    .renewals[kind == RenewOutcome::Kind::renewed ? observe::Renewal::renewed
-                                                                  : observe::Renewal::locked]
+                    .renewals[kind == RenewOutcome::Kind::renewed ? telemetry::Renewal::renewed
+                                                                  : telemetry::Renewal::locked]
                     .add();
         }
         ended(millis_of(Clock::now()));
@@ -229,15 +229,15 @@ Renewer::Clock::time_point Renewer::tick() {
     }
     const std::lock_guard lock(mutex_);
     const std::int64_t next = book_.next();
-    return next == LeaseBook::none ? Clock::time_point::max() : Clock::time_point(milliseconds(next));
+    return next == LeaseSchedule::none ? Clock::time_point::max() : Clock::time_point(milliseconds(next));
 }
 
-void Renewer::loop() {
-    own_thread = true;
+void LeaseRenewer::loop() {
+    base::is_engine_thread = true;
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         wakes_at_ = 0;  // busy: looks at `added_due_` before it sleeps
-        added_due_ = LeaseBook::none;
+        added_due_ = LeaseSchedule::none;
         lock.unlock();
         Clock::time_point next = Clock::now() + retry_step;
         try {
@@ -246,8 +246,8 @@ void Renewer::loop() {
         }
         lock.lock();
         if (stopping_) return;
-        wakes_at_ = std::min(next == Clock::time_point::max() ? LeaseBook::none : millis_of(next), added_due_);
-        if (wakes_at_ == LeaseBook::none)
+        wakes_at_ = std::min(next == Clock::time_point::max() ? LeaseSchedule::none : millis_of(next), added_due_);
+        if (wakes_at_ == LeaseSchedule::none)
             changed_.wait(lock);
         else
             changed_.wait_until(lock,
@@ -255,7 +255,7 @@ void Renewer::loop() {
     }
 }
 
-void Renewer::stop() {
+void LeaseRenewer::stop() {
     std::thread thread;
     {
         const std::lock_guard lock(mutex_);

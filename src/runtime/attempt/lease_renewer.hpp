@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "telemetry/metrics.hpp"
 #include "protocol/lease_schedule.hpp"
 #include "runtime/attempt/execution_state.hpp"
 #include "runtime/backend/gate_client.hpp"
 #include "runtime/backend/store_client.hpp"
+#include "telemetry/metrics.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -19,20 +19,20 @@
 namespace nebis::runtime {
 
 /// Keeps the leases of all running attempts of this process alive: whatever is due goes out in one batch per store, and
-/// to the gate. A lease that can't be renewed fires its attempt's stop token. Which and when: protocol::LeaseBook.
+/// to the gate. A lease that can't be renewed fires its attempt's stop token. Which and when: protocol::LeaseSchedule.
 /// **Threads**: safe.
-class Renewer {
+class LeaseRenewer {
 public:
     using Clock = std::chrono::steady_clock;
 
-    using Slot = protocol::LeaseBook::Slot;
+    using Slot = protocol::LeaseSchedule::Slot;
 
-    explicit Renewer(observe::InstanceMetrics& metrics) : metrics_(metrics) {}
-    ~Renewer() { stop(); }
+    explicit LeaseRenewer(telemetry::InstanceMetrics& metrics) : metrics_(metrics) {}
+    ~LeaseRenewer() { stop(); }
 
     /// `execution` keeps alive what `store` and `gate` (null: none) belong to.
-    Slot add(std::int64_t sent, const protocol::LeaseBook::Terms& terms, std::shared_ptr<ExecutionState> execution,
-             StoreLine* store, GateLine* gate);
+    Slot add(std::int64_t sent, const protocol::LeaseSchedule::Terms& terms, std::shared_ptr<ExecutionState> execution,
+             StoreClient* store, GateClient* gate);
     void remove(Slot slot);
 
     /// Renews what is due, waiting for the answers a bounded time. Returns when it wants to be called again.
@@ -44,8 +44,8 @@ public:
 private:
     struct Lease {
         std::shared_ptr<ExecutionState> execution;
-        StoreLine* store = nullptr;
-        GateLine* gate = nullptr;
+        StoreClient* store = nullptr;
+        GateClient* gate = nullptr;
         bool in_flight = false;
         bool removed = false;  ///< its slot is kept until the answer under way has come
         bool lost = false;     ///< and counted as such
@@ -57,13 +57,13 @@ private:
     void count_lost(Slot slot);
     void ended(std::int64_t now);
 
-    observe::InstanceMetrics& metrics_;
+    telemetry::InstanceMetrics& metrics_;
     std::mutex mutex_;
     std::condition_variable changed_;
-    protocol::LeaseBook book_;
+    protocol::LeaseSchedule book_;
     std::vector<Lease> leases_;  // by slot
-    std::int64_t wakes_at_ = protocol::LeaseBook::none;
-    std::int64_t added_due_ = protocol::LeaseBook::none;  // earliest of those added since the last tick began
+    std::int64_t wakes_at_ = protocol::LeaseSchedule::none;
+    std::int64_t added_due_ = protocol::LeaseSchedule::none;  // earliest of those added since the last tick began
     bool background_ = false;
     bool stopping_ = false;
     std::mutex ticking_;  // one round at a time

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/backend/batch_queue.hpp"
 
-#include "base/spin_lock.hpp"
-#include "base/resource_errors.hpp"
 #include "base/process_pause.hpp"
+#include "base/resource_errors.hpp"
+#include "base/spin_lock.hpp"
 #include "base/this_thread.hpp"
 
 #include <sched.h>
@@ -111,11 +111,11 @@ struct Round {
 }  // namespace
 
 struct BatchQueue::State {
-    State(std::shared_ptr<Carrier> to, Options with) : carrier(std::move(to)), options(std::move(with)) {
+    State(std::shared_ptr<BatchRunner> to, Options with) : carrier(std::move(to)), options(std::move(with)) {
         in_flight.reserve(options.slots);
     }
 
-    const std::shared_ptr<Carrier> carrier;
+    const std::shared_ptr<BatchRunner> carrier;
     const Options options;
 
     mutable std::mutex mutex;
@@ -181,7 +181,7 @@ struct BatchQueue::State {
 
     /// Somebody please help; nobody must.
     void share(const std::shared_ptr<Callbacks>& callbacks, const std::shared_ptr<State>& self) {
-        const auto lock = brief_lock(mutex);
+        const auto lock = base::lock_with_spin(mutex);
         if (stopping) return;
         to_share = callbacks;
         if (idle_workers > 0) return work_ready.notify_one();
@@ -252,7 +252,7 @@ struct BatchQueue::State {
 
     /// Leaves in `seconds`, and in the batch, what the queue has no memory for.
     void put_back(std::vector<Job*>& seconds, std::vector<JobPtr>& batch) {
-        const auto lock = brief_lock(mutex);
+        const auto lock = base::lock_with_spin(mutex);
         auto& group = waiting[options.group[seconds.front()->kind()]];
         const std::size_t before = group.size();
         try {
@@ -311,7 +311,7 @@ struct BatchQueue::State {
             quick.store(steady_clock::now() - start < quick_callback * static_cast<std::int64_t>(callbacks->size()),
                         std::memory_order_relaxed);
         if (!shared) return;
-        const auto lock = brief_lock(mutex);
+        const auto lock = base::lock_with_spin(mutex);
         if (to_share == callbacks) to_share = nullptr;
     }
 
@@ -337,7 +337,7 @@ struct BatchQueue::State {
         for (;;) {
             JobPtr job;  // let go without the mutex
             {
-                const auto lock = brief_lock(mutex);
+                const auto lock = base::lock_with_spin(mutex);
                 auto* const group = next_group();
                 if (!group) return;
                 job.swap(group->front());
@@ -369,11 +369,11 @@ struct BatchQueue::State {
 
     void watch(Deadline deadline) {
         const Deadline now = steady_clock::now();
-        if (overslept(now, deadline)) trust_again = now + distrust_for;
+        if (base::process_was_paused(now, deadline)) trust_again = now + distrust_for;
     }
 };
 
-BatchQueue::BatchQueue(std::shared_ptr<Carrier> carrier, Options options)
+BatchQueue::BatchQueue(std::shared_ptr<BatchRunner> carrier, Options options)
     : state_(std::make_shared<State>(std::move(carrier), std::move(options))) {}
 
 BatchQueue::~BatchQueue() { stop(); }
@@ -396,7 +396,7 @@ void BatchQueue::stop() {
 
 std::optional<Error> BatchQueue::run(const JobPtr& job) {
     State& state = *state_;
-    std::unique_lock lock = brief_lock(state.mutex);
+    std::unique_lock lock = base::lock_with_spin(state.mutex);
     const bool nested = delivering == &state;
     const bool idle = state.idle_for(*job);
     if (state.stopping) return state.refusal();
@@ -424,7 +424,7 @@ std::optional<Error> BatchQueue::run(const JobPtr& job) {
 
 bool BatchQueue::queue_after(const JobPtr& before, const JobPtr& job) {
     State& state = *state_;
-    const auto lock = brief_lock(state.mutex);
+    const auto lock = base::lock_with_spin(state.mutex);
     if (job->deadline() < before->deadline()) return false;  // he would sleep beyond it
     if (state.stopping || state.depth >= state.options.queue_max) return false;
     job->blocks = true;
@@ -443,7 +443,7 @@ std::optional<Error> BatchQueue::await(Job& job) {
 
 void BatchQueue::submit(JobPtr job) {
     State& state = *state_;
-    std::unique_lock lock = brief_lock(state.mutex);
+    std::unique_lock lock = base::lock_with_spin(state.mutex);
     if (state.full(*job)) {
         Error refusal = state.refusal();
         lock.unlock();
@@ -464,10 +464,10 @@ void BatchQueue::submit(JobPtr job) {
 }
 
 void BatchQueue::work(const std::shared_ptr<State>& shared) {
-    own_thread = true;
+    base::is_engine_thread = true;
     State& state = *shared;
     Round round;
-    std::unique_lock lock = brief_lock(state.mutex);
+    std::unique_lock lock = base::lock_with_spin(state.mutex);
     for (;;) {
         ++state.idle_workers;
         state.work_ready.wait(lock, [&] {

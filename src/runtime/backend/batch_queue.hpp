@@ -21,9 +21,9 @@ namespace nebis::runtime {
 
 /// What takes a batch to its store or lock: keys sorted and unique within each kind. Sets the result of every job;
 /// throws nothing.
-class Carrier {
+class BatchRunner {
 public:
-    virtual ~Carrier() = default;
+    virtual ~BatchRunner() = default;
     virtual void carry(std::span<Job* const> batch) noexcept = 0;
     /// A job was given up while it was being carried: its driver is slow or stuck.
     virtual void overdue(Deadline) noexcept {}
@@ -52,7 +52,7 @@ public:
         std::function<void(Deadline)> arm = {};  ///< somebody please call `sweep` then; may come again, earlier
     };
 
-    BatchQueue(std::shared_ptr<Carrier> carrier, Options options);
+    BatchQueue(std::shared_ptr<BatchRunner> carrier, Options options);
     ~BatchQueue();
     BatchQueue(const BatchQueue&) = delete;
     BatchQueue& operator=(const BatchQueue&) = delete;
@@ -60,7 +60,7 @@ public:
     /// Blocks until the job has its result; or an error instead of it: no room, the deadline, the end of the queue.
     std::optional<Error> run(const std::shared_ptr<Job>& job);
 
-    /// For a `Relay`: queues `job` for him who sleeps at `before`. False: no room, or its deadline comes first.
+    /// For a `Continuation`: queues `job` for him who sleeps at `before`. False: no room, or its deadline comes first.
     bool queue_after(const std::shared_ptr<Job>& before, const std::shared_ptr<Job>& job);
     /// The rest of `run`, for that asker.
     std::optional<Error> await(Job& job);

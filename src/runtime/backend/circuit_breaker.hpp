@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/process_pause.hpp"
 #include "nebis/error.hpp"
 #include "telemetry/metrics.hpp"
-#include "base/process_pause.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -13,19 +13,19 @@
 namespace nebis::runtime {
 
 /// Such an error counts as a failure of the server. Any other is an answer: "not now", "you may not", "it is damaged".
-inline bool ill(const Error& error) noexcept {
+inline bool is_outage(const Error& error) noexcept {
     return error.kind() == ErrorKind::unavailable || error.kind() == ErrorKind::maybe_applied;
 }
 
 /// Keeps an outage from costing each request its time-out: after `failures` in a row it opens, and answers for the
 /// broken part at once; after `open` one request may try again (half-open); its success closes, its failure opens once
 /// more. **Threads**: safe.
-class Breaker {
+class CircuitBreaker {
 public:
     using Clock = std::chrono::steady_clock;
-    using State = observe::BreakerState;
+    using State = telemetry::BreakerState;
 
-    Breaker(std::size_t failures, std::chrono::milliseconds open) : threshold_(failures), open_for_(open) {}
+    CircuitBreaker(std::size_t failures, std::chrono::milliseconds open) : threshold_(failures), open_for_(open) {}
 
     /// May a request go through? In half-open only one may; should that one get lost, another may after `open` again.
     bool allow(Clock::time_point now) {
@@ -55,7 +55,7 @@ public:
     /// True when this failure opened it. `deadline`: by when an answer had to be there. After a pause of its own an
     /// instance finds all its calls overdue at once; they open nothing.
     bool failed(Clock::time_point now, Clock::time_point deadline) {
-        if (overslept(now, deadline)) return false;
+        if (base::process_was_paused(now, deadline)) return false;
         const std::lock_guard lock(mutex_);
         const std::size_t failed = failed_in_a_row_.load(std::memory_order_relaxed) + 1;
         failed_in_a_row_.store(failed, std::memory_order_relaxed);

@@ -2,12 +2,12 @@
 #pragma once
 
 #include "nebis/version.hpp"
+#include "runtime/backend/circuit_breaker.hpp"
+#include "runtime/backend/job.hpp"
 #include "telemetry/log.hpp"
 #include "telemetry/log_limit.hpp"
 #include "telemetry/messages.hpp"
 #include "telemetry/metrics.hpp"
-#include "runtime/backend/circuit_breaker.hpp"
-#include "runtime/backend/job.hpp"
 
 #include <chrono>
 #include <memory>
@@ -19,33 +19,33 @@ namespace nebis::runtime {
 
 /// What the engine tells the outside about itself. Shared with worker threads, which may outlive the engine when a
 /// driver is stuck.
-struct Watch {
-    explicit Watch(const std::string& instance) : metrics(version(), instance) {}
+struct Telemetry {
+    explicit Telemetry(const std::string& instance) : metrics(version(), instance) {}
 
-    observe::Metrics metrics;
-    std::unique_ptr<observe::Log> log = observe::make_silent_log();
-    observe::Messages messages;
+    telemetry::Metrics metrics;
+    std::unique_ptr<telemetry::Log> log = telemetry::make_silent_log();
+    telemetry::Messages messages;
 };
 
 /// How the way to a store or lock service stands at this moment: for gauges, which nobody keeps while nobody looks.
-struct LineState {
+struct ClientStats {
     std::size_t waiting = 0;
     std::size_t busy = 0;  ///< connections that carry a batch
     std::size_t idle = 0;
-    observe::BreakerState breaker = observe::BreakerState::closed;
+    telemetry::BreakerState breaker = telemetry::BreakerState::closed;
 };
 
 /// The part of it that belongs to one store or lock service.
-class LineWatch {
+class ClientMetrics {
 public:
-    LineWatch(std::shared_ptr<Watch> watch, std::string name)
+    ClientMetrics(std::shared_ptr<Telemetry> watch, std::string name)
         : watch_(std::move(watch)), name_(std::move(name)), metrics_(watch_->metrics.store(name_)) {}
 
     const std::string& name() const noexcept { return name_; }
-    observe::StoreMetrics& metrics() const noexcept { return metrics_; }
-    observe::Log& log() const noexcept { return *watch_->log; }
+    telemetry::StoreMetrics& metrics() const noexcept { return metrics_; }
+    telemetry::Log& log() const noexcept { return *watch_->log; }
 
-    void called(observe::StoreOp op, std::size_t rows, std::chrono::steady_clock::duration duration,
+    void called(telemetry::StoreOp op, std::size_t rows, std::chrono::steady_clock::duration duration,
                 const Error* worst) noexcept {
         metrics_.ops[op][result_of(worst)].observe(duration);
         metrics_.batched[op].add(rows);
@@ -61,16 +61,16 @@ public:
         for (const Job* job : batch) waits.observe(now - (job->queued == Deadline{} ? sent : job->queued));
     }
     void away(const Error* why) noexcept {
-        observe::Event event{
-            .level = observe::Level::error, .message = "store or lock service is away", .store = name_};
+        telemetry::Event event{
+            .level = telemetry::Level::error, .message = "store or lock service is away", .store = name_};
         if (why) event.error_kind = to_string(why->kind()), event.detail = why->detail(), event.hint = why->hint();
         watch_->log->write(event);
     }
     /// An error of work that no request waits for. `trace_id` is empty if it is not about one record.
     void failed(std::string_view message, const Error& error, std::string_view trace_id = {}) {
-        observe::Event event{.level = observe::Level::warn, .message = message, .store = name_};
+        telemetry::Event event{.level = telemetry::Level::warn, .message = message, .store = name_};
         if (!failure_lines_->admit(event)) return;
-        const std::string key_hash = trace_id.empty() ? std::string() : observe::key_hash(trace_id);
+        const std::string key_hash = trace_id.empty() ? std::string() : telemetry::key_hash(trace_id);
         const std::string detail = error.text();
         event.key_hash = key_hash;
         event.error_kind = to_string(error.kind());
@@ -78,21 +78,22 @@ public:
         watch_->log->write(event);
     }
     void back() noexcept {
-        watch_->log->write({.level = observe::Level::warn, .message = "store or lock service is back", .store = name_});
+        watch_->log->write(
+            {.level = telemetry::Level::warn, .message = "store or lock service is back", .store = name_});
     }
 
 private:
-    static observe::StoreResult result_of(const Error* worst) noexcept {
-        if (!worst) return observe::StoreResult::ok;
-        if (worst->kind() == ErrorKind::unavailable) return observe::StoreResult::unavailable;
-        return worst->kind() == ErrorKind::maybe_applied ? observe::StoreResult::maybe_applied
-                                                         : observe::StoreResult::failed;
+    static telemetry::StoreResult result_of(const Error* worst) noexcept {
+        if (!worst) return telemetry::StoreResult::ok;
+        if (worst->kind() == ErrorKind::unavailable) return telemetry::StoreResult::unavailable;
+        return worst->kind() == ErrorKind::maybe_applied ? telemetry::StoreResult::maybe_applied
+                                                         : telemetry::StoreResult::failed;
     }
 
-    std::shared_ptr<Watch> watch_;
+    std::shared_ptr<Telemetry> watch_;
     std::string name_;
-    observe::StoreMetrics& metrics_;
-    std::shared_ptr<observe::LogLimit> failure_lines_ = std::make_shared<observe::LogLimit>();
+    telemetry::StoreMetrics& metrics_;
+    std::shared_ptr<telemetry::LogLimit> failure_lines_ = std::make_shared<telemetry::LogLimit>();
 };
 
 }  // namespace nebis::runtime

@@ -26,7 +26,7 @@ std::size_t carry_kind(std::span<Job* const> jobs, Call call) {
     call(std::span<const Request>(in), std::span<Result<Outcome>>(out));
     std::size_t failed = 0;
     for (std::size_t i = 0; i < jobs.size(); ++i) {
-        if (!out[i] && ill(out[i].error())) ++failed;
+        if (!out[i] && is_outage(out[i].error())) ++failed;
         static_cast<GateJob*>(jobs[i])->out = std::move(out[i]);
     }
     return failed;
@@ -51,16 +51,16 @@ bool GateJob::leads_on() const noexcept {
     return entered && *entered && (*entered)->kind == EnterOutcome::Kind::granted;
 }
 
-class GateLine::BatchCarrier final : public Carrier {
+class GateClient::BatchCarrier final : public BatchRunner {
 public:
-    explicit BatchCarrier(std::weak_ptr<GateLine> line) : line_(std::move(line)) {}
+    explicit BatchCarrier(std::weak_ptr<GateClient> line) : line_(std::move(line)) {}
     void carry(std::span<Job* const> batch) noexcept override {
         if (const auto line = line_.lock()) return line->carry(batch);
-        for (Job* job : batch) job->fail(error_of(ErrorKind::unavailable, "the engine is closed"));
+        for (Job* job : batch) job->fail(base::error_of(ErrorKind::unavailable, "the engine is closed"));
     }
     void overdue(Deadline deadline) noexcept override {
         if (const auto line = line_.lock()) {
-            const Error why = error_of(ErrorKind::unavailable, "the driver keeps no deadline");
+            const Error why = base::error_of(ErrorKind::unavailable, "the driver keeps no deadline");
             line->judge(false, &why, deadline);
         }
     }
@@ -69,18 +69,19 @@ public:
     }
 
 private:
-    const std::weak_ptr<GateLine> line_;
+    const std::weak_ptr<GateClient> line_;
 };
 
-std::shared_ptr<GateLine> GateLine::make(std::shared_ptr<Gate> gate, Options options, Timers& timers, LineWatch watch) {
-    std::shared_ptr<GateLine> line(new GateLine(std::move(gate), std::move(options), std::move(watch)));
+std::shared_ptr<GateClient> GateClient::make(std::shared_ptr<Gate> gate, Options options, base::TimerQueue& timers,
+                                             ClientMetrics watch) {
+    std::shared_ptr<GateClient> line(new GateClient(std::move(gate), std::move(options), std::move(watch)));
     if (line->direct()) return line;
     BatchQueue::Options queue;
     queue.what = "lock service";
     queue.slots = static_cast<unsigned>(line->traits_.max_sessions);
     queue.batch_max = line->traits_.batch_max;
     queue.queue_max = line->options_.queue_max;
-    queue.arm = [&timers, weak = std::weak_ptr<GateLine>(line)](Deadline when) {
+    queue.arm = [&timers, weak = std::weak_ptr<GateClient>(line)](Deadline when) {
         timers.at(when, [weak] {
             if (const auto alive = weak.lock()) alive->queue_->sweep(Clock::now());
         });
@@ -89,7 +90,7 @@ std::shared_ptr<GateLine> GateLine::make(std::shared_ptr<Gate> gate, Options opt
     return line;
 }
 
-GateLine::GateLine(std::shared_ptr<Gate> gate, Options options, LineWatch watch)
+GateClient::GateClient(std::shared_ptr<Gate> gate, Options options, ClientMetrics watch)
     : gate_(std::move(gate)),
       options_(std::move(options)),
       traits_([this] {
@@ -103,37 +104,37 @@ GateLine::GateLine(std::shared_ptr<Gate> gate, Options options, LineWatch watch)
       sessions_(gate_),
       breaker_(options_.breaker_failures, options_.breaker_open) {}
 
-GateLine::~GateLine() { stop(); }
+GateClient::~GateClient() { stop(); }
 
-void GateLine::stop() {
+void GateClient::stop() {
     if (queue_) queue_->stop();
 }
 
-LineState GateLine::state() const {
-    LineState state;
+ClientStats GateClient::state() const {
+    ClientStats state;
     if (queue_) state.waiting = queue_->depth(), state.busy = queue_->busy();
     state.idle = sessions_.idle();
     state.breaker = breaker_.state();
     return state;
 }
 
-void GateLine::knock(Deadline deadline) {
+void GateClient::knock(Deadline deadline) {
     if (direct()) return;
     GateJob::Other ask([](GateSession* session, const Error*, Deadline until) {
         if (!session) return false;
-        const auto gone = session->evict(Knock::key, nullptr, 0, until);
-        return gone.has_value() || !ill(gone.error());
+        const auto gone = session->evict(HealthProbe::key, nullptr, 0, until);
+        return gone.has_value() || !is_outage(gone.error());
     });
     knock_.send(*this, std::make_shared<GateJob>(std::move(ask), deadline, nullptr));
 }
 
-std::optional<Error> GateLine::admit() {
+std::optional<Error> GateClient::admit() {
     if (breaker_.allow(Clock::now())) return std::nullopt;
     return Error(ErrorKind::unavailable, "the lock service is away", {},
                  "calls are let through again as soon as it answers (breaker.open-millis)");
 }
 
-void GateLine::judge(bool ok, const Error* why, Deadline deadline) {
+void GateClient::judge(bool ok, const Error* why, Deadline deadline) {
     if (!ok) {
         if (breaker_.failed(Clock::now(), deadline)) watch_.away(why);
     } else if (breaker_.succeeded()) {
@@ -142,12 +143,12 @@ void GateLine::judge(bool ok, const Error* why, Deadline deadline) {
 }
 
 template <class Outcome, class Request, class Call>
-Result<Outcome> GateLine::directly(observe::StoreOp op, const Request& request, Deadline deadline, Call call) {
+Result<Outcome> GateClient::directly(telemetry::StoreOp op, const Request& request, Deadline deadline, Call call) {
     auto session = sessions_.take(deadline);
     if (!session) return session.error();
     Result<Outcome> out = unset();
     call(**session, std::span<const Request>(&request, 1), std::span<Result<Outcome>>(&out, 1), deadline);
-    const bool bad = !out && ill(out.error());
+    const bool bad = !out && is_outage(out.error());
     if (bad)
         watch_.called(op, 1, {}, &out.error());
     else
@@ -155,20 +156,20 @@ Result<Outcome> GateLine::directly(observe::StoreOp op, const Request& request, 
     return out;
 }
 
-Result<EnterOutcome> GateLine::enter(const EnterRequest& request, Deadline deadline) {
-    return directly<EnterOutcome>(observe::StoreOp::enter, request, deadline,
+Result<EnterOutcome> GateClient::enter(const EnterRequest& request, Deadline deadline) {
+    return directly<EnterOutcome>(telemetry::StoreOp::enter, request, deadline,
                                   [](auto& s, auto in, auto out, Deadline d) { s.enter(in, out, d); });
 }
-Result<bool> GateLine::leave(const LeaveRequest& request, Deadline deadline) {
-    return directly<bool>(observe::StoreOp::leave, request, deadline,
+Result<bool> GateClient::leave(const LeaveRequest& request, Deadline deadline) {
+    return directly<bool>(telemetry::StoreOp::leave, request, deadline,
                           [](auto& s, auto in, auto out, Deadline d) { s.leave(in, out, d); });
 }
-Result<bool> GateLine::renew(const LockRenewRequest& request, Deadline deadline) {
-    return directly<bool>(observe::StoreOp::renew, request, deadline,
+Result<bool> GateClient::renew(const LockRenewRequest& request, Deadline deadline) {
+    return directly<bool>(telemetry::StoreOp::renew, request, deadline,
                           [](auto& s, auto in, auto out, Deadline d) { s.renew(in, out, d); });
 }
 
-std::optional<Error> GateLine::run(const std::shared_ptr<GateJob>& job) {
+std::optional<Error> GateClient::run(const std::shared_ptr<GateJob>& job) {
     if (auto refused = admit()) return refused;
     if (queue_) return queue_->run(job);
     Job* const alone = job.get();
@@ -178,7 +179,7 @@ std::optional<Error> GateLine::run(const std::shared_ptr<GateJob>& job) {
     return std::nullopt;
 }
 
-void GateLine::submit(const std::shared_ptr<GateJob>& job) {
+void GateClient::submit(const std::shared_ptr<GateJob>& job) {
     if (auto refused = admit()) {
         if (job->sink) std::exchange(job->sink, nullptr)->job_done(job, std::move(refused));
         return;
@@ -191,8 +192,8 @@ void GateLine::submit(const std::shared_ptr<GateJob>& job) {
     if (job->sink) std::exchange(job->sink, nullptr)->job_done(job, std::nullopt);
 }
 
-Result<void> GateLine::evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis,
-                             Deadline deadline) {
+Result<void> GateClient::evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis,
+                               Deadline deadline) {
     struct Kept {
         std::string trace_id;
         std::optional<Owner> owner;
@@ -205,24 +206,24 @@ Result<void> GateLine::evict(std::string_view trace_id, const Owner* take, std::
         GateJob::Other([kept, lease_millis](GateSession* session, const Error* error, Deadline until) {
             if (!session) return kept->result = *error, false;
             kept->result = session->evict(kept->trace_id, kept->owner ? &*kept->owner : nullptr, lease_millis, until);
-            return kept->result.has_value() || !ill(kept->result.error());
+            return kept->result.has_value() || !is_outage(kept->result.error());
         }),
         deadline, kept);
     if (auto lost = run(job)) return *lost;
     return kept->result;
 }
 
-void GateLine::carry(std::span<Job* const> batch) noexcept {
+void GateClient::carry(std::span<Job* const> batch) noexcept {
     try {
         carry_all(batch);
     } catch (const std::exception& fault) {
-        const Error why = exhausted(fault, ErrorKind::maybe_applied);
+        const Error why = base::resource_error(fault, ErrorKind::maybe_applied);
         for (Job* job : batch)
             if (static_cast<GateJob*>(job)->unanswered()) job->fail(why);
     }
 }
 
-void GateLine::carry_all(std::span<Job* const> batch) {
+void GateClient::carry_all(std::span<Job* const> batch) {
     Deadline deadline = batch.front()->deadline();
     for (const Job* job : batch) deadline = std::max(deadline, job->deadline());
     auto session = sessions_.take(std::min(deadline, Clock::now() + options_.session_wait));
@@ -234,7 +235,7 @@ void GateLine::carry_all(std::span<Job* const> batch) {
     // A batch holds one kind: groups are kinds here.
     const auto sent = Clock::now();
     watch_.carries(batch, sent);
-    auto op = observe::StoreOp::enter;
+    auto op = telemetry::StoreOp::enter;
     std::size_t failed = 0;
     switch (batch.front()->kind()) {
         case GateJob::enters:
@@ -242,17 +243,17 @@ void GateLine::carry_all(std::span<Job* const> batch) {
                 batch, [&](auto in, auto out) { (*session)->enter(in, out, deadline); });
             break;
         case GateJob::leaves:
-            op = observe::StoreOp::leave;
+            op = telemetry::StoreOp::leave;
             failed =
                 carry_kind<LeaveRequest, bool>(batch, [&](auto in, auto out) { (*session)->leave(in, out, deadline); });
             break;
         case GateJob::renews:
-            op = observe::StoreOp::renew;
+            op = telemetry::StoreOp::renew;
             failed = carry_kind<LockRenewRequest, bool>(
                 batch, [&](auto in, auto out) { (*session)->renew(in, out, deadline); });
             break;
         default:
-            op = observe::StoreOp::other;
+            op = telemetry::StoreOp::other;
             for (Job* job : batch) {
                 auto& other = static_cast<GateJob&>(*job);
                 if (!std::get<GateJob::Other>(other.in)(session->get(), nullptr, job->deadline())) ++failed;
@@ -263,7 +264,7 @@ void GateLine::carry_all(std::span<Job* const> batch) {
     const Error failure(ErrorKind::unavailable, "the lock service failed");
     const auto received = Clock::now();
     watch_.called(op, batch.size(), received - sent, failed == 0 ? nullptr : &failure);
-    if (op == observe::StoreOp::enter) watch_.locked(batch, sent, received);
+    if (op == telemetry::StoreOp::enter) watch_.locked(batch, sent, received);
     judge(failed < batch.size(), &failure, deadline);
     if (failed == 0) sessions_.give_back(*std::move(session));
 }

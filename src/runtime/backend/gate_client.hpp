@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/timer_queue.hpp"
 #include "nebis/gate.hpp"
 #include "runtime/backend/batch_queue.hpp"
 #include "runtime/backend/circuit_breaker.hpp"
-#include "runtime/backend/health_probe.hpp"
 #include "runtime/backend/client_metrics.hpp"
+#include "runtime/backend/health_probe.hpp"
 #include "runtime/backend/session_pool.hpp"
-#include "base/timer_queue.hpp"
 
 #include <functional>
 #include <memory>
@@ -41,8 +41,9 @@ public:
     std::variant<std::monostate, Result<EnterOutcome>, Result<bool>> out;  ///< set once it was carried
 };
 
-/// Everything between the calls and the gate: as StoreLine, without clock and grace, because a gate is never the truth.
-class GateLine final : public std::enable_shared_from_this<GateLine> {
+/// Everything between the calls and the gate: as StoreClient, without clock and grace, because a gate is never the
+/// truth.
+class GateClient final : public std::enable_shared_from_this<GateClient> {
 public:
     struct Options {
         std::optional<std::size_t> max_sessions;
@@ -53,8 +54,9 @@ public:
         std::chrono::milliseconds session_wait{800};
     };
 
-    static std::shared_ptr<GateLine> make(std::shared_ptr<Gate> gate, Options options, Timers& timers, LineWatch watch);
-    ~GateLine();
+    static std::shared_ptr<GateClient> make(std::shared_ptr<Gate> gate, Options options, base::TimerQueue& timers,
+                                            ClientMetrics watch);
+    ~GateClient();
 
     const std::shared_ptr<Gate>& gate() const noexcept { return gate_; }
     bool direct() const noexcept { return traits_.in_process; }
@@ -70,8 +72,8 @@ public:
     /// The operator's steps; blocks.
     Result<void> evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis, Deadline deadline);
 
-    LineWatch& watch() noexcept { return watch_; }
-    LineState state() const;
+    ClientMetrics& watch() noexcept { return watch_; }
+    ClientStats state() const;
     /// Returns at once; `state` will tell whether it answered by the deadline.
     void knock(Deadline deadline);
     void stop();
@@ -80,9 +82,9 @@ private:
     class BatchCarrier;
     using Clock = std::chrono::steady_clock;
 
-    GateLine(std::shared_ptr<Gate> gate, Options options, LineWatch watch);
+    GateClient(std::shared_ptr<Gate> gate, Options options, ClientMetrics watch);
     template <class Outcome, class Request, class Call>
-    Result<Outcome> directly(observe::StoreOp op, const Request& request, Deadline deadline, Call call);
+    Result<Outcome> directly(telemetry::StoreOp op, const Request& request, Deadline deadline, Call call);
     std::optional<Error> admit();
     void judge(bool ok, const Error* why, Deadline deadline);
     void carry(std::span<Job* const> batch) noexcept;
@@ -91,10 +93,10 @@ private:
     const std::shared_ptr<Gate> gate_;
     const Options options_;
     const GateTraits traits_;
-    LineWatch watch_;
+    ClientMetrics watch_;
     SessionPool<Gate, GateSession> sessions_;
-    Breaker breaker_;
-    Knock knock_;
+    CircuitBreaker breaker_;
+    HealthProbe knock_;
     std::unique_ptr<BatchQueue> queue_;
 };
 

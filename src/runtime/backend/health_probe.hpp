@@ -13,7 +13,7 @@ namespace nebis::runtime {
 
 /// Asks a server for nothing in particular, so that an outage is noticed, and its end, while no requests come. One
 /// question at a time, and nobody waits for the answer. **Threads**: safe.
-class Knock {
+class HealthProbe {
 public:
     static constexpr std::string_view key = "nebis";  ///< no request has such a one
 

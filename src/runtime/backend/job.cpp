@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/backend/job.hpp"
 
-#include "base/resource_errors.hpp"
 #include "base/futex.hpp"
+#include "base/resource_errors.hpp"
 
 #include <sched.h>
 
@@ -12,9 +12,10 @@ namespace nebis::runtime {
 
 std::optional<Error> Job::abandon() {
     if (exchange_if(State::queued, State::dropped))
-        return error_of(ErrorKind::unavailable, "not reached within the time budget");
+        return base::error_of(ErrorKind::unavailable, "not reached within the time budget");
     if (!exchange_if(State::carried, State::lost)) return std::nullopt;
-    return error_of(changes ? ErrorKind::maybe_applied : ErrorKind::unavailable, "no reply within the time budget");
+    return base::error_of(changes ? ErrorKind::maybe_applied : ErrorKind::unavailable,
+                          "no reply within the time budget");
 }
 
 std::optional<Error> Job::wait() {
@@ -22,7 +23,7 @@ std::optional<Error> Job::wait() {
         const std::uint32_t seen = state_.load(std::memory_order_acquire);
         if (seen == std::uint32_t(State::done)) return std::nullopt;
         if (std::chrono::steady_clock::now() < deadline_)
-            futex_wait(state_, seen, deadline_);
+            base::futex_wait(state_, seen, deadline_);
         else if (auto lost = abandon())
             return lost;
         else if (!exchange_if(State::relayed, State::done))
@@ -45,7 +46,7 @@ void Job::follow(std::shared_ptr<Job> job) noexcept {
 
 void Job::wake() noexcept {
     const bool still_there = before_ && before_->exchange_if(State::relayed, State::done);
-    futex_wake(still_there ? before_->state_ : state_);
+    base::futex_wake(still_there ? before_->state_ : state_);
 }
 
 void Job::wake_next() noexcept {

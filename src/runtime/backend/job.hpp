@@ -27,14 +27,14 @@ protected:
 };
 
 /// Takes a blocking asker's next step for him when that is only to queue another job, so that he sleeps once for both.
-class Relay {
+class Continuation {
 public:
     /// By the worker who has carried `job`, while its asker can't leave. True: `BatchQueue::queue_after` has taken the
     /// next one, and from then on the asker may be gone. False: he is woken. Never blocks.
     virtual bool pass_on(const std::shared_ptr<Job>& job) noexcept = 0;
 
 protected:
-    ~Relay() = default;
+    ~Continuation() = default;
 };
 
 /// One request on its way through a BatchQueue. Shared between the one who asked and the one who carries, because a
@@ -85,7 +85,7 @@ public:
     void wake_next() noexcept;
 
     std::shared_ptr<JobSink> sink;  ///< null: somebody blocks in `wait`, or nobody waits
-    Relay* relay = nullptr;         ///< of an asker who blocks
+    Continuation* relay = nullptr;  ///< of an asker who blocks
     bool changes = true;            ///< a lost reply leaves open whether it was applied
     // The queue's.
     bool blocks = false;  ///< its asker is in `wait`

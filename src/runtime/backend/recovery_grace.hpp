@@ -11,11 +11,11 @@ namespace nebis::runtime {
 /// Whether a lease that is over means that its owner is dead. It doesn't after this process has started, and after the
 /// store was away, for then nobody could renew: owners get one more lease. An outage shows as a call that fails, or as
 /// one that was patient enough to wait it out. **Threads**: safe.
-class Grace {
+class RecoveryGrace {
 public:
     using Clock = std::chrono::steady_clock;
 
-    explicit Grace(Clock::time_point start) noexcept : calm_since_(start) {}
+    explicit RecoveryGrace(Clock::time_point start) noexcept : calm_since_(start) {}
 
     void failed() noexcept { troubled_ = true; }
     /// A call has failed, and no write has worked since.

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/backend/store_client.hpp"
 
-#include "nebis/split.hpp"
-#include "base/resource_errors.hpp"
-#include "base/owner_id.hpp"
 #include "base/failpoint.hpp"
+#include "base/owner_id.hpp"
+#include "base/resource_errors.hpp"
+#include "nebis/split.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -18,7 +18,7 @@ bool is_full(const Error& error) noexcept { return error.code().ends_with("-full
 
 /// Asked now, the store could only fail, and would be blamed for it: that is how calls end that slept in a pause of
 /// this process, or were kept by another one.
-Error no_time_left() { return error_of(ErrorKind::overloaded, "no time is left to ask the store"); }
+Error no_time_left() { return base::error_of(ErrorKind::overloaded, "no time is left to ask the store"); }
 
 template <class Outcome>
 Result<Outcome> unset() {
@@ -45,7 +45,7 @@ struct Rows {
     const Error* trouble(std::size_t& failed) const {
         const Error* found = nullptr;
         for (const auto& one : out)
-            if (!one && ill(one.error())) ++failed, found = &one.error();
+            if (!one && is_outage(one.error())) ++failed, found = &one.error();
         return found;
     }
     const Error* any_error() const {
@@ -78,16 +78,16 @@ void StoreJob::fail(const Error& error) {
 }
 
 /// The queue's workers may outlive the line when a driver is stuck, so what carries holds the line.
-class StoreLine::BatchCarrier final : public Carrier {
+class StoreClient::BatchCarrier final : public BatchRunner {
 public:
-    explicit BatchCarrier(std::weak_ptr<StoreLine> line) : line_(std::move(line)) {}
+    explicit BatchCarrier(std::weak_ptr<StoreClient> line) : line_(std::move(line)) {}
     void carry(std::span<Job* const> batch) noexcept override {
         if (const auto line = line_.lock()) return line->carry(batch);
-        for (Job* job : batch) job->fail(error_of(ErrorKind::unavailable, "the engine is closed"));
+        for (Job* job : batch) job->fail(base::error_of(ErrorKind::unavailable, "the engine is closed"));
     }
     void overdue(Deadline deadline) noexcept override {
         if (const auto line = line_.lock()) {
-            const Error why = error_of(ErrorKind::unavailable, "the driver keeps no deadline");
+            const Error why = base::error_of(ErrorKind::unavailable, "the driver keeps no deadline");
             line->count_failure(&why, Clock::now(), deadline);
         }
     }
@@ -96,12 +96,12 @@ public:
     }
 
 private:
-    const std::weak_ptr<StoreLine> line_;
+    const std::weak_ptr<StoreClient> line_;
 };
 
-std::shared_ptr<StoreLine> StoreLine::make(std::shared_ptr<Store> store, Options options, Timers& timers,
-                                           LineWatch watch) {
-    std::shared_ptr<StoreLine> line(new StoreLine(std::move(store), std::move(options), std::move(watch)));
+std::shared_ptr<StoreClient> StoreClient::make(std::shared_ptr<Store> store, Options options, base::TimerQueue& timers,
+                                               ClientMetrics watch) {
+    std::shared_ptr<StoreClient> line(new StoreClient(std::move(store), std::move(options), std::move(watch)));
     if (line->direct()) return line;
     BatchQueue::Options queue;
     queue.what = "store '" + line->options_.data_source + "'";
@@ -123,7 +123,7 @@ std::shared_ptr<StoreLine> StoreLine::make(std::shared_ptr<Store> store, Options
     // An attempt that can't renew its lease loses it, and one that can't write down its end becomes UNKNOWN. There is
     // one of each for an attempt, and those who would begin more are refused.
     queue.always_taken = 1U << StoreJob::renews | 1U << StoreJob::finishes;
-    queue.arm = [&timers, weak = std::weak_ptr<StoreLine>(line)](Deadline when) {
+    queue.arm = [&timers, weak = std::weak_ptr<StoreClient>(line)](Deadline when) {
         timers.at(when, [weak] {
             if (const auto alive = weak.lock()) alive->queue_->sweep(Clock::now());
         });
@@ -132,7 +132,7 @@ std::shared_ptr<StoreLine> StoreLine::make(std::shared_ptr<Store> store, Options
     return line;
 }
 
-StoreLine::StoreLine(std::shared_ptr<Store> store, Options options, LineWatch watch)
+StoreClient::StoreClient(std::shared_ptr<Store> store, Options options, ClientMetrics watch)
     : store_(std::move(store)),
       options_(std::move(options)),
       traits_([this] {
@@ -148,14 +148,14 @@ StoreLine::StoreLine(std::shared_ptr<Store> store, Options options, LineWatch wa
       sessions_(store_),
       breaker_(options_.breaker_failures, options_.breaker_open) {}
 
-StoreLine::~StoreLine() { stop(); }
+StoreClient::~StoreClient() { stop(); }
 
-void StoreLine::stop() {
+void StoreClient::stop() {
     if (queue_) queue_->stop();
 }
 
-LineState StoreLine::state() const {
-    LineState state;
+ClientStats StoreClient::state() const {
+    ClientStats state;
     if (queue_) state.waiting = queue_->depth(), state.busy = queue_->busy();
     state.idle = sessions_.idle();
     state.breaker = breaker_.state();
@@ -164,28 +164,28 @@ LineState StoreLine::state() const {
 
 // ---- health
 
-StoreLine::NewKeys StoreLine::new_keys() const noexcept {
+StoreClient::NewKeys StoreClient::new_keys() const noexcept {
     const std::size_t failed = failed_begins_.load(std::memory_order_relaxed);
     return failed > 0 && failed >= options_.breaker_failures ? last_failure_.load(std::memory_order_relaxed)
                                                              : NewKeys::work;
 }
 
-void StoreLine::begin_failed(const Error& error) noexcept {
+void StoreClient::begin_failed(const Error& error) noexcept {
     // These are about one record or one moment.
     const ErrorKind kind = error.kind();
     if (kind == ErrorKind::corrupt || kind == ErrorKind::rejected_input || error.code() == shard_moved ||
         (kind == ErrorKind::overloaded && !is_full(error)))
         return;
-    last_failure_.store(ill(error) ? NewKeys::unavailable : NewKeys::refused, std::memory_order_relaxed);
+    last_failure_.store(is_outage(error) ? NewKeys::unavailable : NewKeys::refused, std::memory_order_relaxed);
     failed_begins_.fetch_add(1, std::memory_order_relaxed);
 }
 
 /// Writes a record and removes it. An instance that is not ready gets no requests that could show a recovery.
-bool StoreLine::try_new_key(StoreSession& session, Deadline deadline) {
+bool StoreClient::try_new_key(StoreSession& session, Deadline deadline) {
     BeginRequest request;
-    request.trace_id = Knock::key;
-    request.operation = Knock::key;
-    request.owner = fresh_owner();
+    request.trace_id = HealthProbe::key;
+    request.operation = HealthProbe::key;
+    request.owner = base::new_owner_id();
     request.status = RecordStatus::marked;
     request.retention_millis = 1;
     Result<BeginOutcome> outcome = unset<BeginOutcome>();
@@ -193,27 +193,27 @@ bool StoreLine::try_new_key(StoreSession& session, Deadline deadline) {
     if (!outcome) {
         begin_failed(outcome.error());
         if (outcome.error().code() == shard_moved) begin_worked();  // this key belongs to another table
-        return !ill(outcome.error());
+        return !is_outage(outcome.error());
     }
     if (outcome->kind != BeginOutcome::Kind::acquired) return true;
     begin_worked();
-    const auto purged = session.purge(Knock::key, outcome->version, deadline);  // otherwise clean-up removes it
-    return purged || !ill(purged.error());
+    const auto purged = session.purge(HealthProbe::key, outcome->version, deadline);  // otherwise clean-up removes it
+    return purged || !is_outage(purged.error());
 }
 
-void StoreLine::knock(Deadline deadline) {
+void StoreClient::knock(Deadline deadline) {
     if (new_keys() != NewKeys::work) {
         // A job gets a session only from this line's `carry`.
         StoreJob::Other work = [this](StoreSession* session, const Error*, Deadline until) {
             return session && try_new_key(*session, until);
         };
         return knock_.send(*this,
-                           std::make_shared<StoreJob>(observe::StoreOp::other, std::move(work), deadline, nullptr));
+                           std::make_shared<StoreJob>(telemetry::StoreOp::other, std::move(work), deadline, nullptr));
     }
-    if (!direct()) knock_.send(*this, std::make_shared<StoreJob>(FindRequest{Knock::key}, deadline, nullptr));
+    if (!direct()) knock_.send(*this, std::make_shared<StoreJob>(FindRequest{HealthProbe::key}, deadline, nullptr));
 }
 
-std::optional<Error> StoreLine::admit() {
+std::optional<Error> StoreClient::admit() {
     const auto now = Clock::now();
     if (breaker_.allow(now)) return std::nullopt;
     Error away(ErrorKind::unavailable, "store '" + options_.data_source + "' is away", {},
@@ -222,19 +222,19 @@ std::optional<Error> StoreLine::admit() {
     // process: for their word alone nobody runs without a record.
     const Deadline until = away_until_.load(std::memory_order_acquire);
     if (until == Deadline{}) return away;
-    if (!overslept(now, until)) return std::move(away).with_code(std::string(store_away));
+    if (!base::process_was_paused(now, until)) return std::move(away).with_code(std::string(store_away));
     // Nor for an old failure. Until he who was let through has an answer, others ask for themselves.
-    if (breaker_.state() == Breaker::State::half_open) return std::nullopt;
+    if (breaker_.state() == CircuitBreaker::State::half_open) return std::nullopt;
     return away;
 }
 
-void StoreLine::count_failure(const Error* why, Clock::time_point now, Deadline deadline) {
+void StoreClient::count_failure(const Error* why, Clock::time_point now, Deadline deadline) {
     grace_.failed();
     if (why && is_full(*why)) return;
     if (breaker_.failed(now, deadline)) watch_.away(why);
 }
 
-void StoreLine::judge(bool ok, bool wrote, const Error* why, Deadline deadline) {
+void StoreClient::judge(bool ok, bool wrote, const Error* why, Deadline deadline) {
     if (!ok) {
         const auto now = Clock::now();
         away_until_.store(std::min(now, deadline) + options_.breaker_open, std::memory_order_release);
@@ -245,48 +245,48 @@ void StoreLine::judge(bool ok, bool wrote, const Error* why, Deadline deadline) 
     if (breaker_.succeeded()) watch_.back();
 }
 
-bool StoreLine::in_grace(std::chrono::milliseconds lease, Clock::time_point now) const noexcept {
+bool StoreClient::in_grace(std::chrono::milliseconds lease, Clock::time_point now) const noexcept {
     return grace_.spares(lease, now);
 }
 
 // ---- direct
 
 template <class Outcome, class Request, class Call>
-Result<Outcome> StoreLine::directly(observe::StoreOp op, const Request& request, Deadline deadline,
-                                    Clock::time_point now, Call call) {
+Result<Outcome> StoreClient::directly(telemetry::StoreOp op, const Request& request, Deadline deadline,
+                                      Clock::time_point now, Call call) {
     auto session = sessions_.take(deadline);
     if (!session) return session.error();
     Result<Outcome> out = unset<Outcome>();
     call(**session, std::span<const Request>(&request, 1), std::span<Result<Outcome>>(&out, 1), deadline);
-    const bool bad = !out && ill(out.error());
+    const bool bad = !out && is_outage(out.error());
     if (out) clock_.heard(out->now, now, now);
     watch_.called(op, 1, {}, out ? nullptr : &out.error());
-    if (bad || grace_.troubled()) judge(!bad, op != observe::StoreOp::find, bad ? &out.error() : nullptr, deadline);
+    if (bad || grace_.troubled()) judge(!bad, op != telemetry::StoreOp::find, bad ? &out.error() : nullptr, deadline);
     if (!bad) sessions_.give_back(*std::move(session));
     return out;
 }
 
-Result<BeginOutcome> StoreLine::begin(BeginRequest request, Deadline deadline, Clock::time_point now) {
+Result<BeginOutcome> StoreClient::begin(BeginRequest request, Deadline deadline, Clock::time_point now) {
     request.not_after = clock_.at(deadline);
-    return directly<BeginOutcome>(observe::StoreOp::begin, request, deadline, now,
+    return directly<BeginOutcome>(telemetry::StoreOp::begin, request, deadline, now,
                                   [](auto& s, auto in, auto out, Deadline d) { s.begin(in, out, d); });
 }
-Result<FinishOutcome> StoreLine::finish(const FinishRequest& request, Deadline deadline, Clock::time_point now) {
-    return directly<FinishOutcome>(observe::StoreOp::finish, request, deadline, now,
+Result<FinishOutcome> StoreClient::finish(const FinishRequest& request, Deadline deadline, Clock::time_point now) {
+    return directly<FinishOutcome>(telemetry::StoreOp::finish, request, deadline, now,
                                    [](auto& s, auto in, auto out, Deadline d) { s.finish(in, out, d); });
 }
-Result<RenewOutcome> StoreLine::renew(const RenewRequest& request, Deadline deadline, Clock::time_point now) {
-    return directly<RenewOutcome>(observe::StoreOp::renew, request, deadline, now,
+Result<RenewOutcome> StoreClient::renew(const RenewRequest& request, Deadline deadline, Clock::time_point now) {
+    return directly<RenewOutcome>(telemetry::StoreOp::renew, request, deadline, now,
                                   [](auto& s, auto in, auto out, Deadline d) { s.renew(in, out, d); });
 }
-Result<FindOutcome> StoreLine::find(const FindRequest& request, Deadline deadline, Clock::time_point now) {
-    return directly<FindOutcome>(observe::StoreOp::find, request, deadline, now,
+Result<FindOutcome> StoreClient::find(const FindRequest& request, Deadline deadline, Clock::time_point now) {
+    return directly<FindOutcome>(telemetry::StoreOp::find, request, deadline, now,
                                  [](auto& s, auto in, auto out, Deadline d) { s.find(in, out, d); });
 }
 
 // ---- through the queue
 
-std::optional<Error> StoreLine::run(const std::shared_ptr<StoreJob>& job) {
+std::optional<Error> StoreClient::run(const std::shared_ptr<StoreJob>& job) {
     if (job->deadline() <= Clock::now()) return no_time_left();  // before the breaker lets its one probe through
     if (auto refused = admit()) return refused;
     if (!queue_) {
@@ -299,11 +299,11 @@ std::optional<Error> StoreLine::run(const std::shared_ptr<StoreJob>& job) {
     return queue_->run(job);
 }
 
-bool StoreLine::queue_after(const std::shared_ptr<Job>& before, const std::shared_ptr<StoreJob>& job) {
+bool StoreClient::queue_after(const std::shared_ptr<Job>& before, const std::shared_ptr<StoreJob>& job) {
     return job->deadline() > Clock::now() && !admit() && queue_->queue_after(before, job);
 }
 
-void StoreLine::submit(const std::shared_ptr<StoreJob>& job) {
+void StoreClient::submit(const std::shared_ptr<StoreJob>& job) {
     // Renewals come at their own slow pace and are the first that must get through: they pass an open breaker, and
     // close it.
     if (auto refused = job->kind() == StoreJob::renews ? std::nullopt : admit()) {
@@ -318,8 +318,8 @@ void StoreLine::submit(const std::shared_ptr<StoreJob>& job) {
     std::exchange(job->sink, nullptr)->job_done(job, std::nullopt);
 }
 
-std::optional<Error> StoreLine::with_session(Deadline deadline, std::function<bool(StoreSession&, Deadline)> work,
-                                             observe::StoreOp op) {
+std::optional<Error> StoreClient::with_session(Deadline deadline, std::function<bool(StoreSession&, Deadline)> work,
+                                               telemetry::StoreOp op) {
     auto trouble = std::make_shared<std::optional<Error>>();
     auto job = std::make_shared<StoreJob>(
         op,
@@ -333,19 +333,19 @@ std::optional<Error> StoreLine::with_session(Deadline deadline, std::function<bo
     return *trouble;
 }
 
-void StoreLine::carry(std::span<Job* const> batch) noexcept {
+void StoreClient::carry(std::span<Job* const> batch) noexcept {
     bool sent = false;
     try {
         carry(batch, sent);
     } catch (const std::exception& fault) {
-        const Error why = exhausted(fault, sent ? ErrorKind::maybe_applied : ErrorKind::overloaded);
+        const Error why = base::resource_error(fault, sent ? ErrorKind::maybe_applied : ErrorKind::overloaded);
         for (Job* job : batch)
             if (static_cast<StoreJob*>(job)->unanswered()) job->fail(why);
     }
 }
 
 /// `sent`: the driver has been asked for something.
-void StoreLine::carry(std::span<Job* const> batch, bool& sent) {
+void StoreClient::carry(std::span<Job* const> batch, bool& sent) {
     Deadline deadline = batch.front()->deadline();
     for (const Job* job : batch) deadline = std::max(deadline, job->deadline());
 
@@ -358,7 +358,7 @@ void StoreLine::carry(std::span<Job* const> batch, bool& sent) {
     if (!in_time(taken)) return;
     // A failure that is still news stays so while its answer is awaited; an old one doesn't become news again.
     Deadline until = away_until_.load(std::memory_order_acquire);
-    if (until != Deadline{} && until < deadline && !overslept(taken, until))
+    if (until != Deadline{} && until < deadline && !base::process_was_paused(taken, until))
         away_until_.compare_exchange_strong(until, deadline);
     auto session = sessions_.take(std::min(deadline, taken + options_.session_wait));
     if (!session) {
@@ -375,7 +375,7 @@ void StoreLine::carry(std::span<Job* const> batch, bool& sent) {
         if (now) {
             clock_.heard(*now, asked, heard);
         } else if (heard >= deadline) {  // a begin without a not-after would claim its key though nobody waits for it
-            judge(!ill(now.error()), false, &now.error(), deadline);
+            judge(!is_outage(now.error()), false, &now.error(), deadline);
             for (Job* job : batch) job->fail(now.error());
             return;
         }
@@ -394,7 +394,7 @@ void StoreLine::carry(std::span<Job* const> batch, bool& sent) {
     grace_.waited(taken, started);
     if (!in_time(started)) return sessions_.give_back(*std::move(session));
     watch_.carries(batch, started);
-    auto called = [&](observe::StoreOp op, const auto& part) {
+    auto called = [&](telemetry::StoreOp op, const auto& part) {
         const auto received = Clock::now();
         grace_.waited(taken, received);
         rows += part.in.size();
@@ -434,17 +434,17 @@ void StoreLine::carry(std::span<Job* const> batch, bool& sent) {
         with.finish(finishes.in, finishes.out, deadline);
     }
     if (!finishes.in.empty()) {
-        probe("finish-sent");
-        called(observe::StoreOp::finish, finishes);
+        base::failpoint("finish-sent");
+        called(telemetry::StoreOp::finish, finishes);
         finishes.spread(finish_jobs);
     }
     if (!begins.in.empty()) {
-        called(observe::StoreOp::begin, begins);
+        called(telemetry::StoreOp::begin, begins);
         begins.spread(begin_jobs);
     }
     if (!renew_jobs.empty()) {
         with.renew(renews.in, renews.out, deadline);
-        called(observe::StoreOp::renew, renews);
+        called(telemetry::StoreOp::renew, renews);
         for (std::size_t i = 0; i < renews.out.size(); ++i)
             if (!renews.out[i])
                 watch_.failed("a store failed to renew a lease", renews.out[i].error(), renews.in[i].trace_id);
@@ -452,7 +452,7 @@ void StoreLine::carry(std::span<Job* const> batch, bool& sent) {
     }
     if (!find_jobs.empty()) {
         with.find(finds.in, finds.out, deadline);
-        called(observe::StoreOp::find, finds);
+        called(telemetry::StoreOp::find, finds);
         finds.spread(find_jobs);
     }
     bool well = true;

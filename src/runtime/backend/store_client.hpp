@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/timer_queue.hpp"
 #include "nebis/store.hpp"
 #include "runtime/backend/batch_queue.hpp"
 #include "runtime/backend/circuit_breaker.hpp"
-#include "runtime/backend/recovery_grace.hpp"
-#include "runtime/backend/health_probe.hpp"
 #include "runtime/backend/client_metrics.hpp"
+#include "runtime/backend/health_probe.hpp"
+#include "runtime/backend/recovery_grace.hpp"
 #include "runtime/backend/session_pool.hpp"
 #include "runtime/backend/store_clock.hpp"
-#include "base/timer_queue.hpp"
 
 #include <functional>
 #include <memory>
@@ -36,15 +36,15 @@ public:
         : Job(finds, in.trace_id, deadline, std::move(keeps)), in(in) {
         changes = false;
     }
-    StoreJob(observe::StoreOp op, Other in, Deadline deadline, std::shared_ptr<const void> keeps)
+    StoreJob(telemetry::StoreOp op, Other in, Deadline deadline, std::shared_ptr<const void> keeps)
         : Job(others, {}, deadline, std::move(keeps)), op(op), in(std::move(in)) {}
 
     void fail(const Error& error) override;
     /// Nobody has set its result.
     bool unanswered() const noexcept { return !answered && (out.index() == 0 || out.valueless_by_exception()); }
 
-    bool answered = false;                                ///< `others`: they set no `out`
-    const observe::StoreOp op = observe::StoreOp::other;  ///< what `others` are counted as
+    bool answered = false;                                    ///< `others`: they set no `out`
+    const telemetry::StoreOp op = telemetry::StoreOp::other;  ///< what `others` are counted as
     std::variant<BeginRequest, FinishRequest, RenewRequest, FindRequest, Other> in;
     std::variant<std::monostate, Result<BeginOutcome>, Result<FinishOutcome>, Result<RenewOutcome>, Result<FindOutcome>>
         out;  ///< set once it was carried
@@ -55,7 +55,7 @@ inline constexpr std::string_view store_away = "store-away";
 
 /// Everything between the calls and one store: queue, sessions, breaker, clock, and the grace after an outage. A store
 /// that answers from memory (`traits().in_process`) is called directly. **Threads**: safe.
-class StoreLine final : public std::enable_shared_from_this<StoreLine> {
+class StoreClient final : public std::enable_shared_from_this<StoreClient> {
 public:
     using Clock = std::chrono::steady_clock;
     struct Options {
@@ -69,9 +69,9 @@ public:
         std::chrono::milliseconds session_wait{800};
     };
 
-    static std::shared_ptr<StoreLine> make(std::shared_ptr<Store> store, Options options, Timers& timers,
-                                           LineWatch watch);
-    ~StoreLine();
+    static std::shared_ptr<StoreClient> make(std::shared_ptr<Store> store, Options options, base::TimerQueue& timers,
+                                             ClientMetrics watch);
+    ~StoreClient();
 
     const std::shared_ptr<Store>& store() const noexcept { return store_; }
     const StoreTraits& traits() const noexcept { return traits_; }
@@ -80,7 +80,7 @@ public:
     StoreClock& clock() noexcept { return clock_; }
     /// The most bytes that the server accepts for a stored response; the greatest value if it has no limit.
     std::size_t response_limit() const noexcept { return response_limit_; }
-    LineWatch& watch() noexcept { return watch_; }
+    ClientMetrics& watch() noexcept { return watch_; }
 
     /// Direct stores only. `now`: the caller's last look at the clock; nothing here takes time.
     Result<BeginOutcome> begin(BeginRequest request, Deadline deadline, Clock::time_point now);
@@ -97,14 +97,14 @@ public:
     void submit(const std::shared_ptr<StoreJob>& job);
     /// Work on a whole session; blocks. `work` fills what it captured. Returns why it didn't run.
     std::optional<Error> with_session(Deadline deadline, std::function<bool(StoreSession&, Deadline)> work,
-                                      observe::StoreOp op = observe::StoreOp::other);
+                                      telemetry::StoreOp op = telemetry::StoreOp::other);
 
     /// After start-up and after an outage nothing is taken over or recovered for one lease: owners renew and finish
     /// first.
     bool in_grace(std::chrono::milliseconds lease, Clock::time_point now = Clock::now()) const noexcept;
     /// Away, and no write has worked since.
     bool troubled() const noexcept { return grace_.troubled(); }
-    LineState state() const;
+    ClientStats state() const;
 
     /// A store may answer reads and still take no new record: its rights were revoked, or it is full or read-only.
     enum class NewKeys : std::uint8_t { work, unavailable, refused };
@@ -122,9 +122,9 @@ public:
 private:
     class BatchCarrier;
 
-    StoreLine(std::shared_ptr<Store> store, Options options, LineWatch watch);
+    StoreClient(std::shared_ptr<Store> store, Options options, ClientMetrics watch);
     template <class Outcome, class Request, class Call>
-    Result<Outcome> directly(observe::StoreOp op, const Request& request, Deadline deadline, Clock::time_point now,
+    Result<Outcome> directly(telemetry::StoreOp op, const Request& request, Deadline deadline, Clock::time_point now,
                              Call call);
     bool try_new_key(StoreSession& session, Deadline deadline);
     std::optional<Error> admit();
@@ -139,14 +139,14 @@ private:
     const std::size_t response_limit_;
     std::atomic<std::size_t> failed_begins_{0};
     std::atomic<NewKeys> last_failure_{NewKeys::work};
-    LineWatch watch_;
+    ClientMetrics watch_;
     SessionPool<Store, StoreSession> sessions_;
-    Breaker breaker_;
+    CircuitBreaker breaker_;
     StoreClock clock_;
-    Grace grace_{Clock::now()};
+    RecoveryGrace grace_{Clock::now()};
     /// So long it is news that the call which ended last has failed. The epoch when it has not.
     std::atomic<Deadline> away_until_{};
-    Knock knock_;
+    HealthProbe knock_;
     std::unique_ptr<BatchQueue> queue_;
 };
 

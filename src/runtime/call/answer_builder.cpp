@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/body/body.hpp"
 #include "base/coverage_point.hpp"
+#include "identify/body/body.hpp"
 #include "runtime/call/call.hpp"
 
 #include <algorithm>
@@ -9,9 +9,9 @@
 namespace nebis::runtime {
 namespace {
 
-using observe::Message;
 using protocol::Verdict;
 using std::chrono::milliseconds;
+using telemetry::Message;
 
 std::optional<Message> message_of(Outcome outcome) {
     switch (outcome) {
@@ -41,7 +41,7 @@ Answer Call::bare(Outcome outcome) const {
 std::string Call::words(Outcome outcome) const {
     const auto message = message_of(outcome);
     if (!message) return {};
-    const observe::Messages& texts = services_->watch->messages;
+    const telemetry::Messages& texts = services_->watch->messages;
     std::string text(texts.text(*message));
     if (outcome != Outcome::mismatch || !request_) return text;
     if (identify::is_compressed(*request_))
@@ -66,10 +66,10 @@ milliseconds Call::retry_after(std::int64_t millis) const {
 
 /// Even an empty result is stored as a response, so a finished record without one was altered from outside.
 Response Call::missing_response() const {
-    NEBIS_MARK("met a finished record without a response");
+    NEBIS_COVER("met a finished record without a response");
     operation_->metrics.damaged.add();
     log_error(operation_->store_lines,
-              {.level = observe::Level::error,
+              {.level = telemetry::Level::error,
                .message = "a finished record has no response; the request was answered as done, not stored",
                .version = record_->version},
               nullptr, execution_.request_id);
@@ -79,11 +79,11 @@ Response Call::missing_response() const {
 /// Nobody has proved that the earlier attempt's effect can't happen any more, so this run is an operator's business.
 void Call::met_forgotten(const BeginOutcome& taken) {
     services_->watch->log->write(
-        {.level = observe::Level::warn,
+        {.level = telemetry::Level::warn,
          .message = "an unknown outcome was never settled, and its request runs again: at-least-once",
          .operation = *operation_->name,
          .outcome = to_string(RecordStatus::unknown),
-         .key_hash = observe::key_hash(execution_.trace_id),
+         .key_hash = telemetry::key_hash(execution_.trace_id),
          .attempt = taken.attempts,
          .version = taken.version,
          .store = home_->store->data_source(),
@@ -102,7 +102,7 @@ void Call::refused_duplicate(Answer& answer) const {
             {*operation_->name, answer.outcome, answer.retry_after.count()}, *request_);
         answer.produced = true;
     } catch (...) {
-        NEBIS_MARK("the response producer threw");  // then the duplicate is refused in plain words
+        NEBIS_COVER("the response producer threw");  // then the duplicate is refused in plain words
     }
 }
 
@@ -176,7 +176,7 @@ Answer Call::make_answer(const Action& action) {
         case Verdict::fenced_off:
             become(Outcome::fenced_off);
             operation_->metrics.fenced_off.add();
-            NEBIS_MARK("an attempt was fenced off");
+            NEBIS_COVER("an attempt was fenced off");
             break;
         case Verdict::over_quota:
             become(Outcome::refused);
@@ -196,7 +196,7 @@ Answer Call::make_answer(const Action& action) {
             if (answer.error->kind() == ErrorKind::overloaded)
                 answer.message = services_->watch->messages.text(Message::overloaded);
             if (answer.error->kind() == ErrorKind::corrupt) {
-                NEBIS_MARK("met a damaged record");
+                NEBIS_COVER("met a damaged record");
                 operation_->metrics.damaged.add();
             }
             break;
@@ -216,7 +216,7 @@ void Call::keep(const Action& action) {
     try {
         keep_result(action);
     } catch (const std::bad_alloc&) {
-        NEBIS_MARK("an answer was not kept in memory");
+        NEBIS_COVER("an answer was not kept in memory");
     }
 }
 
@@ -276,7 +276,7 @@ std::optional<protocol::Event> Call::answer(const Action& action) {
         end_attempt();
         land(answer, action.verdict);
     } else {
-        NEBIS_MARK("answered before the record was written");
+        NEBIS_COVER("answered before the record was written");
     }
     count(answer);
     deliver(std::move(answer));

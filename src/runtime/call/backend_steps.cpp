@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "nebis/split.hpp"
 #include "base/coverage_point.hpp"
-#include "runtime/call/call.hpp"
+#include "base/failpoint.hpp"
 #include "base/futex.hpp"
 #include "base/process_pause.hpp"
-#include "base/failpoint.hpp"
-#include "protocol/record_rules.hpp"
 #include "base/this_thread.hpp"
+#include "nebis/split.hpp"
+#include "protocol/record_rules.hpp"
+#include "runtime/call/call.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -58,7 +58,7 @@ protocol::Event Call::waited() {
 void Call::note_time(Event& event) {
     const bool waited = event.kind == Event::Kind::timer && waits_for_change_.load(std::memory_order_relaxed);
     if (event.kind == Event::Kind::start || waited) budget_.start(event.now);
-    budget_.time_in(event.now);
+    budget_.resume(event.now);
     event.spent = budget_.spent(event.now);
 }
 
@@ -70,7 +70,7 @@ void Call::bound(Action& action) {
         case Action::Kind::hook_before:
         case Action::Kind::hook_commit:
         case Action::Kind::hook_rollback:
-        case Action::Kind::ask: return budget_.time_out(now);
+        case Action::Kind::ask: return budget_.pause(now);
         case Action::Kind::wait: return;
         default: break;
     }
@@ -84,7 +84,7 @@ protocol::Event Call::failed(Event::Kind kind, Error error) {
     event.ambiguous = error.kind() == ErrorKind::maybe_applied;
     const bool write = kind == Event::Kind::begin_failed || kind == Event::Kind::finish_failed;
     // A note that was lost isn't read back: the transaction is taken back instead.
-    if (event.ambiguous && write && action_.kind != Action::Kind::note) ambiguous_ = observe::Resolved::unresolved;
+    if (event.ambiguous && write && action_.kind != Action::Kind::note) ambiguous_ = telemetry::Resolved::unresolved;
     error_ = std::move(error);
     store_failed_ = store_failed_ || write || kind == Event::Kind::find_failed || kind == Event::Kind::reserved;
     // Surely not written: its attempt goes on, and those who don't wait for it may know.
@@ -133,7 +133,7 @@ struct Call::Posted {
         : call(std::move(of)), ended(how), work(std::move(what)) {}
     ~Posted() {
         if (!call) return;
-        NEBIS_MARK("an executor dropped a task");
+        NEBIS_COVER("an executor dropped a task");
         call->go_on([this] { return Next(call->never_run(ended)); });
     }
     void run() {
@@ -151,11 +151,11 @@ struct Call::Posted {
 std::optional<protocol::Event> Call::elsewhere(Event::Kind ended, std::function<Next()> work) {
     if (blocking() || options_.executor == &inline_executor()) return work();
     auto task = std::make_shared<Posted>(shared_from_this(), ended, std::move(work));
-    const Services::Visit visit(*services_);  // the call may end before `post` returns
+    const EngineContext::Visit visit(*services_);  // the call may end before `post` returns
     try {
         options_.executor->post([task] { task->run(); });
     } catch (...) {
-        if (thread_is_ending()) throw;  // it ran here, and the handler ended this thread
+        if (base::thread_is_ending()) throw;  // it ran here, and the handler ended this thread
         if (std::exchange(task->call, nullptr)) return never_run(ended);
     }
     return std::nullopt;
@@ -170,7 +170,7 @@ protocol::Event Call::never_run(Event::Kind ended) {
 }
 
 /// How a write ended whose reply was lost.
-void Call::resolved(observe::Resolved how) {
+void Call::resolved(telemetry::Resolved how) {
     if (!ambiguous_) return;
     ambiguous_.reset();
     home_->store->watch().metrics().ambiguous[how].add();
@@ -181,7 +181,7 @@ void Call::resolved(observe::Resolved how) {
 std::optional<protocol::Event> Call::enter(const Action& action) {
     const EnterRequest request{execution_.trace_id, execution_.owner, hash_, operation_->settings.lease.count(),
                                execution_.key};
-    GateLine& gate = *operation_->gate;
+    GateClient& gate = *operation_->gate;
     if (gate.direct()) return entered(gate.enter(request, deadline_of(action.until)));
     auto job = std::make_shared<GateJob>(request, deadline_of(action.until), shared_from_this());
     if (blocking()) return enter_blocking(job);
@@ -201,33 +201,33 @@ protocol::Event Call::entered(Result<EnterOutcome> outcome) {
     event.remaining = outcome->remaining_millis;
     if (outcome->kind != EnterOutcome::Kind::granted) key_is(false);
     if (outcome->kind != EnterOutcome::Kind::finished) {
-        counters[outcome->unreadable_result ? observe::CacheResult::unreadable : observe::CacheResult::miss].add();
+        counters[outcome->unreadable_result ? telemetry::CacheResult::unreadable : telemetry::CacheResult::miss].add();
         return event;
     }
     // A mix-up of connections, or another request under the same key, must never replay: then the gate has said
     // nothing.
     if (!outcome->result || outcome->result->trace_id != execution_.trace_id ||
         outcome->result->request_hash != hash_ || !is_terminal(outcome->result->status)) {
-        NEBIS_MARK("the gate's result was somebody else's");
-        counters[observe::CacheResult::other_request].add();
+        NEBIS_COVER("the gate's result was somebody else's");
+        counters[telemetry::CacheResult::other_request].add();
         return failed(Event::Kind::enter_failed,
                       Error(ErrorKind::maybe_applied, "the gate gave a result of another request"));
     }
-    counters[observe::CacheResult::hit].add();
+    counters[telemetry::CacheResult::hit].add();
     cached_ = std::make_shared<const CachedResult>(*std::move(outcome->result));
     return event;
 }
 
 /// Not waited for. The result goes along only if it is worth a round trip: a gate in this very process keeps none.
 std::optional<protocol::Event> Call::leave(const Action& action) {
-    GateLine& gate = *operation_->gate;
+    GateClient& gate = *operation_->gate;
     LeaveRequest request{execution_.trace_id, execution_.owner, nullptr, 0, execution_.key};
     // Nobody waits for it, so it may take its time on a slow day: a lock that is left standing keeps its key for a
     // lease.
     const Deadline deadline = now_ + std::min(operation_->settings.lease, longest_leave);
     if (gate.direct()) {
         if (const auto left = gate.leave(request, deadline); !left || !*left)
-            NEBIS_MARK("the lock wasn't ours any more");
+            NEBIS_COVER("the lock wasn't ours any more");
         return event(Event::Kind::proceed, false);
     }
     std::shared_ptr<const void> keeps = shared_from_this();
@@ -283,7 +283,7 @@ protocol::Event Call::lost_job(Error error) {
 protocol::Event Call::not_begun(Error error, bool store_is_away) {
     Event event = failed(Event::Kind::begin_failed, std::move(error));
     // After a mismatch the key is known to be taken.
-    event.answered = !store_is_away || corrections_ > 0 || overslept(now_, deadline_of(action_.until));
+    event.answered = !store_is_away || corrections_ > 0 || base::process_was_paused(now_, deadline_of(action_.until));
     return event;
 }
 
@@ -312,7 +312,7 @@ BeginRequest Call::begin_request(const Action& action) {
 std::optional<protocol::Event> Call::begin(const Action& action) {
     const BeginRequest request = begin_request(action);
     const Deadline deadline = deadline_of(action.until);
-    probe("before-begin");
+    base::failpoint("before-begin");
     if (home_->store->direct()) return begun(home_->store->begin(request, deadline, now_));
     return to_store(std::make_shared<StoreJob>(request, deadline, shared_from_this()));
 }
@@ -321,8 +321,8 @@ std::optional<protocol::Event> Call::begun(Result<BeginOutcome> outcome) {
     if (!outcome) {
         const ErrorKind kind = outcome.error().kind();
         if (outcome.error().code() == shard_moved)
-            if (const Place* const now = operation_->shards.moved(execution_.trace_id, *home_)) {
-                NEBIS_MARK("followed a key to the shard it moved to");
+            if (const Shard* const now = operation_->shards.moved(execution_.trace_id, *home_)) {
+                NEBIS_COVER("followed a key to the shard it moved to");
                 home_ = now;
                 return begin(action_);
             }
@@ -347,7 +347,7 @@ std::optional<protocol::Event> Call::begun(Result<BeginOutcome> outcome) {
     // again.
     const bool applied = event.ours && (!operation_->rules.claim_inside || event.begin == BeginOutcome::Kind::finished);
     if (event.begin != BeginOutcome::Kind::late)
-        resolved(applied ? observe::Resolved::applied : observe::Resolved::not_applied);
+        resolved(applied ? telemetry::Resolved::applied : telemetry::Resolved::not_applied);
     return event;
 }
 
@@ -356,7 +356,7 @@ std::optional<protocol::Event> Call::begun(Result<BeginOutcome> outcome) {
 bool Call::in_time_after_all(const BeginOutcome& outcome) {
     if (outcome.kind != BeginOutcome::Kind::late || begun_late_ || Clock::now() >= deadline_of(action_.until))
         return false;
-    NEBIS_MARK("began again by the store's new time");
+    NEBIS_COVER("began again by the store's new time");
     return begun_late_ = true;
 }
 
@@ -381,23 +381,23 @@ void Call::learn(Event& event, BeginOutcome& outcome) {
         case Kind::acquired:
             execution_.attempt.store(outcome.attempts, std::memory_order_release);
             metrics.inserts.add();
-            if (!snapshot_.empty()) metrics.stored_bytes[observe::Part::request].add(snapshot_.size());
+            if (!snapshot_.empty()) metrics.stored_bytes[telemetry::Part::request].add(snapshot_.size());
             if (outcome.took_over) {
-                NEBIS_MARK("took over an attempt that had not finished");
+                NEBIS_COVER("took over an attempt that had not finished");
                 metrics.takeovers.add();
-                metrics.recoveries[observe::RecoveredTo::retry].add();
+                metrics.recoveries[telemetry::RecoveredTo::retry].add();
                 // It was UNKNOWN, and nothing but the end of `unknown-retention` allowed this begin to have it.
                 if (!action_.take_over_unknown) met_forgotten(outcome);
             } else if (outcome.attempts > 1) {
-                metrics.conflicts[observe::ConflictState::fail].add();
+                metrics.conflicts[telemetry::ConflictState::fail].add();
             } else if (outcome.counts_as_new) {
-                metrics.conflicts[observe::ConflictState::expired].add();
+                metrics.conflicts[telemetry::ConflictState::expired].add();
             }
             break;
-        case Kind::in_progress: metrics.conflicts[observe::ConflictState::processing].add(); break;
-        case Kind::unknown: metrics.conflicts[observe::ConflictState::unknown].add(); break;
+        case Kind::in_progress: metrics.conflicts[telemetry::ConflictState::processing].add(); break;
+        case Kind::unknown: metrics.conflicts[telemetry::ConflictState::unknown].add(); break;
         case Kind::finished:
-            if (record_) metrics.conflicts[static_cast<observe::ConflictState>(record_->status)].add();
+            if (record_) metrics.conflicts[static_cast<telemetry::ConflictState>(record_->status)].add();
             break;
         case Kind::late: error_ = Error(ErrorKind::unavailable, "the store got this begin after its time"); break;
         default: break;
@@ -406,7 +406,7 @@ void Call::learn(Event& event, BeginOutcome& outcome) {
 
 /// The row was written under another hash scheme: from now on the request is compared under that one.
 std::optional<Error> Call::hash_as(const BeginOutcome& outcome) {
-    NEBIS_MARK("hashed again under the row's scheme");
+    NEBIS_COVER("hashed again under the row's scheme");
     if (!request_ || rehashed_++ > 0) return Error(ErrorKind::unavailable, "the record's hash scheme keeps changing");
     auto hash =
         operation_->identifier.hash_like(*request_, outcome.record ? outcome.record->request_hash : RequestHash{});
@@ -431,9 +431,9 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
     event.row = view(outcome->record, outcome->now);
     other_version_ = event.row.version;
     if (event.row.ours)
-        resolved(observe::Resolved::applied);
+        resolved(telemetry::Resolved::applied);
     else if (ambiguous_)
-        ambiguous_ = observe::Resolved::not_applied;  // unless it comes late: the next begin tells
+        ambiguous_ = telemetry::Resolved::not_applied;  // unless it comes late: the next begin tells
     if (outcome->record) {
         if (event.row.ours) key_is(outcome->record->attempts == 1);
         record_ = std::move(outcome->record);
@@ -460,11 +460,11 @@ protocol::RowView Call::view(const std::optional<Record>& record, StoreMillis no
     row.status = record->status;
     row.version = record->version;
     row.ours = record->owner == execution_.owner;
-    RowHead head;
+    protocol::RowHead head;
     head.lease_expire_time = record->lease_expire_time;
     head.expire_time = record->expire_time;
-    row.lease_over = lease_over(head, now);
-    row.expired = is_final(record->status) && retention_over(head, now);
+    row.lease_over = protocol::lease_over(head, now);
+    row.expired = is_final(record->status) && protocol::retention_over(head, now);
     // Once a blocking caller has left, only our own row matters, and it was written with our hash.
     row.fits = record->request_hash == hash_ || (!request_ && record->request_hash.scheme != hash_.scheme);
     if (!row.fits && record->status == RecordStatus::fail) row.fits = allows_correction();
@@ -497,13 +497,13 @@ std::optional<protocol::Event> Call::finish(const Action& action) {
     } else if (action.what == What::give_back) {
         request.from_marked = settings.mode == Mode::mark;
         operation_->metrics.give_backs.add();
-        NEBIS_MARK("gave a claim back");
+        NEBIS_COVER("gave a claim back");
     } else if (action.what == What::settle) {
         request.from_processing = false;
         request.owner = record_ ? record_->owner : Owner{};
         request.new_owner = execution_.owner;
     } else {
-        probe("before-finish");
+        base::failpoint("before-finish");
     }
     if (!note) ending_.store(true, std::memory_order_release);
     const Deadline deadline = deadline_of(action.until);
@@ -519,13 +519,13 @@ protocol::Event Call::finished(Result<FinishOutcome> outcome) {
     Event event = this->event(Event::Kind::finished, !home_->store->direct());
     event.applied = outcome->applied;
     if (outcome->applied) {
-        resolved(observe::Resolved::not_applied);  // else this one had found nothing to change
-        if (keeps_answer(action_)) operation_->metrics.stored_bytes[observe::Part::response].add(answer_bytes_);
+        resolved(telemetry::Resolved::not_applied);  // else this one had found nothing to change
+        if (keeps_answer(action_)) operation_->metrics.stored_bytes[telemetry::Part::response].add(answer_bytes_);
     } else {
         event.row = view(outcome->current, outcome->now);
-        resolved(!event.row.exists ? observe::Resolved::unresolved
-                 : event.row.ours  ? observe::Resolved::applied
-                                   : observe::Resolved::not_applied);
+        resolved(!event.row.exists ? telemetry::Resolved::unresolved
+                 : event.row.ours  ? telemetry::Resolved::applied
+                                   : telemetry::Resolved::not_applied);
         if (outcome->current) {
             record_ = std::move(outcome->current);
             record_seen_ = outcome->now;
@@ -535,7 +535,7 @@ protocol::Event Call::finished(Result<FinishOutcome> outcome) {
     const protocol::RowView& row = event.row;
     const bool written = event.applied || (row.ours && row.version == action_.version && row.status == action_.status);
     if (written && action_.kind == Action::Kind::finish && action_.what == Action::Finish::own) {
-        probe("after-finish");
+        base::failpoint("after-finish");
         recorded_ = action_.status;
     }
     // What else is to be tidied up keeps no duplicate waiting.
@@ -578,8 +578,8 @@ bool Call::close_wait(std::uint32_t ticket) {
 }
 
 void Call::drop_timer() {
-    Timers::Id timer;
-    std::optional<ChangeWatch::Ticket> watched;
+    base::TimerQueue::Id timer;
+    std::optional<RemoteWaiters::Ticket> watched;
     {
         const std::lock_guard lock(wait_mutex_);
         timer = std::exchange(timer_, {});
@@ -604,7 +604,7 @@ std::optional<protocol::Event> Call::wait(const Action& action) {
             const auto self = weak.lock();
             if (!self) return;
             if (!blocks) return self->woken(ticket);
-            if (self->close_wait(ticket)) futex_wake(self->signal_);
+            if (self->close_wait(ticket)) base::futex_wake(self->signal_);
         };
         if (for_change) {
             operation_->metrics.waiting.add();
@@ -620,7 +620,7 @@ std::optional<protocol::Event> Call::wait(const Action& action) {
     }
     if (!blocks) return std::nullopt;
     while (signal_.load(std::memory_order_acquire) == ticket && Clock::now() < until)
-        futex_wait(signal_, ticket, until);
+        base::futex_wait(signal_, ticket, until);
     close_wait(ticket);
     drop_timer();
     return waited();

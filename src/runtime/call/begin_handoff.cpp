@@ -2,16 +2,16 @@
 // Under load a blocking caller would sleep three times: for the gate, for its begin, for its finish. Between the first
 // two it has nothing to do that another thread couldn't, so the worker who brings the lock queues the begin.
 #include "base/coverage_point.hpp"
-#include "runtime/call/call.hpp"
-#include "base/this_thread.hpp"
 #include "base/failpoint.hpp"
+#include "base/this_thread.hpp"
+#include "runtime/call/call.hpp"
 
 #include <utility>
 
 namespace nebis::runtime {
 
 /// Lives on the caller's stack. One step of `Call::step`, up to where that would block.
-class Call::ToBegin final : public Relay {
+class Call::ToBegin final : public Continuation {
 public:
     explicit ToBegin(Call& call) : call_(call) {}
 
@@ -36,7 +36,7 @@ private:
         const Deadline deadline{std::chrono::milliseconds(next->until)};
         const auto job = std::make_shared<StoreJob>(call_.begin_request(*next), deadline, call_.shared_from_this());
         begin = job;
-        probe("before-begin");
+        base::failpoint("before-begin");
         return call_.home_->store->queue_after(entered, job);
     }
 
@@ -47,11 +47,11 @@ Call::Next Call::enter_blocking(const std::shared_ptr<GateJob>& job) {
     ToBegin relay(*this);
     // A worker of ours must not wait for its own queue; a redactor is the caller's code, and may block.
     const bool queued = !home_->store->direct() && !operation_->rules.claim_inside;
-    if (queued && !own_thread && !operation_->settings.store_request) job->relay = &relay;
+    if (queued && !base::is_engine_thread && !operation_->settings.store_request) job->relay = &relay;
     if (auto lost = operation_->gate->run(job)) return lost_job(*std::move(lost));
     if (!relay.next) return entered(std::move(std::get<Result<EnterOutcome>>(job->out)));
     if (!relay.begin) return perform(*relay.next);
-    NEBIS_MARK("slept from enter to begun");
+    NEBIS_COVER("slept from enter to begun");
     if (auto lost = home_->store->await(*relay.begin)) return lost_job(*std::move(lost));
     return from_store(*relay.begin);
 }

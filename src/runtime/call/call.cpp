@@ -13,7 +13,7 @@ namespace nebis::runtime {
 namespace {
 
 /// Wrong wiring that was not told at the registration is told at the first call, as an answer like any other.
-std::optional<Error> wiring(const Services& services, const OperationState& operation, const Handler& handler) {
+std::optional<Error> wiring(const EngineContext& services, const OperationState& operation, const Handler& handler) {
     if (auto wrong =
             check_runner(services.settings, operation.settings, operation.shards.all(), handler.runner().get()))
         return wrong;
@@ -24,7 +24,7 @@ std::optional<Error> wiring(const Services& services, const OperationState& oper
 
 }  // namespace
 
-Call::Call(std::shared_ptr<Services> services, std::shared_ptr<OperationState> operation)
+Call::Call(std::shared_ptr<EngineContext> services, std::shared_ptr<OperationState> operation)
     : services_(std::move(services)),
       operation_(std::move(operation)),
       home_(&operation_->shards.first()),
@@ -59,7 +59,7 @@ Call::~Call() {
 
 // ---- in
 
-Call::Admission Call::admit(Services& services, OperationState& operation, const Request& request,
+Call::Admission Call::admit(EngineContext& services, OperationState& operation, const Request& request,
                             const Handler& handler) {
     Admission admission;
     admission.at = Clock::now();
@@ -97,7 +97,7 @@ Call::Admission Call::admit(Services& services, OperationState& operation, const
     LocalCache::Found near;
     auto identity = who.key();
     if (identity && identity->keyed) {
-        admission.hash = TraceKey(identity->trace_id).hash;
+        admission.hash = base::HashedKey(identity->trace_id).hash;
         near = look_near(services, operation, {identity->trace_id, admission.hash}, admission.at);
         auto hash = hash_of(services, who, near, {identity->trace_id, admission.hash});
         if (hash)
@@ -107,7 +107,7 @@ Call::Admission Call::admit(Services& services, OperationState& operation, const
     }
     if (!identity) {
         if (operation.settings.enforcement == Enforcement::observe) {
-            operation.metrics.observed[observe::Would::refuse_key].add();
+            operation.metrics.observed[telemetry::Would::refuse_key].add();
             admission.identity.keyed = false;
             return admission;
         }
@@ -125,39 +125,39 @@ Call::Admission Call::admit(Services& services, OperationState& operation, const
 }
 
 /// A finished result that this very process has seen lately.
-LocalCache::Found Call::look_near(Services& services, const OperationState& operation, const TraceKey& key,
+LocalCache::Found Call::look_near(EngineContext& services, const OperationState& operation, const base::HashedKey& key,
                                   Clock::time_point now) {
     if (operation.settings.local_cache.count() == 0 || operation.settings.enforcement != Enforcement::enforce)
         return {};
     auto found = services.cache.find(key, now);
-    if (!found.result) services.watch->metrics.instance().local_cache[observe::CacheResult::miss].add();
+    if (!found.result) services.watch->metrics.instance().local_cache[telemetry::CacheResult::miss].add();
     return found;
 }
 
 /// The request hash, without making it when the very same bytes were hashed before.
-Result<RequestHash> Call::hash_of(Services& services, identify::Identification& who, const LocalCache::Found& near,
-                                  const TraceKey& key) {
+Result<RequestHash> Call::hash_of(EngineContext& services, identify::Identification& who, const LocalCache::Found& near,
+                                  const base::HashedKey& key) {
     if (!near.result || who.hashed()) return who.hash();
     const auto& known = near.result->request_hash;
-    const identify::Digest verbatim = who.verbatim();
+    const base::Digest verbatim = who.verbatim();
     if (near.verbatim == verbatim && known.scheme == who.scheme()) return known;
     auto made = who.hash();
     if (made && *made == known) services.cache.learn(key, near.result, verbatim);
     return made;
 }
 
-std::optional<Answer> Call::from_cache(Services& services, OperationState& operation, const Request& request,
+std::optional<Answer> Call::from_cache(EngineContext& services, OperationState& operation, const Request& request,
                                        const identify::Identity& identity, const CachedResult& hit) {
     auto& counters = services.watch->metrics.instance().local_cache;
     if (hit.request_hash != identity.hash) {
-        counters[observe::CacheResult::other_request].add();
+        counters[telemetry::CacheResult::other_request].add();
         return std::nullopt;  // the store's word decides about a mismatch
     }
-    counters[observe::CacheResult::hit].add();
+    counters[telemetry::CacheResult::hit].add();
     Answer answer;
     if (operation.settings.on_finished == OnFinished::refuse) {
         answer.outcome = Outcome::duplicate;
-        answer.message = services.watch->messages.text(observe::Message::duplicate);
+        answer.message = services.watch->messages.text(telemetry::Message::duplicate);
     } else {
         answer.outcome = Outcome::replayed;
         answer.response = hit.response;
@@ -174,20 +174,20 @@ std::optional<Answer> Call::from_cache(Services& services, OperationState& opera
 
 Answer Call::forked_answer() {
     Answer answer;
-    answer.error = forked_error();
+    answer.error = base::forked_error();
     answer.message = answer.error->text();
     return answer;
 }
 
 /// The handler called fork() and returned in the child. The attempt and its record are the parent's.
 Call::Next Call::leave_to_parent() {
-    never_destroy(shared_from_this());
+    base::never_destroy(shared_from_this());
     answer_ = forked_answer();
     answer_->handler_ran = true;
     return std::nullopt;
 }
 
-Answer Call::run(const std::shared_ptr<Services>& services, const std::shared_ptr<OperationState>& operation,
+Answer Call::run(const std::shared_ptr<EngineContext>& services, const std::shared_ptr<OperationState>& operation,
                  const Request& request, const Handler& handler) {
     if (services->inherited()) return forked_answer();
     std::shared_ptr<Call> call;
@@ -197,7 +197,7 @@ Answer Call::run(const std::shared_ptr<Services>& services, const std::shared_pt
             make_whole(*services, *admission.answer);
             return *std::move(admission.answer);
         }
-        call = std::allocate_shared<Call>(Recycled<Call>(), services, operation);
+        call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), services, operation);
         call->request_ = &request;
         call->handler_ = &handler;
         call->identified(std::move(admission));
@@ -210,7 +210,7 @@ Answer Call::run(const std::shared_ptr<Services>& services, const std::shared_pt
     return call->take_answer();
 }
 
-void Call::start(const std::shared_ptr<Services>& services, const std::shared_ptr<OperationState>& operation,
+void Call::start(const std::shared_ptr<EngineContext>& services, const std::shared_ptr<OperationState>& operation,
                  Request request, Handler handler, CallOptions options) {
     if (services->inherited()) return options.done(forked_answer());  // the executor may have no threads here
     std::shared_ptr<Call> call;
@@ -219,7 +219,7 @@ void Call::start(const std::shared_ptr<Services>& services, const std::shared_pt
         Admission admission = admit(*services, *operation, request, handler);
         answer = std::move(admission.answer);
         if (!answer) {
-            call = std::allocate_shared<Call>(Recycled<Call>(), services, operation);
+            call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), services, operation);
             call->own_request_.emplace(std::move(request));
             call->own_handler_.emplace(std::move(handler));
             call->request_ = &*call->own_request_;
@@ -254,7 +254,7 @@ void Call::identified(Admission admission) {
     execution_.trace_id = std::move(identity.trace_id);
     home_ = &operation_->shards.of(execution_.trace_id);
     execution_.operation = operation_->name;
-    execution_.owner = fresh_owner();
+    execution_.owner = base::new_owner_id();
 }
 
 void Call::count_call() {
@@ -336,12 +336,12 @@ void Call::job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) 
 
 /// S53: an answer that lies in a file is read by whoever may block: the caller, or the executor of the answers. What
 /// stays a tombstone says so in the catalogue's words.
-void Call::make_whole(const Services& services, Answer& answer) {
+void Call::make_whole(const EngineContext& services, Answer& answer) {
     if (!answer.response.tombstone) return;
     try {
-        if (lies_in_a_file(answer.response)) answer.response = services.answer_files.whole(answer.response);
+        if (payload::is_spilled(answer.response)) answer.response = services.answer_files.whole(answer.response);
         if (answer.response.tombstone)
-            answer.message = services.watch->messages.text(observe::Message::done_not_stored);
+            answer.message = services.watch->messages.text(telemetry::Message::done_not_stored);
     } catch (const std::exception& fault) {
         answer = plain_answer(services, fault, answer.handler_ran);
     }
@@ -349,9 +349,9 @@ void Call::make_whole(const Services& services, Answer& answer) {
 
 /// An answer goes to its caller's executor; it is told on this very thread if that takes no more work, or if there is
 /// no memory to ask it.
-void Call::hand_over(const std::shared_ptr<Services>& services, CallOptions& options, Answer answer) {
+void Call::hand_over(const std::shared_ptr<EngineContext>& services, CallOptions& options, Answer answer) {
     struct Told {
-        std::shared_ptr<Services> services;
+        std::shared_ptr<EngineContext> services;
         std::function<void(Answer)> done;  ///< kept until all is over: it may own the executor
         Answer answer;
         bool told = false;

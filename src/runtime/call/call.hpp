@@ -3,15 +3,15 @@
 
 #include "nebis/engine.hpp"
 #include "protocol/request_machine.hpp"
-#include "runtime/call/time_budget.hpp"
-#include "runtime/duplicates/remote_waiters.hpp"
 #include "runtime/attempt/classify_exception.hpp"
 #include "runtime/attempt/execution_state.hpp"
-#include "runtime/duplicates/single_flight.hpp"
-#include "runtime/backend/job.hpp"
-#include "runtime/context/operation_state.hpp"
 #include "runtime/attempt/lease_renewer.hpp"
+#include "runtime/backend/job.hpp"
+#include "runtime/call/time_budget.hpp"
 #include "runtime/context/engine_context.hpp"
+#include "runtime/context/operation_state.hpp"
+#include "runtime/duplicates/remote_waiters.hpp"
+#include "runtime/duplicates/single_flight.hpp"
 
 #include <atomic>
 #include <chrono>
@@ -43,14 +43,14 @@ struct CallOptions {
 /// awaited event. A blocking call whose record couldn't be written yet goes on without its caller.
 class Call final : public JobSink, public std::enable_shared_from_this<Call> {
 public:
-    Call(std::shared_ptr<Services> services, std::shared_ptr<OperationState> operation);
+    Call(std::shared_ptr<EngineContext> services, std::shared_ptr<OperationState> operation);
     ~Call();
 
     /// The blocking shape.
-    static Answer run(const std::shared_ptr<Services>& services, const std::shared_ptr<OperationState>& operation,
+    static Answer run(const std::shared_ptr<EngineContext>& services, const std::shared_ptr<OperationState>& operation,
                       const Request& request, const Handler& handler);
     /// The callback shape.
-    static void start(const std::shared_ptr<Services>& services, const std::shared_ptr<OperationState>& operation,
+    static void start(const std::shared_ptr<EngineContext>& services, const std::shared_ptr<OperationState>& operation,
                       Request request, Handler handler, CallOptions options);
 
     void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override;
@@ -79,13 +79,13 @@ private:
         std::size_t hash = 0;  ///< of the trace id, for this process's tables
         Clock::time_point at{};
     };
-    static Admission admit(Services& services, OperationState& operation, const Request& request,
+    static Admission admit(EngineContext& services, OperationState& operation, const Request& request,
                            const Handler& handler);
-    static LocalCache::Found look_near(Services& services, const OperationState& operation, const TraceKey& key,
-                                       Clock::time_point now);
-    static Result<RequestHash> hash_of(Services& services, identify::Identification& who, const LocalCache::Found& near,
-                                       const TraceKey& key);
-    static std::optional<Answer> from_cache(Services& services, OperationState& operation, const Request& request,
+    static LocalCache::Found look_near(EngineContext& services, const OperationState& operation,
+                                       const base::HashedKey& key, Clock::time_point now);
+    static Result<RequestHash> hash_of(EngineContext& services, identify::Identification& who,
+                                       const LocalCache::Found& near, const base::HashedKey& key);
+    static std::optional<Answer> from_cache(EngineContext& services, OperationState& operation, const Request& request,
                                             const identify::Identity& identity, const CachedResult& hit);
     void identified(Admission admission);
     void count_call();
@@ -94,8 +94,8 @@ private:
     void drive(Event first);
     Next step(Event& event);
     Action next_action(const Event& event);
-    static void make_whole(const Services& services, Answer& answer);
-    static void hand_over(const std::shared_ptr<Services>& services, CallOptions& options, Answer answer);
+    static void make_whole(const EngineContext& services, Answer& answer);
+    static void hand_over(const std::shared_ptr<EngineContext>& services, CallOptions& options, Answer answer);
     void end_with(Answer answer);
     void deliver(Answer answer);
     void finish_call();
@@ -106,7 +106,7 @@ private:
     void end_turn() const {
         if (options_.end_turn) options_.end_turn();
     }
-    TraceKey key() const noexcept { return {execution_.trace_id, trace_hash_}; }
+    base::HashedKey key() const noexcept { return {execution_.trace_id, trace_hash_}; }
     /// For the thread that drives: it changes when a blocking caller leaves.
     bool blocking() const noexcept { return !options_.executor && !left_; }
 
@@ -119,7 +119,7 @@ private:
     Next broken_off(const std::exception& fault);
     Event work_broke_off(const std::exception& fault);
     Next wait_broke_off();
-    static Answer plain_answer(const Services& services, const std::exception& fault, bool handler_ran);
+    static Answer plain_answer(const EngineContext& services, const std::exception& fault, bool handler_ran);
     /// What `make` makes, or a plain answer when there is no memory for a better one.
     template <class Make>
     Answer made(const Make& make) const {
@@ -143,7 +143,7 @@ private:
 
     // ---- unprotected.cpp: observe mode, switched off, no key
     Action unprotected(const Event& event);
-    observe::Would would_be(const protocol::RowView& row) const;
+    telemetry::Would would_be(const protocol::RowView& row) const;
 
     // ---- flood.cpp: a filter and a quota in front
     Event first_event();
@@ -178,7 +178,7 @@ private:
     Clock::time_point waits_until() const;
     Clock::time_point asks_until() const;
     Answer joiner_late() const;
-    Answer joiner_out_of_time(Flights::Left left) const;
+    Answer joiner_out_of_time(SingleFlight::Left left) const;
     Answer joiner_knows_nothing() const;
     SharedKind shared_kind(const Answer& answer, protocol::Verdict verdict) const;
 
@@ -218,7 +218,7 @@ private:
     bool same_scheme(const RequestHash& stored);
     protocol::RowView view(const std::optional<Record>& record, StoreMillis now) const;
     bool keeps_answer(const Action& action) const;
-    void resolved(observe::Resolved how);
+    void resolved(telemetry::Resolved how);
 
     std::uint32_t open_wait();
     bool close_wait(std::uint32_t ticket);
@@ -233,13 +233,13 @@ private:
     Event correction_failed(Error error);
 
     // ---- reporting.cpp: log lines
-    static void warn_of_noise(Services& services, const OperationState& operation, const std::string& pointer);
-    static void warn_of_credentials(Services& services, OperationState& operation, const Request& request);
+    static void warn_of_noise(EngineContext& services, const OperationState& operation, const std::string& pointer);
+    static void warn_of_credentials(EngineContext& services, OperationState& operation, const Request& request);
     void report(Answer& answer) const noexcept;
     void log_exception(const std::exception_ptr& failure, std::string_view request_id) const;
-    void log_error(observe::LogLimit& limit, observe::Event event, const Error* error,
+    void log_error(telemetry::LogLimit& limit, telemetry::Event event, const Error* error,
                    std::string_view request_id) const;
-    void log_request(observe::Event event, std::string_view request_id) const;
+    void log_request(telemetry::Event event, std::string_view request_id) const;
 
     // ---- relay.cpp: a blocking caller's way from enter to begin
     class ToBegin;
@@ -294,9 +294,9 @@ private:
     /// S29: finished results live this long in the gate's cache.
     static constexpr std::chrono::milliseconds gate_results_live{std::chrono::minutes(10)};
 
-    const std::shared_ptr<Services> services_;
+    const std::shared_ptr<EngineContext> services_;
     const std::shared_ptr<OperationState> operation_;
-    const Place* home_;  ///< where this key's record is
+    const Shard* home_;  ///< where this key's record is
     CallOptions options_;
     const Request* request_ = nullptr;  ///< the caller's, or `own_request_`; null once a blocking caller has left
     const Handler* handler_ = nullptr;
@@ -333,12 +333,12 @@ private:
     RecordStatus thrown_as_ = RecordStatus::fail;  ///< a joiner shares only the exception of a failed attempt
     std::optional<Error> error_;
     std::shared_ptr<Result<bool>> correction_;  ///< while the store is asked: whether the key is free
-    std::optional<Renewer::Slot> lease_;
+    std::optional<LeaseRenewer::Slot> lease_;
     std::uint64_t other_version_ = 0;  ///< of the attempt that is waited for
     RecordStatus ended_as_ = RecordStatus::processing;
     std::optional<RecordStatus> recorded_;
-    std::size_t answer_bytes_ = 0;                ///< of `kept_response`
-    std::optional<observe::Resolved> ambiguous_;  ///< a write's reply was lost: what is to be believed so far
+    std::size_t answer_bytes_ = 0;                  ///< of `kept_response`
+    std::optional<telemetry::Resolved> ambiguous_;  ///< a write's reply was lost: what is to be believed so far
 
     std::optional<CallerQuota::Caller> caller_;  ///< where there is a quota
     std::chrono::milliseconds quota_wait_{0};
@@ -347,7 +347,7 @@ private:
     bool keyed_ = true;
     bool handler_ran_ = false;
     bool in_attempt_ = false;
-    bool counted_ = false;  ///< in Services::calls
+    bool counted_ = false;  ///< in EngineContext::calls
     bool leads_ = false;    ///< a flight
     bool left_ = false;     ///< the blocking caller has its answer
     bool lent_ = false;     ///< a stuck driver may hold views of our parts
@@ -359,7 +359,7 @@ private:
     bool begun_late_ = false;  ///< see in_time_after_all
     std::uint8_t rehashed_ = 0;
     std::uint8_t naps_ = 0;  ///< of `wait_broke_off`
-    observe::Would would_ = observe::Would::run;
+    telemetry::Would would_ = telemetry::Would::run;
     std::atomic<bool> gone_{false};
     std::atomic<bool> ending_{false};  ///< see surely_runs
     std::atomic<bool> waits_for_change_{
@@ -368,8 +368,8 @@ private:
     // ---- waiting
     std::atomic<std::uint32_t> signal_{0};  ///< odd: a wait is open; what a blocking caller sleeps on
     std::mutex wait_mutex_;                 ///< of the two below
-    Timers::Id timer_{};
-    std::optional<ChangeWatch::Ticket> watching_;
+    base::TimerQueue::Id timer_{};
+    std::optional<RemoteWaiters::Ticket> watching_;
     std::shared_ptr<const Shared> shared_;  ///< from the leader
     std::optional<Response> later_response_;
     std::exception_ptr later_failure_;

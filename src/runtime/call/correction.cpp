@@ -43,17 +43,17 @@ bool Call::may_correct(const BeginOutcome& outcome) const {
 }
 
 Call::Next Call::correct() {
-    NEBIS_MARK("looked for a failed record behind a mismatch");
+    NEBIS_COVER("looked for a failed record behind a mismatch");
     ++corrections_;
     // The job has its own result: a driver that misses the deadline may still write it while this call goes on.
     correction_ = std::make_shared<Result<bool>>(false);
     StoreJob::Other work = [result = correction_, trace_id = execution_.trace_id, hash = hash_](
                                StoreSession* session, const Error* error, Deadline deadline) {
         *result = session ? purge_if_failed(*session, trace_id, hash, deadline) : Result<bool>(*error);
-        return result->has_value() || !ill(result->error());
+        return result->has_value() || !is_outage(result->error());
     };
     const Deadline deadline{std::chrono::milliseconds(action_.until)};
-    return to_store(std::make_shared<StoreJob>(observe::StoreOp::other, std::move(work), deadline, nullptr));
+    return to_store(std::make_shared<StoreJob>(telemetry::StoreOp::other, std::move(work), deadline, nullptr));
 }
 
 Call::Next Call::corrected() {

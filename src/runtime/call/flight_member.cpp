@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/coverage_point.hpp"
-#include "runtime/call/call.hpp"
 #include "base/futex.hpp"
 #include "base/this_thread.hpp"
+#include "runtime/call/call.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -48,13 +48,13 @@ bool Call::join_or_lead() {
     for (;;) {
         const std::uint32_t ticket = open_wait();
         switch (services_->flights.enter(*this, key(), hash_, waits)) {
-            case Flights::Entry::leads: leads_ = true; [[fallthrough]];
-            case Flights::Entry::alone: close_wait(ticket); return true;
-            case Flights::Entry::busy: close_wait(ticket); return end(joiner_late());
-            case Flights::Entry::full: close_wait(ticket); return end(joiner_knows_nothing());
-            case Flights::Entry::joined: break;
+            case SingleFlight::Entry::leads: leads_ = true; [[fallthrough]];
+            case SingleFlight::Entry::alone: close_wait(ticket); return true;
+            case SingleFlight::Entry::busy: close_wait(ticket); return end(joiner_late());
+            case SingleFlight::Entry::full: close_wait(ticket); return end(joiner_knows_nothing());
+            case SingleFlight::Entry::joined: break;
         }
-        NEBIS_MARK("joined a leader of this process");
+        NEBIS_COVER("joined a leader of this process");
         end_turn();
         operation_->metrics.waiting.add();
         if (options_.executor) {
@@ -81,18 +81,18 @@ bool Call::wait_for_leader(std::uint32_t ticket) {
     while (signal_.load(std::memory_order_acquire) == ticket) {
         const Clock::time_point now = Clock::now();
         if (now < waits_until()) {
-            futex_wait(signal_, ticket, waits_until());
+            base::futex_wait(signal_, ticket, waits_until());
             continue;
         }
         const auto left = services_->flights.leave(key(), this, now < asks_until());
-        if (left != Flights::Left::not_at_all) {
+        if (left != SingleFlight::Left::not_at_all) {
             operation_->metrics.waiting.sub();
             close_wait(ticket);
             end_with(joiner_out_of_time(left));
             return false;
         }
         // Past that, its leader is about to tell.
-        futex_wait(signal_, ticket, std::max(asks_until(), now + std::chrono::milliseconds(10)));
+        base::futex_wait(signal_, ticket, std::max(asks_until(), now + std::chrono::milliseconds(10)));
     }
     operation_->metrics.waiting.sub();
     return heard();
@@ -114,7 +114,7 @@ void Call::leader_is_late(std::uint32_t ticket, bool caller_gone) {
     if (!options_.executor) return;
     const bool may_hear = !caller_gone && Clock::now() < asks_until();
     const auto left = services_->flights.leave(key(), this, may_hear);
-    if (left == Flights::Left::not_at_all) {
+    if (left == SingleFlight::Left::not_at_all) {
         if (may_hear) watch_leader(ticket);
         return;
     }
@@ -125,8 +125,8 @@ void Call::leader_is_late(std::uint32_t ticket, bool caller_gone) {
 }
 
 /// "In progress" is said by one that knows it. Else its leader has had no word from the store, or its word may be old.
-Answer Call::joiner_out_of_time(Flights::Left left) const {
-    return left == Flights::Left::while_running ? joiner_late() : joiner_knows_nothing();
+Answer Call::joiner_out_of_time(SingleFlight::Left left) const {
+    return left == SingleFlight::Left::while_running ? joiner_late() : joiner_knows_nothing();
 }
 
 Answer Call::joiner_knows_nothing() const {
@@ -150,7 +150,7 @@ void Call::told(std::shared_ptr<const Shared> shared) {
     const std::uint32_t ticket = signal_.load(std::memory_order_acquire);
     if (!options_.executor) {
         close_wait(ticket);
-        futex_wake(signal_);
+        base::futex_wake(signal_);
         return;
     }
     close_wait(ticket);
@@ -165,7 +165,7 @@ void Call::told(std::shared_ptr<const Shared> shared) {
     try {
         options_.executor->post([self = shared_from_this()] { self->begin_work(); });
     } catch (...) {
-        if (thread_is_ending()) throw;  // it ran here, and the handler ended this thread
+        if (base::thread_is_ending()) throw;  // it ran here, and the handler ended this thread
         begin_work();
     }
 }
@@ -235,7 +235,7 @@ void Call::land(const Answer& answer, protocol::Verdict verdict) {
     try {
         shared = share(answer, verdict);
     } catch (const std::bad_alloc&) {
-        NEBIS_MARK("joiners begin themselves, for want of memory to tell them more");
+        NEBIS_COVER("joiners begin themselves, for want of memory to tell them more");
     }
     for (const auto& joiner : joiners) joiner.call->told(shared);
 }

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/coverage_point.hpp"
+#include "base/failpoint.hpp"
+#include "base/futex.hpp"
+#include "base/this_thread.hpp"
 #include "nebis/refusals.hpp"
 #include "nebis/split.hpp"
-#include "base/coverage_point.hpp"
-#include "runtime/call/call.hpp"
-#include "runtime/maintenance/scheduler.hpp"
-#include "runtime/call/completion_state.hpp"
-#include "base/futex.hpp"
-#include "public/inner_failures.hpp"
-#include "base/failpoint.hpp"
 #include "payload/redaction.hpp"
-#include "public/refusals.hpp"
 #include "payload/response_size.hpp"
 #include "payload/sealed_store.hpp"
-#include "base/this_thread.hpp"
+#include "public/inner_failures.hpp"
+#include "public/refusals.hpp"
+#include "runtime/attempt/stored_response.hpp"
+#include "runtime/call/call.hpp"
+#include "runtime/call/completion_state.hpp"
+#include "runtime/maintenance/scheduler.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -62,7 +63,7 @@ void Call::start_attempt(const Action& action) {
         lease_ = services_->renewer.add(end - operation_->rules.lease + operation_->rules.margin, operation_->terms,
                                         std::shared_ptr<ExecutionState>(shared_from_this(), &execution_),
                                         home_->store.get(), operation_->gate.get());
-        probe("after-begin");
+        base::failpoint("after-begin");
     }
     // With `claim: inside` it isn't known yet whether there is anything to run: the insert tells (see transact).
     if (!action.unprotected && !operation_->rules.claim_inside) mark_running();
@@ -108,7 +109,7 @@ protocol::Event Call::call_handler() {
     try {
         response = handler_->blocking()(*request_, execution);
     } catch (...) {
-        if (thread_is_ending()) {
+        if (base::thread_is_ending()) {
             thread_ends();
             throw;
         }
@@ -120,7 +121,7 @@ protocol::Event Call::call_handler() {
 /// C26: the handler ended its own thread (pthread_exit, a cancellation). The unwinding can't be stopped, but what is to
 /// be done after a handler is done on the way out: the record gets its end, the lock is left, whoever waits is told.
 void Call::thread_ends() {
-    NEBIS_MARK("a handler ended its thread");
+    NEBIS_COVER("a handler ended its thread");
     constexpr const char* what = "the handler ended its thread";
     // A body that doesn't return is never committed.
     const auto failure =
@@ -142,13 +143,13 @@ std::optional<protocol::Event> Call::run_later() {
     const std::uint32_t ticket = blocks ? open_wait() : 0;
     const auto end = [&] {
         while (signal_.load(std::memory_order_acquire) == ticket && !services_->inherited())
-            futex_wait(signal_, ticket, Clock::now() + std::chrono::hours(1));
+            base::futex_wait(signal_, ticket, Clock::now() + std::chrono::hours(1));
         return handler_ended(std::move(later_response_), std::move(later_failure_));
     };
     try {
         handler_->later()(*request_, execution(), Completion(state));
     } catch (...) {
-        if (thread_is_ending()) {
+        if (base::thread_is_ending()) {
             state.reset();  // its answer may come from another thread; if nobody is left to give one, that is the end
             if (blocks) drive(end());
             throw;
@@ -165,7 +166,7 @@ void Call::completed(std::optional<Response> response, std::exception_ptr failur
     later_response_ = std::move(response);
     later_failure_ = std::move(failure);
     close_wait(signal_.load(std::memory_order_acquire));
-    futex_wake(signal_);
+    base::futex_wake(signal_);
 }
 
 protocol::Event Call::handler_ended(std::optional<Response> response, std::exception_ptr failure) {
@@ -190,7 +191,7 @@ void Call::ending(std::exception_ptr failure, Event& event) {
     // A transaction is rolled back, whatever was thrown.
     const bool rolls_back = operation_->settings.mode == Mode::atomic || operation_->settings.mode == Mode::hooked;
     const RecordStatus open = rolls_back ? RecordStatus::fail : RecordStatus::unknown;
-    Ending ending = inner_failure_ ? Ending{open, {}} : classify(operation_->settings, failure);
+    Classification ending = inner_failure_ ? Classification{open, {}} : classify(operation_->settings, failure);
     thrown_ = failure;
     thrown_as_ = ending.status;
     failure_ = std::move(failure);
@@ -200,7 +201,7 @@ void Call::ending(std::exception_ptr failure, Event& event) {
 }
 
 void Call::count_handler(RecordStatus result) {
-    using observe::HandlerResult;
+    using telemetry::HandlerResult;
     const HandlerResult label = result == RecordStatus::success    ? HandlerResult::success
                                 : result == RecordStatus::rejected ? HandlerResult::rejected
                                 : result == RecordStatus::fail     ? HandlerResult::fail
@@ -213,9 +214,9 @@ void Call::count_handler(RecordStatus result) {
 /// where it lies, or only that it is done.
 void Call::note_size(InPlace in_place) {
     const config::OperationSettings& settings = operation_->settings;
-    too_large_ = response_.tombstone || !fits_setting(response_, settings.max_response_bytes) ||
-                 !fits_store(response_, home_->store->response_limit());
-    answer_bytes_ = too_large_ ? 0 : response_bytes(response_);
+    too_large_ = response_.tombstone || !payload::fits_setting(response_, settings.max_response_bytes) ||
+                 !payload::fits_store(response_, home_->store->response_limit());
+    answer_bytes_ = too_large_ ? 0 : payload::response_bytes(response_);
     if (!too_large_) return;
     tombstone_.status = response_.status;
     tombstone_.tombstone = true;
@@ -223,7 +224,7 @@ void Call::note_size(InPlace in_place) {
         tombstone_ = spilled();
     else if (in_place == InPlace::what_the_runner_wrote && execution_.spilled)
         tombstone_ = *execution_.spilled;
-    if (!lies_in_a_file(tombstone_)) operation_->metrics.tombstones.add();
+    if (!payload::is_spilled(tombstone_)) operation_->metrics.tombstones.add();
 }
 
 /// What stands for an answer that is too large: where it lies, or without the memory to write it that it is done.
@@ -241,13 +242,13 @@ std::string Call::redacted(const Request& request) const {
     try {
         std::string body = request.body;
         if (!settings.redact.empty() && !body.empty()) {
-            auto cleaned = redacted_json(body, operation_->redact, settings.max_request_bytes);
+            auto cleaned = payload::redacted_json(body, operation_->redact, settings.max_request_bytes);
             if (!cleaned) return {};
             body = *std::move(cleaned);
         }
         return settings.redactor.object ? settings.redactor.object->redact(body, request.content_type) : body;
     } catch (...) {
-        NEBIS_MARK("the redactor threw");
+        NEBIS_COVER("the redactor threw");
         return {};
     }
 }
@@ -261,8 +262,8 @@ std::optional<protocol::Event> Call::run_atomic(const Action& action) {
     return elsewhere(Event::Kind::atomic_ended, [this, action]() -> Next {
         AtomicReport report = transact(action);
         if (report.error && report.error->code() == shard_moved && !handler_ran_)
-            if (const Place* const now = operation_->shards.moved(execution_.trace_id, *home_)) {
-                NEBIS_MARK("followed a key to the shard it moved to, with its transaction");
+            if (const Shard* const now = operation_->shards.moved(execution_.trace_id, *home_)) {
+                NEBIS_COVER("followed a key to the shard it moved to, with its transaction");
                 home_ = now;
                 report = transact(action);
             }
@@ -288,7 +289,7 @@ std::optional<protocol::Event> Call::run_atomic(const Action& action) {
 std::optional<Error> Call::seal_request(BeginRequest& begin, std::string& body) const {
     if (begin.request_snapshot.empty()) return std::nullopt;
     if (!services_->sealing->on()) {
-        begin.request_snapshot = kept_unsealed(begin.request_snapshot);
+        begin.request_snapshot = payload::kept_unsealed(begin.request_snapshot);
         return std::nullopt;
     }
     auto sealed = services_->sealing->seal_request(begin.request_snapshot, begin.trace_id, begin.request_hash);
@@ -316,7 +317,7 @@ void Call::committed(AtomicReport& report) {
     try {
         add_refusal_type(response_, execution_.refusal_type);
     } catch (const std::bad_alloc&) {
-        NEBIS_MARK("a refusal was answered without its type");
+        NEBIS_COVER("a refusal was answered without its type");
     }
 }
 
@@ -339,15 +340,15 @@ AtomicReport Call::transact(const Action& action) {
     claim.trace_id = execution_.trace_id;
     claim.retention_millis = settings.retention.count();
     execution_.store_limit = home_->store->response_limit();
-    claim.max_response_bytes = std::min(settings.max_response_bytes, largest_body(execution_.store_limit));
+    claim.max_response_bytes = std::min(settings.max_response_bytes, payload::largest_body(execution_.store_limit));
     claim.lock_wait = operation_->rules.wait_for_answer ? std::max(settings.budget, settings.wait) : settings.budget;
-    claim.store = &without_seals(*home_->store->store());
+    claim.store = &payload::without_seals(*home_->store->store());
     execution_.keeps_no_answer = settings.max_response_bytes == 0;
     handler_started_ = Clock::now();
     Execution execution = this->execution();
     // A transaction has no lease to renew once it holds its row; what bounds it is the lease's greatest length.
     const Deadline deadline = Clock::now() + settings.lease_max;
-    if (claim.inside) probe("before-begin");
+    if (claim.inside) base::failpoint("before-begin");
     try {
         AtomicReport report = handler_->runner()->run(
             claim, execution,
@@ -355,7 +356,7 @@ AtomicReport Call::transact(const Action& action) {
                 end_turn();
                 handler_ran_ = true;
                 if (claim.inside) {
-                    probe("after-begin");
+                    base::failpoint("after-begin");
                     mark_running();
                 }
                 // However the body ends, its transaction is about to.
@@ -368,14 +369,14 @@ AtomicReport Call::transact(const Action& action) {
                     Call& call;
                 } end{*this};
                 Response response = run_body(transaction, execution);
-                probe("before-finish");
+                base::failpoint("before-finish");
                 return response;
             },
             deadline);
-        probe("transaction-over");
+        base::failpoint("transaction-over");
         return report;
     } catch (...) {
-        if (thread_is_ending()) {
+        if (base::thread_is_ending()) {
             thread_ends();
             throw;
         }
@@ -392,17 +393,17 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
     if (report.error) error_ = std::move(report.error);
     switch (report.kind) {
         case AtomicReport::Kind::committed:
-            probe("after-finish");
+            base::failpoint("after-finish");
             event.result = report.status;
             event.version = execution_.version.load(std::memory_order_acquire);
             committed(report);
             recorded_ = report.status;
             note_size(InPlace::what_the_runner_wrote);
-            operation_->metrics.stored_bytes[observe::Part::response].add(answer_bytes_);
+            operation_->metrics.stored_bytes[telemetry::Part::response].add(answer_bytes_);
             if (operation_->rules.claim_inside) {
                 home_->store->begin_worked();
                 operation_->metrics.inserts.add();
-                operation_->metrics.stored_bytes[observe::Part::request].add(snapshot_.size());
+                operation_->metrics.stored_bytes[telemetry::Part::request].add(snapshot_.size());
                 key_is(execution_.attempt.load(std::memory_order_relaxed) == 1);
             }
             count_handler(report.status);
@@ -440,7 +441,7 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
             break;
         case AtomicReport::Kind::fenced_off: break;
         case AtomicReport::Kind::ambiguous:
-            ambiguous_ = observe::Resolved::unresolved;
+            ambiguous_ = telemetry::Resolved::unresolved;
             store_failed_ = true;
             break;
     }
@@ -525,7 +526,7 @@ std::optional<protocol::Event> Call::ask(const Action& action) {
             event.resolution = resolution.kind;
             note_size(InPlace::a_file);
         } catch (...) {
-            NEBIS_MARK("the resolver threw");
+            NEBIS_COVER("the resolver threw");
         }
         event.now = millis_of(now_ = Clock::now());
         return event;

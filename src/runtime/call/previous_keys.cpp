@@ -8,9 +8,9 @@
 //   it answers "try again later" and does not run the request.
 //
 // One insert decides between the two, so there is no race with an older instance.
+#include "base/owner_id.hpp"
 #include "nebis/split.hpp"
 #include "runtime/call/call.hpp"
-#include "base/owner_id.hpp"
 
 #include <thread>
 #include <utility>
@@ -61,11 +61,11 @@ private:
 
     Step send() {
         const OperationState& operation = *call_->operation_;
-        StoreLine& store = *place_->store;
+        StoreClient& store = *place_->store;
         BeginRequest mark;
         mark.trace_id = keys_[next_].trace_id;
         mark.operation = *operation.name;
-        mark.owner = fresh_owner();
+        mark.owner = base::new_owner_id();
         mark.request_hash = identify::reserved_key_hash;
         mark.status = RecordStatus::marked;
         mark.lease_millis = operation.settings.lease.count();
@@ -108,7 +108,7 @@ private:
     Step adopt(const RequestHash& hash) {
         call_->execution_.key = keys_[next_].key;
         call_->execution_.trace_id = keys_[next_].trace_id;
-        call_->trace_hash_ = TraceKey(call_->execution_.trace_id).hash;
+        call_->trace_hash_ = base::HashedKey(call_->execution_.trace_id).hash;
         call_->home_ = place_;
         call_->hash_ = hash;
         return Step::proceed;
@@ -116,7 +116,7 @@ private:
 
     Step failed(Error error) {
         if (error.code() == shard_moved)
-            if (const Place* const moved = call_->operation_->shards.moved(keys_[next_].trace_id, *place_)) {
+            if (const Shard* const moved = call_->operation_->shards.moved(keys_[next_].trace_id, *place_)) {
                 place_ = moved;
                 return Step::send;
             }
@@ -136,7 +136,7 @@ private:
     const std::shared_ptr<Call> call_;
     const std::vector<identify::Identity> keys_;
     std::size_t next_ = 0;
-    const Place* place_;
+    const Shard* place_;
     const Deadline deadline_;
     std::optional<Error> error_;
 };

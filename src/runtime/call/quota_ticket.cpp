@@ -17,12 +17,13 @@ protocol::Event Call::first_event() {
     Event first = event(Event::Kind::start, false);
     first.waited = std::chrono::duration_cast<std::chrono::milliseconds>(now_ - started_).count();
     first.over_quota = !take_new_key();
-    SeenKeys& seen = services_->seen_keys;
+    KeyFilter& seen = services_->seen_keys;
     // A gate in this very process answers as fast as the filter.
     if (first.over_quota || !seen.on() || !operation_->rules.gate_is_optional() || operation_->gate->direct())
         return first;
     first.unseen = !seen.meet(key());
-    operation_->metrics.filter[first.unseen ? observe::FilterDecision::skipped : observe::FilterDecision::asked].add();
+    operation_->metrics.filter[first.unseen ? telemetry::FilterDecision::skipped : telemetry::FilterDecision::asked]
+        .add();
     return first;
 }
 
@@ -44,14 +45,14 @@ void Call::key_is(bool made) {
         if (!made) {
             services_->quota.give_back(*caller_, terms);
         } else if (!key_taken_) {
-            NEBIS_MARK("a key became new between the look and the begin");
+            NEBIS_COVER("a key became new between the look and the begin");
             services_->quota.count(*caller_, terms, now_);
         }
     } catch (const std::bad_alloc&) {  // one key more or less
     }
     if (made) {
         key_counted_ = true;
-        operation_->metrics.quota[observe::QuotaDecision::counted].add();
+        operation_->metrics.quota[telemetry::QuotaDecision::counted].add();
     }
     key_taken_ = false;
 }
@@ -59,7 +60,7 @@ void Call::key_is(bool made) {
 void Call::count_over_quota(protocol::Verdict verdict) {
     if (quota_wait_.count() == 0 || verdict == protocol::Verdict::unavailable) return;
     const bool refused = verdict == protocol::Verdict::over_quota;
-    operation_->metrics.quota[refused ? observe::QuotaDecision::refused : observe::QuotaDecision::known].add();
+    operation_->metrics.quota[refused ? telemetry::QuotaDecision::refused : telemetry::QuotaDecision::known].add();
 }
 
 }  // namespace nebis::runtime

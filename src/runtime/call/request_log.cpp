@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log lines about single requests: handler exceptions, unknown outcomes, store errors, unscoped credentials.
-#include "base/digest.hpp"
 #include "base/coverage_point.hpp"
+#include "base/digest.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/call/credential_headers.hpp"
 
@@ -33,7 +33,7 @@ void hide(std::string& text, std::string_view secret, std::string_view placehold
 /// cut short. Reads the body once.
 void hide_body_parts(std::string& text, std::string_view body) {
     constexpr std::size_t run = 12;
-    if (text.size() > observe::longest_line) text.resize(observe::longest_line);
+    if (text.size() > telemetry::longest_line) text.resize(telemetry::longest_line);
     const std::string_view whole = text;
     std::unordered_map<std::string_view, bool> in_body;
     for (std::size_t at = 0; at + run <= whole.size(); ++at) in_body.emplace(whole.substr(at, run), false);
@@ -54,11 +54,11 @@ void hide_body_parts(std::string& text, std::string_view body) {
 
 }  // namespace
 
-void Call::warn_of_credentials(Services& services, OperationState& operation, const Request& request) {
+void Call::warn_of_credentials(EngineContext& services, OperationState& operation, const Request& request) {
     const auto header = std::ranges::find_if(request.headers, holds_credentials);
     if (header == request.headers.end() || !operation.watches_credentials.exchange(false)) return;
     services.watch->log->write(
-        {.level = observe::Level::warn,
+        {.level = telemetry::Level::warn,
          .message = "a request has credentials but no principal, so callers who use the same key share one answer",
          .operation = *operation.name,
          .detail = "the request has the header " + header->name,
@@ -66,9 +66,9 @@ void Call::warn_of_credentials(Services& services, OperationState& operation, co
                  "`scope-header: Authorization`; set `scope: public` if callers are meant to share keys"});
 }
 
-void Call::warn_of_noise(Services& services, const OperationState& operation, const std::string& pointer) {
+void Call::warn_of_noise(EngineContext& services, const OperationState& operation, const std::string& pointer) {
     services.watch->log->write(
-        {.level = observe::Level::warn,
+        {.level = telemetry::Level::warn,
          .message = "two requests differ only in a field that looks like noise, so they count as different",
          .operation = *operation.name,
          .detail = "the field is " + pointer,
@@ -76,8 +76,8 @@ void Call::warn_of_noise(Services& services, const OperationState& operation, co
 }
 
 /// Adds what leads to the record and to the request.
-void Call::log_request(observe::Event event, std::string_view request_id) const {
-    const std::string key_hash = keyed_ ? observe::key_hash(execution_.trace_id) : "";
+void Call::log_request(telemetry::Event event, std::string_view request_id) const {
+    const std::string key_hash = keyed_ ? telemetry::key_hash(execution_.trace_id) : "";
     event.operation = *operation_->name;
     event.key_hash = key_hash;
     event.store = home_->store->data_source();
@@ -90,10 +90,10 @@ void Call::log_request(observe::Event event, std::string_view request_id) const 
 
 void Call::log_exception(const std::exception_ptr& failure, std::string_view request_id) const {
     const bool unknown = thrown_as_ == RecordStatus::unknown;
-    observe::Event event{.level = unknown ? observe::Level::error : observe::Level::warn,
-                         .message = "the handler threw an exception",
-                         .outcome = to_string(thrown_as_)};
-    if (thrown_as_ == RecordStatus::rejected) event.level = observe::Level::info;
+    telemetry::Event event{.level = unknown ? telemetry::Level::error : telemetry::Level::warn,
+                           .message = "the handler threw an exception",
+                           .outcome = to_string(thrown_as_)};
+    if (thrown_as_ == RecordStatus::rejected) event.level = telemetry::Level::info;
     if (!(unknown ? operation_->unknown_exception_lines : operation_->exception_lines).admit(event)) return;
     Thrown thrown = describe(failure);
     event.error_kind = thrown.type;
@@ -114,7 +114,7 @@ void Call::log_exception(const std::exception_ptr& failure, std::string_view req
     log_request(event, request_id);
 }
 
-void Call::log_error(observe::LogLimit& limit, observe::Event event, const Error* error,
+void Call::log_error(telemetry::LogLimit& limit, telemetry::Event event, const Error* error,
                      std::string_view request_id) const {
     if (!limit.admit(event)) return;
     const std::string detail = error ? error->text() : std::string();
@@ -130,10 +130,10 @@ void Call::report(Answer& answer) const noexcept {
     if (!failure && !unknown && !unavailable && !store_failed_) return;
     try {
         // A request without a key has no derived id, and its client must get the one that is logged.
-        if (answer.request_id.empty()) answer.request_id = identify::to_hex(execution_.owner.bytes);
+        if (answer.request_id.empty()) answer.request_id = base::to_hex(execution_.owner.bytes);
         if (failure) log_exception(failure, answer.request_id);
         const Error* const error = answer.error && unavailable ? &*answer.error : error_ ? &*error_ : nullptr;
-        observe::Event event{.level = observe::Level::warn, .outcome = to_string(answer.outcome)};
+        telemetry::Event event{.level = telemetry::Level::warn, .outcome = to_string(answer.outcome)};
         if (answer.fencing_token != 0) event.version = answer.fencing_token;
         if (unknown) {
             event.message = answer.outcome == Outcome::fenced_off
@@ -141,7 +141,7 @@ void Call::report(Answer& answer) const noexcept {
                                 : "the outcome of a request is unknown";
             log_error(operation_->unknown_lines, event, error, answer.request_id);
         } else if (unavailable) {
-            event.level = observe::Level::error;
+            event.level = telemetry::Level::error;
             event.message = error && error->kind() == ErrorKind::corrupt
                                 ? "a record is damaged; the request was refused"
                                 : "a request could not be served";
@@ -153,7 +153,7 @@ void Call::report(Answer& answer) const noexcept {
             log_error(operation_->store_lines, event, error, answer.request_id);
         }
     } catch (const std::bad_alloc&) {
-        NEBIS_MARK("no memory for a log line");
+        NEBIS_COVER("no memory for a log line");
     }
 }
 

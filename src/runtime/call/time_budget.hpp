@@ -16,8 +16,8 @@ public:
     explicit Budget(Millis whole) noexcept : whole_(whole) {}
 
     void start(Millis now) noexcept { end_ = now + whole_; }
-    void time_out(Millis now) noexcept { out_since_ = now; }
-    void time_in(Millis now) noexcept {
+    void pause(Millis now) noexcept { out_since_ = now; }
+    void resume(Millis now) noexcept {
         if (out_since_ == in) return;
         end_ += std::max<Millis>(0, now - out_since_);
         out_since_ = in;

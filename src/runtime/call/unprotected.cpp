@@ -17,9 +17,9 @@ protocol::Action Call::unprotected(const Event& event) {
                 try {
                     would_ = operation_->observed.begin(execution_.trace_id, hash_, Clock::now());
                 } catch (const std::bad_alloc&) {  // who only looks on harms nobody
-                    would_ = observe::Would::run;
+                    would_ = telemetry::Would::run;
                 }
-                if (would_ == observe::Would::run) {
+                if (would_ == telemetry::Would::run) {
                     // Another instance may enforce already: its record says more than our memory.
                     action.kind = Action::Kind::find;
                     action.until = event.now + operation_->settings.budget.count();
@@ -36,7 +36,7 @@ protocol::Action Call::unprotected(const Event& event) {
             action.kind = Action::Kind::run;
             return action;
         case Event::Kind::handled:
-            if (observed && would_ == observe::Would::run)
+            if (observed && would_ == telemetry::Would::run)
                 operation_->observed.finish(
                     execution_.trace_id, operation_->settings.mode == Mode::mark ? RecordStatus::marked : event.result,
                     Clock::now() + operation_->settings.retention);
@@ -49,8 +49,8 @@ protocol::Action Call::unprotected(const Event& event) {
     }
 }
 
-observe::Would Call::would_be(const protocol::RowView& row) const {
-    using observe::Would;
+telemetry::Would Call::would_be(const protocol::RowView& row) const {
+    using telemetry::Would;
     if (!row.exists || row.expired || row.status == RecordStatus::fail) return Would::run;
     if (!row.fits) return Would::refuse_mismatch;
     switch (row.status) {

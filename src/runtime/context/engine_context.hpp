@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/fork.hpp"
+#include "base/timer_queue.hpp"
 #include "config/settings.hpp"
 #include "nebis/engine.hpp"
+#include "payload/sealer.hpp"
 #include "payload/spill_files.hpp"
 #include "runtime/admission/caller_quota.hpp"
-#include "runtime/duplicates/single_flight.hpp"
-#include "base/fork.hpp"
+#include "runtime/admission/key_filter.hpp"
+#include "runtime/attempt/lease_renewer.hpp"
 #include "runtime/backend/client_metrics.hpp"
 #include "runtime/duplicates/local_cache.hpp"
-#include "runtime/attempt/lease_renewer.hpp"
-#include "payload/sealer.hpp"
-#include "runtime/admission/key_filter.hpp"
-#include "base/timer_queue.hpp"
+#include "runtime/duplicates/single_flight.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -23,15 +23,16 @@
 namespace nebis::runtime {
 
 /// What all calls of one engine share. Outlives the engine's last handle for as long as a call is still on its way.
-struct Services {
-    Services(config::Settings with, std::shared_ptr<Watch> tell, std::string name, std::shared_ptr<const Sealing> seals)
+struct EngineContext {
+    EngineContext(config::Settings with, std::shared_ptr<Telemetry> tell, std::string name,
+                  std::shared_ptr<const payload::Sealer> seals)
         : settings(std::move(with)),
           watch(std::move(tell)),
           instance(std::move(name)),
           sealing(std::move(seals)),
           answer_files(settings.spill.folder, settings.spill.files_max, sealing,
                        [to = watch](const Error& error) {
-                           to->log->write({.level = observe::Level::warn,
+                           to->log->write({.level = telemetry::Level::warn,
                                            .message = "a large answer is kept as a tombstone",
                                            .error_kind = to_string(error.kind()),
                                            .detail = error.text(),
@@ -44,20 +45,20 @@ struct Services {
           renewer(watch->metrics.instance()) {}
 
     /// This process is a child of the one that opened the engine: see fork.hpp.
-    bool inherited() const noexcept { return generation != process_generation(); }
+    bool inherited() const noexcept { return generation != base::process_generation(); }
 
-    const unsigned generation = process_generation();
+    const unsigned generation = base::process_generation();
     const config::Settings settings;
-    const std::shared_ptr<Watch> watch;
+    const std::shared_ptr<Telemetry> watch;
     const std::string instance;
-    const std::shared_ptr<const Sealing> sealing;
-    AnswerFiles answer_files;
-    Timers timers;
+    const std::shared_ptr<const payload::Sealer> sealing;
+    payload::SpillFiles answer_files;
+    base::TimerQueue timers;
     LocalCache cache;
-    Flights flights;
-    SeenKeys seen_keys;
+    SingleFlight flights;
+    KeyFilter seen_keys;
     CallerQuota quota;
-    Renewer renewer;
+    LeaseRenewer renewer;
 
     // ---- who is inside, for bounds and for drain
     std::atomic<bool> closed{false};
@@ -73,7 +74,7 @@ struct Services {
     /// A thread of ours in somebody else's code, for which a drain waits as for a call.
     class Visit {
     public:
-        explicit Visit(Services& services) noexcept : services_(services) {
+        explicit Visit(EngineContext& services) noexcept : services_(services) {
             services_.calls.fetch_add(1, std::memory_order_acq_rel);
         }
         ~Visit() { services_.call_ended(); }
@@ -81,7 +82,7 @@ struct Services {
         Visit& operator=(const Visit&) = delete;
 
     private:
-        Services& services_;
+        EngineContext& services_;
     };
     std::mutex drain_mutex;
     std::condition_variable drained;

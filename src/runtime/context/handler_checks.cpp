@@ -21,14 +21,14 @@ config::Location place_of(const config::Settings& all, const std::string& operat
 }
 
 Error fault(config::Location at, std::string what, std::string hint) {
-    const config::Fault one{std::move(at), std::move(what), std::move(hint)};
+    const config::Diagnostic one{std::move(at), std::move(what), std::move(hint)};
     return config::to_error({&one, 1});
 }
 
 }  // namespace
 
 std::optional<Error> check_runner(const config::Settings& all, const config::OperationSettings& operation,
-                                  const std::vector<Place>& places, const TransactionRunner* runner) {
+                                  const std::vector<Shard>& places, const TransactionRunner* runner) {
     const bool atomic = operation.mode == Mode::atomic;
     if (atomic != (runner != nullptr)) {
         return fault(
@@ -38,7 +38,9 @@ std::optional<Error> check_runner(const config::Settings& all, const config::Ope
                          "' is bound to a database, but the operation isn't atomic",
             atomic ? "wrap it with nebis::sqlite::atomic(db, body)" : "set mode: atomic, or name no mode");
     }
-    const auto elsewhere = [&](const Place& place) { return !runner->serves(without_seals(*place.store->store())); };
+    const auto elsewhere = [&](const Shard& place) {
+        return !runner->serves(payload::without_seals(*place.store->store()));
+    };
     if (atomic && std::ranges::any_of(places, elsewhere))
         return fault(
             place_of(all, operation.operation, "datasource-name", false),

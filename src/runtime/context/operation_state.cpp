@@ -37,8 +37,8 @@ protocol::Rules rules_of(const config::OperationSettings& settings, bool gate) {
     return rules;
 }
 
-protocol::LeaseBook::Terms terms_of(const config::OperationSettings& settings) {
-    protocol::LeaseBook::Terms terms;
+protocol::LeaseSchedule::Terms terms_of(const config::OperationSettings& settings) {
+    protocol::LeaseSchedule::Terms terms;
     terms.lease = settings.lease.count();
     terms.interval = settings.renew_interval.count();
     terms.max = std::max(settings.lease_max, settings.lease).count();
@@ -59,8 +59,8 @@ std::string header_of(const KeyRule& key) {
 }  // namespace
 
 OperationState::OperationState(config::OperationSettings with, identify::Identifier who, identify::NoiseFilter hides,
-                               std::vector<Place> places, const std::vector<bool>& split,
-                               std::shared_ptr<GateLine> through, observe::OperationMetrics& counted)
+                               std::vector<Shard> places, const std::vector<bool>& split,
+                               std::shared_ptr<GateClient> through, telemetry::OperationMetrics& counted)
     : settings(std::move(with)),
       name(std::make_shared<const std::string>(settings.operation)),
       identifier(std::move(who)),

@@ -5,13 +5,13 @@
 #include "identify/identify.hpp"
 #include "identify/noise.hpp"
 #include "nebis/policy.hpp"
-#include "telemetry/log_limit.hpp"
-#include "telemetry/metrics.hpp"
 #include "protocol/lease_schedule.hpp"
 #include "protocol/request_machine.hpp"
-#include "runtime/backend/gate_client.hpp"
 #include "runtime/admission/dry_run_table.hpp"
+#include "runtime/backend/gate_client.hpp"
 #include "runtime/context/shard_map.hpp"
+#include "telemetry/log_limit.hpp"
+#include "telemetry/metrics.hpp"
 
 #include <atomic>
 #include <memory>
@@ -25,27 +25,27 @@ namespace nebis::runtime {
 class OperationState {
 public:
     OperationState(config::OperationSettings with, identify::Identifier who, identify::NoiseFilter hides,
-                   std::vector<Place> places, const std::vector<bool>& split, std::shared_ptr<GateLine> through,
-                   observe::OperationMetrics& counted);
+                   std::vector<Shard> places, const std::vector<bool>& split, std::shared_ptr<GateClient> through,
+                   telemetry::OperationMetrics& counted);
 
     const config::OperationSettings settings;
     const std::shared_ptr<const std::string> name;
     const identify::Identifier identifier;
     const identify::NoiseFilter redact;
-    Shards shards;
-    const std::shared_ptr<GateLine> gate;  ///< null: none
+    ShardMap shards;
+    const std::shared_ptr<GateClient> gate;  ///< null: none
     const protocol::Rules rules;
-    const protocol::LeaseBook::Terms terms;
+    const protocol::LeaseSchedule::Terms terms;
     const std::string key_header;
     std::vector<std::string> warnings;  ///< complete once the operation is registered
-    observe::OperationMetrics& metrics;
-    ObserveBook observed;  ///< S50
+    telemetry::OperationMetrics& metrics;
+    DryRunTable observed;  ///< S50
     Policy policy;         ///< as it was first registered
 
     identify::NoiseWatch noise_watch;
     std::atomic<bool> watches_credentials;  ///< until the warning about credentials without a principal is written
     /// One limit for each kind of log line, so that a flood of one kind does not hide the others.
-    observe::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines;
+    telemetry::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines;
 };
 
 }  // namespace nebis::runtime

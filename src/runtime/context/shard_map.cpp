@@ -11,7 +11,7 @@ namespace nebis {
 std::string to_string(const Share& share) { return std::to_string(share.number) + " of " + std::to_string(share.of); }
 
 std::uint32_t shard_hash(std::string_view trace_id) {
-    const identify::Digest digest = identify::sha256(trace_id);
+    const base::Digest digest = base::sha256(trace_id);
     return std::uint32_t{digest[0]} << 24 | std::uint32_t{digest[1]} << 16 | std::uint32_t{digest[2]} << 8 | digest[3];
 }
 
@@ -23,19 +23,19 @@ std::string shard_note(const std::vector<config::TableName>& tables, std::size_t
     constexpr std::size_t telling = 8;
     std::string list;
     for (std::size_t i = 0; i < of; ++i) {
-        identify::append_framed(list, tables[i].data_source);
-        identify::append_framed(list, tables[i].table);
+        base::append_framed(list, tables[i].data_source);
+        base::append_framed(list, tables[i].table);
     }
-    return note + " in " + identify::to_hex(identify::sha256(list)).substr(0, telling);
+    return note + " in " + base::to_hex(base::sha256(list)).substr(0, telling);
 }
 
-Shards::Shards(std::vector<Place> places, const std::vector<bool>& split) : places_(std::move(places)) {
+ShardMap::ShardMap(std::vector<Shard> places, const std::vector<bool>& split) : places_(std::move(places)) {
     if (split.empty()) return;
     split_ = std::make_unique<std::atomic<bool>[]>(split.size());
     for (std::size_t i = 0; i < split.size(); ++i) split_[i] = split[i];
 }
 
-const Place& Shards::of(std::string_view trace_id) const {
+const Shard& ShardMap::of(std::string_view trace_id) const {
     if (places_.size() == 1) return places_.front();
     const std::size_t number = shard_hash(trace_id) % places_.size();
     const std::size_t half = places_.size() / 2;
@@ -43,7 +43,7 @@ const Place& Shards::of(std::string_view trace_id) const {
     return places_[number - half];
 }
 
-const Place* Shards::moved(std::string_view trace_id, const Place& from) {
+const Shard* ShardMap::moved(std::string_view trace_id, const Shard& from) {
     if (!split_) return nullptr;
     const std::size_t number = shard_hash(trace_id) % places_.size();
     const std::size_t half = places_.size() / 2;

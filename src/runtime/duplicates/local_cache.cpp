@@ -8,7 +8,7 @@
 namespace nebis::runtime {
 
 std::size_t LocalCache::bytes_of(const CachedResult& result) noexcept {
-    constexpr std::size_t tables = sizeof(Kept) + sizeof(TraceKey) + sizeof(Age) + 32;
+    constexpr std::size_t tables = sizeof(Kept) + sizeof(base::HashedKey) + sizeof(Age) + 32;
     std::size_t bytes = sizeof(CachedResult) + tables + result.trace_id.size() + result.response.body.size();
     for (const Header& header : result.response.headers)
         bytes += sizeof(Header) + header.name.size() + header.value.size();
@@ -24,13 +24,13 @@ void LocalCache::Shard::forget_oldest() {
     const Age oldest = std::move(oldest_first.front());
     oldest_first.pop_front();
     bytes -= oldest.bytes;
-    const auto at = table.find(TraceKey(oldest.result->trace_id, oldest.hash));
+    const auto at = table.find(base::HashedKey(oldest.result->trace_id, oldest.hash));
     if (at != table.end() && at->second.number == oldest.number) erase(at);
 }
 
-LocalCache::Found LocalCache::find(const TraceKey& key, Clock::time_point now) {
+LocalCache::Found LocalCache::find(const base::HashedKey& key, Clock::time_point now) {
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     const auto at = shard.table.find(key);
     if (at == shard.table.end()) return {};
     if (at->second.expires > now) return {at->second.result, at->second.verbatim};
@@ -38,9 +38,9 @@ LocalCache::Found LocalCache::find(const TraceKey& key, Clock::time_point now) {
     return {};
 }
 
-void LocalCache::learn(const TraceKey& key, const Entry& result, const identify::Digest& verbatim) {
+void LocalCache::learn(const base::HashedKey& key, const Entry& result, const base::Digest& verbatim) {
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     const auto at = shard.table.find(key);
     if (at != shard.table.end() && at->second.result == result) at->second.verbatim = verbatim;
 }
@@ -48,9 +48,9 @@ void LocalCache::learn(const TraceKey& key, const Entry& result, const identify:
 void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration life) {
     const std::size_t bytes = bytes_of(*result);
     if (bytes > max_bytes_per_shard_) return;
-    const TraceKey key(result->trace_id, hash);
+    const base::HashedKey key(result->trace_id, hash);
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     if (const auto at = shard.table.find(key); at != shard.table.end()) {
         if (at->second.result->version > result->version) return;
         shard.erase(at);
@@ -64,9 +64,9 @@ void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Cloc
     shard.bytes += bytes;
 }
 
-void LocalCache::drop(const TraceKey& key) {
+void LocalCache::drop(const base::HashedKey& key) {
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     if (const auto at = shard.table.find(key); at != shard.table.end()) shard.erase(at);
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/digest.hpp"
-#include "nebis/gate.hpp"
 #include "base/hashed_key.hpp"
+#include "nebis/gate.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -30,16 +30,16 @@ public:
     explicit LocalCache(std::size_t max_bytes) : max_bytes_per_shard_(max_bytes / shard_count) {}
 
     struct Found {
-        Entry result;                              ///< null: not there
-        std::optional<identify::Digest> verbatim;  ///< of a request whose hash is the result's, once one was learnt
+        Entry result;                          ///< null: not there
+        std::optional<base::Digest> verbatim;  ///< of a request whose hash is the result's, once one was learnt
     };
     /// Whether the hash fits is the caller's to look at.
-    Found find(const TraceKey& key, Clock::time_point now);
+    Found find(const base::HashedKey& key, Clock::time_point now);
     /// A request with this verbatim digest has the hash of `result`: its next repeat need not be hashed again.
-    void learn(const TraceKey& key, const Entry& result, const identify::Digest& verbatim);
+    void learn(const base::HashedKey& key, const Entry& result, const base::Digest& verbatim);
     /// An older version never replaces a newer one.
     void put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration life);
-    void drop(const TraceKey& key);
+    void drop(const base::HashedKey& key);
 
     static std::size_t bytes_of(const CachedResult& result) noexcept;
 
@@ -49,7 +49,7 @@ private:
         Entry result;
         Clock::time_point expires;
         std::uint64_t number = 0;
-        std::optional<identify::Digest> verbatim = {};
+        std::optional<base::Digest> verbatim = {};
     };
     struct Age {
         Entry result;  ///< keeps the key's text alive, and so its memory: what was erased counts until its turn comes
@@ -58,7 +58,7 @@ private:
         Clock::time_point expires;
         std::size_t bytes;
     };
-    using Table = boost::unordered_flat_map<TraceKey, Kept, TraceKeyHash>;
+    using Table = boost::unordered_flat_map<base::HashedKey, Kept, base::HashedKeyHash>;
     struct alignas(64) Shard {
         std::mutex mutex;
         Table table;  ///< keys live in the results
@@ -69,7 +69,7 @@ private:
         void erase(Table::iterator at);
         void forget_oldest();
     };
-    Shard& shard_of(const TraceKey& key) noexcept { return shards_[key.shard(shard_count)]; }
+    Shard& shard_of(const base::HashedKey& key) noexcept { return shards_[key.shard(shard_count)]; }
 
     const std::size_t max_bytes_per_shard_;
     std::array<Shard, shard_count> shards_;

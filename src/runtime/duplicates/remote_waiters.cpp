@@ -50,7 +50,7 @@ bool still_waits(const FindOutcome& found, std::uint64_t version) {
 
 }  // namespace
 
-ChangeWatch::Ticket ChangeWatch::add(std::string_view trace_id, std::uint64_t version, Wake wake) {
+RemoteWaiters::Ticket RemoteWaiters::add(std::string_view trace_id, std::uint64_t version, Wake wake) {
     const std::lock_guard lock(mutex_);
     Ticket ticket{std::string(trace_id), ++number_};
     if (!stopping_ && !thread_.joinable()) thread_ = std::thread([this] { loop(); });
@@ -59,7 +59,7 @@ ChangeWatch::Ticket ChangeWatch::add(std::string_view trace_id, std::uint64_t ve
     return ticket;
 }
 
-bool ChangeWatch::remove(const Ticket& ticket) {
+bool RemoteWaiters::remove(const Ticket& ticket) {
     Wake dropped;
     const std::lock_guard lock(mutex_);
     const auto [first, last] = waiters_.equal_range(ticket.trace_id);
@@ -72,8 +72,8 @@ bool ChangeWatch::remove(const Ticket& ticket) {
     return false;
 }
 
-void ChangeWatch::loop() {
-    own_thread = true;
+void RemoteWaiters::loop() {
+    base::is_engine_thread = true;
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         if (waiters_.empty()) {
@@ -98,7 +98,7 @@ void ChangeWatch::loop() {
 }
 
 /// True: the waiters' records are worth a look.
-bool ChangeWatch::wait_for_word(Deadline until) {
+bool RemoteWaiters::wait_for_word(Deadline until) {
     if (gate_ && !word_ && steady_clock::now() >= next_try_) {
         auto opened = gate_->watch(until);
         if (opened && *opened) {
@@ -117,7 +117,7 @@ bool ChangeWatch::wait_for_word(Deadline until) {
     return store_->store()->wait_for_change(until);
 }
 
-void ChangeWatch::look() {
+void RemoteWaiters::look() {
     auto finds = std::make_shared<Finds>();
     {
         const std::lock_guard lock(mutex_);
@@ -172,7 +172,7 @@ void ChangeWatch::look() {
     for (const Wake& wake : wakes) wake();
 }
 
-void ChangeWatch::stop() {
+void RemoteWaiters::stop() {
     std::thread thread;
     {
         const std::lock_guard lock(mutex_);

@@ -20,7 +20,7 @@ namespace nebis::runtime {
 /// somebody waits: it waits for a word of the gate or a change of the store, looks at the waiters' records in batches,
 /// and wakes those whose record is no longer the attempt they wait for. A hint: the waiters' own bounded poll stands
 /// behind it. **Threads**: safe.
-class ChangeWatch {
+class RemoteWaiters {
 public:
     using Wake = std::function<void()>;
     struct Ticket {
@@ -29,9 +29,9 @@ public:
     };
 
     /// `gate` may be null.
-    explicit ChangeWatch(std::shared_ptr<StoreLine> store, std::shared_ptr<Gate> gate = nullptr)
+    explicit RemoteWaiters(std::shared_ptr<StoreClient> store, std::shared_ptr<Gate> gate = nullptr)
         : store_(std::move(store)), gate_(std::move(gate)) {}
-    ~ChangeWatch() { stop(); }
+    ~RemoteWaiters() { stop(); }
 
     /// `wake` is called at most once, from the watching thread; it must not block.
     Ticket add(std::string_view trace_id, std::uint64_t version, Wake wake);
@@ -50,7 +50,7 @@ private:
     bool wait_for_word(Deadline until);
     void look();
 
-    const std::shared_ptr<StoreLine> store_;
+    const std::shared_ptr<StoreClient> store_;
     std::shared_ptr<Gate> gate_;       ///< of the thread: null once it said that it tells nobody
     std::unique_ptr<GateWatch> word_;  ///< of the thread
     Deadline next_try_{};              ///< of the thread: for a new `word_` after one failed

@@ -9,9 +9,9 @@
 
 namespace nebis::runtime {
 
-Flights::Entry Flights::enter(Call& call, const TraceKey& key, const RequestHash& hash, bool patient) {
+SingleFlight::Entry SingleFlight::enter(Call& call, const base::HashedKey& key, const RequestHash& hash, bool patient) {
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     const auto [place, inserted] = shard.flights.try_emplace(key);
     Flight& flight = place->second;
     if (inserted) {
@@ -29,10 +29,10 @@ Flights::Entry Flights::enter(Call& call, const TraceKey& key, const RequestHash
     return Entry::joined;
 }
 
-std::vector<std::shared_ptr<Call>> Flights::running(const TraceKey& key, const Call* leader) {
+std::vector<std::shared_ptr<Call>> SingleFlight::running(const base::HashedKey& key, const Call* leader) {
     std::vector<std::shared_ptr<Call>> impatient;
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     const auto place = shard.flights.find(key);
     if (place == shard.flights.end() || place->second.leader != leader) return impatient;
     impatient.reserve(place->second.joiners.size());
@@ -47,10 +47,10 @@ std::vector<std::shared_ptr<Call>> Flights::running(const TraceKey& key, const C
     return impatient;
 }
 
-std::vector<Flights::Joiner> Flights::landed(const TraceKey& key, const Call* leader) noexcept {
+std::vector<SingleFlight::Joiner> SingleFlight::landed(const base::HashedKey& key, const Call* leader) noexcept {
     std::vector<Joiner> all;
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     const auto place = shard.flights.find(key);
     if (place == shard.flights.end() || place->second.leader != leader) return all;
     all.swap(place->second.joiners);
@@ -59,10 +59,10 @@ std::vector<Flights::Joiner> Flights::landed(const TraceKey& key, const Call* le
     return all;
 }
 
-Flights::Left Flights::leave(const TraceKey& key, const Call* joiner, bool only_if_sure) {
+SingleFlight::Left SingleFlight::leave(const base::HashedKey& key, const Call* joiner, bool only_if_sure) {
     std::shared_ptr<Call> dropped;
     Shard& shard = shard_of(key);
-    const auto lock = brief_lock(shard.mutex);
+    const auto lock = base::lock_with_spin(shard.mutex);
     const auto place = shard.flights.find(key);
     if (place == shard.flights.end()) return Left::not_at_all;
     auto& joiners = place->second.joiners;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/store.hpp"
 #include "base/hashed_key.hpp"
+#include "nebis/store.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -21,9 +21,9 @@ class Call;
 /// Which keys are being worked on in this process. The first request of a key leads; equal ones (same trace id, same
 /// request hash) join it and cost no I/O. A request with another hash is none of its business: the store's word
 /// decides. **Threads**: safe.
-class Flights {
+class SingleFlight {
 public:
-    explicit Flights(std::size_t max_waiting) : max_waiting_(max_waiting) {}
+    explicit SingleFlight(std::size_t max_waiting) : max_waiting_(max_waiting) {}
 
     enum class Entry : std::uint8_t {
         leads,   ///< go on alone; `landed` must follow
@@ -34,7 +34,7 @@ public:
                  ///< whose end others may know by now
     };
     /// `patient`: it waits for the end of a running attempt; else only until it is known that one runs.
-    Entry enter(Call& call, const TraceKey& key, const RequestHash& hash, bool patient);
+    Entry enter(Call& call, const base::HashedKey& key, const RequestHash& hash, bool patient);
 
     struct Joiner {
         std::shared_ptr<Call> call;
@@ -42,16 +42,16 @@ public:
         bool saw_it_run;  ///< an attempt was running after it came
     };
     /// The leader's attempt runs from now on: returns those who joined but don't wait for it.
-    std::vector<std::shared_ptr<Call>> running(const TraceKey& key, const Call* leader);
+    std::vector<std::shared_ptr<Call>> running(const base::HashedKey& key, const Call* leader);
     /// The leader's outcome is known: nobody joins any more; returns all who did. Needs no memory.
-    std::vector<Joiner> landed(const TraceKey& key, const Call* leader) noexcept;
+    std::vector<Joiner> landed(const base::HashedKey& key, const Call* leader) noexcept;
     enum class Left : std::uint8_t {
         not_at_all,     ///< it isn't sure, or its leader has it in hand and is about to tell it
         while_running,  ///< it knows that much: an attempt was running after it came
         without_word,
     };
     /// A joiner goes; with `only_if_sure`, not without a word.
-    Left leave(const TraceKey& key, const Call* joiner, bool only_if_sure);
+    Left leave(const base::HashedKey& key, const Call* joiner, bool only_if_sure);
 
     std::size_t waiting() const noexcept { return waiting_.load(std::memory_order_relaxed); }
 
@@ -68,9 +68,9 @@ private:
     };
     struct alignas(64) Shard {
         std::mutex mutex;
-        boost::unordered_flat_map<TraceKey, Flight, TraceKeyHash> flights;  // keys live in the leaders
+        boost::unordered_flat_map<base::HashedKey, Flight, base::HashedKeyHash> flights;  // keys live in the leaders
     };
-    Shard& shard_of(const TraceKey& key) noexcept { return shards_[key.shard(shard_count)]; }
+    Shard& shard_of(const base::HashedKey& key) noexcept { return shards_[key.shard(shard_count)]; }
 
     const std::size_t max_waiting_;
     std::atomic<std::size_t> waiting_{0};

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/engine/core.hpp"
 
-#include "config/load.hpp"
-#include "config/input/value_spellings.hpp"
-#include "nebis/split.hpp"
-#include "runtime/engine/startup_advice.hpp"
-#include "runtime/engine/extension_lookup.hpp"
 #include "base/fork.hpp"
-#include "base/this_thread.hpp"
 #include "base/owner_id.hpp"
+#include "base/this_thread.hpp"
+#include "config/input/value_spellings.hpp"
+#include "config/load.hpp"
+#include "nebis/split.hpp"
 #include "payload/sealed_gate.hpp"
 #include "payload/sealed_store.hpp"
+#include "runtime/engine/extension_lookup.hpp"
+#include "runtime/engine/startup_advice.hpp"
 
 #include <unistd.h>
 
@@ -31,7 +31,7 @@ std::string own_instance_name(bool lasting) {
     if (lasting) return host;
     static constexpr char digits[] = "0123456789abcdef";
     std::string name = std::string(host) + "-" + std::to_string(getpid()) + "-";
-    const Owner chance = fresh_owner();
+    const Owner chance = base::new_owner_id();
     for (std::size_t i = 0; i < 4; ++i) {
         name.push_back(digits[chance.bytes[i] >> 4]);
         name.push_back(digits[chance.bytes[i] & 15]);
@@ -51,7 +51,7 @@ constexpr auto start_pause = milliseconds(50);
 /// What a start asks of a store, again and again until the store is there: it may still be coming up, or be busy with
 /// a whole fleet that starts. Any other answer stands.
 template <class Ask>
-auto once_there(const Watch& watch, const std::string& data_source, Deadline deadline, Ask ask) {
+auto once_there(const Telemetry& watch, const std::string& data_source, Deadline deadline, Ask ask) {
     for (bool told = false;; told = true) {
         auto answer = ask();
         if (answer) return answer;
@@ -59,7 +59,7 @@ auto once_there(const Watch& watch, const std::string& data_source, Deadline dea
             answer.error().kind() == ErrorKind::unavailable || answer.error().kind() == ErrorKind::overloaded;
         if (!may_come || std::chrono::steady_clock::now() + start_pause >= deadline) return answer;
         if (!told)
-            watch.log->write({.level = observe::Level::warn,
+            watch.log->write({.level = telemetry::Level::warn,
                               .message = "the start waits for a store",
                               .store = data_source,
                               .detail = answer.error().text()});
@@ -86,32 +86,32 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
     std::shared_ptr<Core> core(new Core);
     core->parts_ = std::move(parts);
 
-    auto ring = seal::KeyRing::make(config::seal_keys(settings.seal), settings.seal.current);
+    auto ring = payload::KeyRing::make(config::seal_keys(settings.seal), settings.seal.current);
     if (!ring) return std::move(ring).error();
-    auto sealing = std::make_shared<const Sealing>(*std::move(ring), settings.seal.required);
+    auto sealing = std::make_shared<const payload::Sealer>(*std::move(ring), settings.seal.required);
     const std::string instance =
         settings.instance.empty() ? own_instance_name(settings.scheduler.own_rows_only) : settings.instance;
-    auto watch = std::make_shared<Watch>(instance);
-    observe::LogOptions log;
+    auto watch = std::make_shared<Telemetry>(instance);
+    telemetry::LogOptions log;
     log.instance = instance;
     log.sink = core->parts_.log;
     log.dropped = &watch->metrics.instance().log_dropped;
-    watch->log = observe::make_log(std::move(log));
-    watch->messages = observe::Messages(settings.messages.language, settings.messages.overrides);
+    watch->log = telemetry::make_log(std::move(log));
+    watch->messages = telemetry::Messages(settings.messages.language, settings.messages.overrides);
 
     auto works = std::make_shared<Works>();
-    works->services = std::make_shared<Services>(std::move(settings), watch, instance, std::move(sealing));
+    works->services = std::make_shared<EngineContext>(std::move(settings), watch, instance, std::move(sealing));
     if (!works->services->seen_keys.ready())
         return Error(ErrorKind::misconfigured, "there is no memory for the filter of keys", {},
                      "make limits.flood-filter-keys smaller");
     std::weak_ptr<Works> weak = works;
-    works->caretaker = std::make_unique<Caretaker>(
+    works->caretaker = std::make_unique<Scheduler>(
         works->services,
         [weak](std::string_view name) -> std::shared_ptr<OperationState> {
             const auto alive = weak.lock();
             return alive ? alive->find(name) : nullptr;
         },
-        [weak](const StoreLine& store) {
+        [weak](const StoreClient& store) {
             const auto alive = weak.lock();
             return alive ? alive->longest_lease(store) : milliseconds(0);
         });
@@ -134,7 +134,7 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
         core->caretaker().run_in_background();
     }
     for (const std::string& warning : with.warnings)
-        watch->log->write({.level = observe::Level::warn, .message = "configuration", .detail = warning});
+        watch->log->write({.level = telemetry::Level::warn, .message = "configuration", .detail = warning});
     return core;
 }
 
@@ -153,31 +153,32 @@ Result<std::shared_ptr<Gate>> Core::make_gate(const std::string& name, const con
     return factory->second(settings);
 }
 
-Result<std::shared_ptr<GateLine>> Core::gate(const std::string& name) {
+Result<std::shared_ptr<GateClient>> Core::gate(const std::string& name) {
     if (const auto known = works_->gates.find(name); known != works_->gates.end()) return known->second;
     const config::Settings& with = services()->settings;
     const config::DataSource& service = name.empty() ? with.lock : with.locks.at(name);
     const bool by_hand = name.empty() && (parts_.gate || parts_.store);
     auto made = by_hand ? Result(parts_.gate) : make_gate(name, service);
     if (!made) return std::move(made).error();
-    std::shared_ptr<GateLine> line;
+    std::shared_ptr<GateClient> line;
     if (*made) {
-        GateLine::Options options;
+        GateClient::Options options;
         options.max_sessions = service.max_sessions;
         options.batch_max = with.limits.batch_max;
         options.queue_max = with.limits.queue_max;
         options.breaker_failures = with.breaker.failures;
         options.breaker_open = with.breaker.open;
         options.session_wait = service.session_wait;
-        line = GateLine::make(sealed(*std::move(made), services()->sealing), std::move(options), services()->timers,
-                              LineWatch(services()->watch, name.empty() ? "lock" : "lock:" + name));
+        line = GateClient::make(payload::sealed(*std::move(made), services()->sealing), std::move(options),
+                                services()->timers,
+                                ClientMetrics(services()->watch, name.empty() ? "lock" : "lock:" + name));
     }
     const std::lock_guard lock(works_->mutex);  // a scrape may be reading
     works_->gates.emplace(name, line);
     return line;
 }
 
-Result<Place> Core::place(const std::string& data_source, const std::string& table) {
+Result<Shard> Core::place(const std::string& data_source, const std::string& table) {
     const config::Settings& with = services()->settings;
     const bool by_hand = parts_.store && data_source == "primary";
     const std::pair<std::string, std::string> name(data_source, by_hand ? std::string() : table);
@@ -214,15 +215,15 @@ Result<Place> Core::place(const std::string& data_source, const std::string& tab
                                    .store = data_source,
                                    .detail = by_hand ? describe_data_source(store->name(), {}, {})
                                                      : describe_data_source(source.driver, table, source)});
-    Place place;
+    Shard place;
     if (auto warning = check_response_limit(*store, with.defaults.max_response_bytes))
         place.cautions.push_back("data source '" + data_source + "': " + *warning);
     for (std::string& caution : store->cautions())
         place.cautions.push_back("data source '" + data_source + "': " + std::move(caution));
     for (const std::string& caution : place.cautions)
-        services()->watch->log->write({.level = observe::Level::warn, .message = "configuration", .detail = caution});
+        services()->watch->log->write({.level = telemetry::Level::warn, .message = "configuration", .detail = caution});
 
-    StoreLine::Options options;
+    StoreClient::Options options;
     options.data_source = data_source;
     options.max_sessions = source.max_sessions;
     options.batch_max = with.limits.batch_max;
@@ -230,8 +231,8 @@ Result<Place> Core::place(const std::string& data_source, const std::string& tab
     options.breaker_failures = with.breaker.failures;
     options.breaker_open = with.breaker.open;
     options.session_wait = source.session_wait;
-    place.store = StoreLine::make(sealed(std::move(store), services()->sealing), std::move(options), services()->timers,
-                                  LineWatch(services()->watch, data_source));
+    place.store = StoreClient::make(payload::sealed(std::move(store), services()->sealing), std::move(options),
+                                    services()->timers, ClientMetrics(services()->watch, data_source));
     works_->caretaker->add(place.store);        // first: whoever finds this place takes its upkeep for granted
     const std::lock_guard lock(works_->mutex);  // `warnings` may be reading
     works_->places.emplace(name, place);
@@ -240,16 +241,16 @@ Result<Place> Core::place(const std::string& data_source, const std::string& tab
 
 // ---- operations
 
-Result<std::vector<Place>> Core::places(const config::OperationSettings& settings,
-                                        const std::shared_ptr<GateLine>& gate) {
-    std::vector<Place> all;
+Result<std::vector<Shard>> Core::places(const config::OperationSettings& settings,
+                                        const std::shared_ptr<GateClient>& gate) {
+    std::vector<Shard> all;
     for (const config::TableName& one : config::record_tables_of(settings)) {
         auto found = place(one.data_source, one.table);
         if (!found) return std::move(found).error();
-        const std::pair<const StoreLine*, const GateLine*> both(found->store.get(), gate.get());
+        const std::pair<const StoreClient*, const GateClient*> both(found->store.get(), gate.get());
         auto known = works_->changes.find(both);
         if (known == works_->changes.end()) {
-            auto changes = std::make_shared<ChangeWatch>(found->store, gate ? gate->gate() : nullptr);
+            auto changes = std::make_shared<RemoteWaiters>(found->store, gate ? gate->gate() : nullptr);
             known = works_->changes.emplace(both, std::move(changes)).first;
         }
         found->changes = known->second;
@@ -259,7 +260,7 @@ Result<std::vector<Place>> Core::places(const config::OperationSettings& setting
 }
 
 /// What a store remembers under a name, for the whole fleet.
-Result<std::string> Core::agree(StoreLine& store, std::string name, std::string digest, bool accept) const {
+Result<std::string> Core::agree(StoreClient& store, std::string name, std::string digest, bool accept) const {
     struct Kept {
         std::string name;
         std::string digest;
@@ -280,7 +281,7 @@ Result<std::string> Core::agree(StoreLine& store, std::string name, std::string 
 
 /// S42: an instance that looks for keys in another table than the fleet would run requests a second time.
 Result<std::vector<bool>> Core::guard_shards(const config::OperationSettings& settings,
-                                             const std::vector<Place>& places) const {
+                                             const std::vector<Shard>& places) const {
     const auto tables = config::record_tables_of(settings);
     const auto count = static_cast<std::uint32_t>(tables.size());
     std::vector<bool> split(count % 2 == 0 ? count / 2 : 0, true);
@@ -308,7 +309,7 @@ Result<std::vector<bool>> Core::guard_shards(const config::OperationSettings& se
 void Core::advise(const OperationState& operation) {
     const config::Settings& with = services()->settings;
     const auto warn = [&](const std::string& section, const std::string& warning) {
-        services()->watch->log->write({.level = observe::Level::warn,
+        services()->watch->log->write({.level = telemetry::Level::warn,
                                        .message = "configuration",
                                        .operation = *operation.name,
                                        .detail = warning});
@@ -325,12 +326,12 @@ void Core::advise(const OperationState& operation) {
                 warn({}, "operation '" + *operation.name + "': " + typo->what + " (" + typo->hint + ")");
     // The limit for all operations was checked when the data source was opened.
     if (operation.settings.max_response_bytes == with.defaults.max_response_bytes) return;
-    for (const Place& place : operation.shards.all())
+    for (const Shard& place : operation.shards.all())
         if (auto warning = check_response_limit(*place.store->store(), operation.settings.max_response_bytes))
             return warn({}, "operation '" + *operation.name + "': " + *warning);
 }
 
-Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const Callee* callee) {
+Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const HandlerInfo* callee) {
     auto settings = config::resolve(services()->settings, policy);
     if (!settings) return std::move(settings).error();
     if (auto found = find_extensions(services()->settings, *settings, parts_.drivers); !found)
@@ -368,12 +369,12 @@ Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const 
     state->policy = policy;
     advise(*state);
     for (const std::string& warning : state->warnings)
-        services()->watch->log->write({.level = observe::Level::warn,
+        services()->watch->log->write({.level = telemetry::Level::warn,
                                        .message = "key rule looks unstable",
                                        .operation = policy.operation,
                                        .detail = warning});
     for (std::string& warning : upgrade_warnings) {
-        services()->watch->log->write({.level = observe::Level::warn,
+        services()->watch->log->write({.level = telemetry::Level::warn,
                                        .message = "configuration",
                                        .operation = policy.operation,
                                        .detail = warning});
@@ -382,8 +383,8 @@ Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const 
     return state;
 }
 
-Result<std::shared_ptr<OperationState>> Core::operation(Policy policy, const Callee* callee) {
-    if (inherited()) return forked_error();
+Result<std::shared_ptr<OperationState>> Core::operation(Policy policy, const HandlerInfo* callee) {
+    if (inherited()) return base::forked_error();
     if (callee && callee->runner && !policy.mode) policy.mode = Mode::atomic;  // it can't be run in any other way
     const std::lock_guard one_at_a_time(building_);
     if (auto known = works_->find(policy.operation)) {
@@ -411,17 +412,17 @@ std::shared_ptr<OperationState> Core::Works::find(std::string_view name) const {
     return place == operations.end() ? nullptr : place->second;
 }
 
-milliseconds Core::Works::longest_lease(const StoreLine& store) const {
+milliseconds Core::Works::longest_lease(const StoreClient& store) const {
     milliseconds longest(0);
     const std::lock_guard lock(mutex);
     for (const auto& [_, operation] : operations)
-        if (std::ranges::any_of(operation->shards.all(), [&](const Place& one) { return one.store.get() == &store; }))
+        if (std::ranges::any_of(operation->shards.all(), [&](const Shard& one) { return one.store.get() == &store; }))
             longest = std::max(longest, operation->settings.lease);
     return longest.count() > 0 ? longest : services->settings.defaults.lease;
 }
 
 std::vector<std::string> Core::warnings() const {
-    if (inherited()) return {forked_error().text()};
+    if (inherited()) return {base::forked_error().text()};
     std::vector<std::string> all = services()->settings.warnings;
     const std::lock_guard lock(works_->mutex);
     for (const auto& [name, place] : works_->places)
@@ -437,7 +438,7 @@ std::vector<std::string> Core::warnings() const {
 
 bool Core::drain(milliseconds timeout) {
     if (inherited()) return false;
-    Services& services = *works_->services;
+    EngineContext& services = *works_->services;
     services.closed.store(true, std::memory_order_release);
     std::unique_lock lock(services.drain_mutex);
     return services.drained.wait_for(lock, timeout,
@@ -459,12 +460,12 @@ void Core::Works::stop() {
 Core::~Core() {
     if (!works_) return;
     if (inherited()) {
-        never_destroy(std::move(works_));
-        never_destroy(std::make_shared<const Engine::Parts>(std::move(parts_)));
+        base::never_destroy(std::move(works_));
+        base::never_destroy(std::make_shared<const Engine::Parts>(std::move(parts_)));
         return;
     }
     auto stop = [works = works_, timeout = works_->services->settings.limits.drain_timeout] {
-        Services& services = *works->services;
+        EngineContext& services = *works->services;
         services.closed.store(true, std::memory_order_release);
         {
             std::unique_lock lock(services.drain_mutex);
@@ -475,7 +476,7 @@ Core::~Core() {
     };
     // The last handle may well die inside a callback, on a thread that is about to be waited for: then somebody else
     // does the waiting.
-    if (!own_thread) {
+    if (!base::is_engine_thread) {
         stop();
         return;
     }

@@ -55,7 +55,7 @@ Result<Operation> Engine::operation(const Policy& policy) const {
 }
 
 Result<Operation> Engine::operation(const Policy& policy, const Handler& handler) const {
-    const runtime::Callee callee{.runner = handler.runner().get()};
+    const runtime::HandlerInfo callee{.runner = handler.runner().get()};
     auto state = core_->operation(policy, &callee);
     if (!state) return std::move(state).error();
     return Operation(*std::move(state));
@@ -63,7 +63,7 @@ Result<Operation> Engine::operation(const Policy& policy, const Handler& handler
 
 Result<Operation> Engine::operation(const Policy& policy, const TransactionRunner* runner,
                                     const ArgNames& arguments) const {
-    const runtime::Callee callee{.runner = runner, .arguments = &arguments};
+    const runtime::HandlerInfo callee{.runner = runner, .arguments = &arguments};
     auto state = core_->operation(policy, &callee);
     if (!state) return std::move(state).error();
     return Operation(*std::move(state));
@@ -92,7 +92,7 @@ void Engine::run_async(const Operation& operation, Request request, Handler hand
 
 Result<std::string> Engine::create_token(const Operation& operation, std::string_view principal,
                                          std::string_view tenant) const {
-    if (core_->inherited()) return runtime::forked_error();
+    if (core_->inherited()) return base::forked_error();
     if (!core_->tokens())
         return Error(ErrorKind::misconfigured, "no token keys are set", {}, "token.keys.<id>.secret or secret-file");
     return core_->tokens()->create(operation.name(), principal, tenant);
@@ -112,16 +112,16 @@ std::chrono::milliseconds Engine::tick() const {
 }
 
 Result<std::size_t> Engine::recover_now() const {
-    if (core_->inherited()) return runtime::forked_error();
+    if (core_->inherited()) return base::forked_error();
     return core_->caretaker().recover_now();
 }
 Result<std::size_t> Engine::clean_now() const {
-    if (core_->inherited()) return runtime::forked_error();
+    if (core_->inherited()) return base::forked_error();
     return core_->caretaker().clean_now();
 }
 bool Engine::drain(std::chrono::milliseconds timeout) const { return core_->drain(timeout); }
 std::string Engine::metrics() const {
-    return core_->inherited() ? "# " + runtime::forked_error().text() + "\n" : core_->metrics();
+    return core_->inherited() ? "# " + base::forked_error().text() + "\n" : core_->metrics();
 }
 std::vector<std::string> Engine::warnings() const { return core_->warnings(); }
 std::string Engine::setting(std::string_view path) const {

@@ -49,7 +49,7 @@ public:
 private:
     const config::Settings& all_;
     const std::string& operation_;
-    std::vector<config::Fault> faults_;
+    std::vector<config::Diagnostic> faults_;
 };
 
 }  // namespace

@@ -54,7 +54,7 @@ Result<identify::Identifier> Core::identifier(const config::OperationSettings& s
 /// An instance whose key rule differs from the fleet's would run requests a second time.
 Result<identify::RuleAgreement> Core::guard_key_rule(const config::OperationSettings& settings,
                                                      const identify::IdentifyRules& configured,
-                                                     StoreLine& store) const {
+                                                     StoreClient& store) const {
     const bool chosen = settings.default_noise_chosen;
     auto stored = agree(store, settings.operation, identify::rules_for_new_operation(configured, chosen).digest, false);
     if (!stored) return std::move(stored).error();
@@ -65,7 +65,7 @@ Result<identify::RuleAgreement> Core::guard_key_rule(const config::OperationSett
         if (!stored) return std::move(stored).error();
     }
     if (*stored == ours.digest) return ours;
-    services()->watch->log->write({.level = observe::Level::error,
+    services()->watch->log->write({.level = telemetry::Level::error,
                                    .message = "the key rule differs from the fleet's; this operation is not served",
                                    .operation = settings.operation,
                                    .store = store.data_source()});
@@ -78,7 +78,7 @@ Result<identify::RuleAgreement> Core::guard_key_rule(const config::OperationSett
 }
 
 Result<identify::Identifier> Core::agreed_identifier(const config::OperationSettings& settings,
-                                                     identify::Identifier configured, StoreLine& store,
+                                                     identify::Identifier configured, StoreClient& store,
                                                      std::vector<std::string>& warnings) const {
     const bool guarded = services()->settings.key_rule_guard;
     // A store that does not outlive its process has no records of another release.

@@ -13,21 +13,21 @@ namespace {
 using std::chrono::milliseconds;
 
 /// Several record tables of one data source are one store to an operator.
-void add(observe::StoreMetrics& metrics, const LineState& line) {
+void add(telemetry::StoreMetrics& metrics, const ClientStats& line) {
     metrics.queue_depth.add(static_cast<std::int64_t>(line.waiting));
     metrics.sessions_busy.add(static_cast<std::int64_t>(line.busy));
     metrics.sessions_idle.add(static_cast<std::int64_t>(line.idle));
     metrics.breaker.set(std::max(metrics.breaker.value(), static_cast<std::int64_t>(line.breaker)));
 }
 
-void begin_anew(observe::StoreMetrics& metrics) {
-    for (observe::Gauge* gauge :
+void begin_anew(telemetry::StoreMetrics& metrics) {
+    for (telemetry::Gauge* gauge :
          {&metrics.queue_depth, &metrics.sessions_busy, &metrics.sessions_idle, &metrics.breaker})
         gauge->set(0);
     metrics.cleanup_lag_millis.clear();
 }
 
-void keep_greatest(observe::Reading& reading, std::int64_t value) {
+void keep_greatest(telemetry::Reading& reading, std::int64_t value) {
     reading.set(std::max(reading.value().value_or(value), value));
 }
 
@@ -39,11 +39,11 @@ std::optional<std::int64_t> skew_of(const StoreClock& clock) {
 }
 
 /// Over all tables of the operation; nothing while one of them couldn't be counted.
-void tell(const OperationState& operation, Caretaker& caretaker) {
+void tell(const OperationState& operation, Scheduler& caretaker) {
     std::int64_t records[] = {0, 0}, oldest[] = {0, 0};  // PROCESSING, UNKNOWN
     bool whole = true;
-    std::set<const StoreLine*> seen;
-    for (const Place& place : operation.shards.all()) {
+    std::set<const StoreClient*> seen;
+    for (const Shard& place : operation.shards.all()) {
         if (!seen.insert(place.store.get()).second) continue;
         const auto backlog = caretaker.backlog(*place.store);
         whole = whole && backlog;
@@ -56,7 +56,7 @@ void tell(const OperationState& operation, Caretaker& caretaker) {
         }
     }
     auto& metrics = operation.metrics;
-    const auto put = [whole](observe::Reading& reading, std::int64_t value) {
+    const auto put = [whole](telemetry::Reading& reading, std::int64_t value) {
         whole ? reading.set(value) : reading.clear();
     };
     put(metrics.processing_records, records[0]);

@@ -10,30 +10,30 @@ namespace nebis {
 namespace runtime {
 namespace {
 
-bool is_away(const LineState& line) { return line.breaker != observe::BreakerState::closed; }
+bool is_away(const ClientStats& line) { return line.breaker != telemetry::BreakerState::closed; }
 
 /// Would it serve at least some keys?
 bool serves(const OperationState& operation) {
     if (operation.settings.enforcement != Enforcement::enforce) return true;
     const protocol::Rules& rules = operation.rules;
     if (operation.gate && !rules.fail_open && is_away(operation.gate->state())) return false;
-    return std::ranges::any_of(operation.shards.all(), [&](const Place& one) {
+    return std::ranges::any_of(operation.shards.all(), [&](const Shard& one) {
         // `on-store-failure: allow` covers an unavailable store, not one that refuses.
-        const StoreLine::NewKeys new_keys = one.store->new_keys();
-        if (rules.allow_unprotected) return new_keys != StoreLine::NewKeys::refused;
-        return new_keys == StoreLine::NewKeys::work && !is_away(one.store->state());
+        const StoreClient::NewKeys new_keys = one.store->new_keys();
+        if (rules.allow_unprotected) return new_keys != StoreClient::NewKeys::refused;
+        return new_keys == StoreClient::NewKeys::work && !is_away(one.store->state());
     });
 }
 
 }  // namespace
 
 Health Core::health() const {
-    if (inherited()) return {.ready = false, .away = {forked_error().text()}};
+    if (inherited()) return {.ready = false, .away = {base::forked_error().text()}};
     Health health;
     health.draining = services()->closed.load(std::memory_order_acquire);
     std::set<std::string> away;
-    std::vector<std::shared_ptr<StoreLine>> stores;
-    std::vector<std::shared_ptr<GateLine>> gates;
+    std::vector<std::shared_ptr<StoreClient>> stores;
+    std::vector<std::shared_ptr<GateClient>> gates;
     {
         const std::lock_guard lock(works_->mutex);
         const auto& all = works_->operations;
@@ -50,7 +50,7 @@ Health Core::health() const {
         line.knock(deadline);
     };
     for (const auto& store : stores) {
-        if (store->new_keys() != StoreLine::NewKeys::work) away.insert(store->watch().name());
+        if (store->new_keys() != StoreClient::NewKeys::work) away.insert(store->watch().name());
         look(*store);
     }
     for (const auto& gate : gates) look(*gate);

@@ -22,9 +22,9 @@ std::string describe_data_source(std::string_view driver, std::string_view table
 
 std::optional<std::string> check_response_limit(const Store& store, std::size_t max_response_bytes) {
     const auto limit = store.response_limit();
-    if (!limit || max_response_bytes <= largest_body(limit->bytes)) return std::nullopt;
+    if (!limit || max_response_bytes <= payload::largest_body(limit->bytes)) return std::nullopt;
     return "max-response-bytes is " + std::to_string(max_response_bytes) + ", but the server's " +
-           limit->server_setting + " leaves room for " + std::to_string(largest_body(limit->bytes)) +
+           limit->server_setting + " leaves room for " + std::to_string(payload::largest_body(limit->bytes)) +
            " bytes, so larger responses are not stored; raise " + limit->server_setting +
            " or lower max-response-bytes";
 }

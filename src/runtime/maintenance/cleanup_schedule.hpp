@@ -9,7 +9,7 @@
 #include <limits>
 #include <optional>
 
-namespace nebis::upkeep {
+namespace nebis::runtime {
 
 /// Scheduled clean-up (S21) by a cron expression, in small batches with pauses, so that it never holds anybody up. A
 /// run goes on until nothing is left. After start-up it waits a grace: whoever was waiting for the process is
@@ -66,4 +66,4 @@ private:
     Millis next_ = 0;
 };
 
-}  // namespace nebis::upkeep
+}  // namespace nebis::runtime

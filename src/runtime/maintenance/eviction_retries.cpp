@@ -11,7 +11,7 @@ constexpr auto one_try = std::chrono::seconds(2);
 
 }  // namespace
 
-bool EvictionList::add(std::shared_ptr<GateLine> gate, std::string trace_id) {
+bool EvictionRetries::add(std::shared_ptr<GateClient> gate, std::string trace_id) {
     const std::lock_guard lock(mutex_);
     if (keys_.size() >= most) return false;
     if (keys_.empty()) next_ = Clock::now() + pause;
@@ -19,7 +19,7 @@ bool EvictionList::add(std::shared_ptr<GateLine> gate, std::string trace_id) {
     return true;
 }
 
-void EvictionList::repeat(Services& services) {
+void EvictionRetries::repeat(EngineContext& services) {
     std::unique_lock lock(mutex_);
     while (!keys_.empty() && Clock::now() >= next_) {
         Key key = std::move(keys_.front());
@@ -29,7 +29,7 @@ void EvictionList::repeat(Services& services) {
         const auto dropped = key.gate->evict(key.trace_id, nullptr, 0, Clock::now() + one_try);
         if (dropped)
             services.watch->log->write({.message = "the lock service has let go of a purged record",
-                                        .key_hash = observe::key_hash(key.trace_id)});
+                                        .key_hash = telemetry::key_hash(key.trace_id)});
         lock.lock();
         if (dropped) continue;
         keys_.push_back(std::move(key));  // behind the others: one that always fails holds nobody up
@@ -37,7 +37,7 @@ void EvictionList::repeat(Services& services) {
     }
 }
 
-EvictionList::Clock::time_point EvictionList::next() const {
+EvictionRetries::Clock::time_point EvictionRetries::next() const {
     const std::lock_guard lock(mutex_);
     return keys_.empty() ? Clock::time_point::max() : next_;
 }

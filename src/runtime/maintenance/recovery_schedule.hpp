@@ -5,7 +5,7 @@
 #include <cstdint>
 
 /// Upkeep as machines: when is what due? They hold no thread, clock or store; the runtime ticks them.
-namespace nebis::upkeep {
+namespace nebis::runtime {
 
 using Millis = std::int64_t;
 
@@ -41,4 +41,4 @@ private:
     Millis back_off_ = 100;
 };
 
-}  // namespace nebis::upkeep
+}  // namespace nebis::runtime

@@ -2,8 +2,8 @@
 #include "runtime/maintenance/scheduler.hpp"
 
 #include "base/coverage_point.hpp"
-#include "base/this_thread.hpp"
 #include "base/failpoint.hpp"
+#include "base/this_thread.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,7 +25,7 @@ std::int64_t wall_millis() {
 /// A write that changes nothing: no record has that version.
 bool takes_writes(StoreSession& session, Deadline deadline) {
     const auto none = session.purge("nebis", 1, deadline);
-    return none.has_value() || !ill(none.error());
+    return none.has_value() || !is_outage(none.error());
 }
 
 }  // namespace
@@ -54,31 +54,30 @@ Resolution ask_coordinator(TransactionHooks& hooks, const Record& record) {
             case TransactionHooks::Decision::undecided: break;
         }
     } catch (...) {
-        NEBIS_MARK("the coordinator threw");
+        NEBIS_COVER("the coordinator threw");
     }
     return resolution;
 }
 
-Caretaker::Caretaker(std::shared_ptr<Services> services, FindOperation find, LongestLease longest)
+Scheduler::Scheduler(std::shared_ptr<EngineContext> services, FindOperation find, LongestLease longest)
     : services_(std::move(services)), find_(std::move(find)), longest_(std::move(longest)) {}
 
-void Caretaker::add(std::shared_ptr<StoreLine> store) {
+void Scheduler::add(std::shared_ptr<StoreClient> store) {
     const config::SchedulerSettings& settings = services_->settings.scheduler;
     const auto cron = config::Cron::parse(settings.cron);  // checked when the configuration was read
     if (!cron) return;
-    upkeep::Recovery::Rules recovery;
+    Recovery::Rules recovery;
     recovery.interval = settings.interval.count();
     recovery.batch = settings.recovery_batch;
-    const upkeep::Cleanup::Rules cleanup{.percent = static_cast<upkeep::Millis>(settings.cleanup_percent)};
+    const Cleanup::Rules cleanup{.percent = static_cast<Millis>(settings.cleanup_percent)};
     const std::lock_guard lock(mutex_);
     const auto now = Clock::now();
-    care_.push_back(
-        std::make_shared<Care>(Care{std::move(store), upkeep::Recovery(recovery, millis_of(now)),
-                                    upkeep::Cleanup(cleanup, *cron, wall_millis()), now + settings.interval}));
+    care_.push_back(std::make_shared<Care>(Care{std::move(store), Recovery(recovery, millis_of(now)),
+                                                Cleanup(cleanup, *cron, wall_millis()), now + settings.interval}));
     changed_.notify_all();
 }
 
-bool Caretaker::evict_later(std::shared_ptr<GateLine> gate, std::string trace_id) {
+bool Scheduler::evict_later(std::shared_ptr<GateClient> gate, std::string trace_id) {
     if (!evictions_.add(std::move(gate), std::move(trace_id))) return false;
     const std::lock_guard lock(mutex_);
     changed_.notify_all();
@@ -88,12 +87,12 @@ bool Caretaker::evict_later(std::shared_ptr<GateLine> gate, std::string trace_id
 // ---- passes
 
 /// The grace after an outage begins with the first write that works. An instance without requests makes none but this.
-bool Caretaker::in_grace(StoreLine& store) {
+bool Scheduler::in_grace(StoreClient& store) {
     if (store.troubled()) (void)store.with_session(Clock::now() + pass_wait, takes_writes);
     return store.in_grace(longest_(store));
 }
 
-Result<std::size_t> Caretaker::recover(StoreLine& store) {
+Result<std::size_t> Scheduler::recover(StoreClient& store) {
     const config::SchedulerSettings& settings = services_->settings.scheduler;
     RecoverRequest request;
     request.limit = settings.recovery_batch;
@@ -110,7 +109,7 @@ Result<std::size_t> Caretaker::recover(StoreLine& store) {
     return *own + *others;
 }
 
-Result<std::size_t> Caretaker::recover(StoreLine& store, const RecoverRequest& request) {
+Result<std::size_t> Scheduler::recover(StoreClient& store, const RecoverRequest& request) {
     auto rows = std::make_shared<Result<std::vector<Record>>>(std::vector<Record>{});
     auto lost = store.with_session(
         Clock::now() + pass_wait,
@@ -118,22 +117,22 @@ Result<std::size_t> Caretaker::recover(StoreLine& store, const RecoverRequest& r
             // It may have waited out an outage in the queue. Its answer still has to tell whether the store is well.
             if (store.in_grace(lease)) return takes_writes(session, deadline);
             *rows = session.recover(request, deadline);
-            return rows->has_value() || !ill(rows->error());
+            return rows->has_value() || !is_outage(rows->error());
         },
-        observe::StoreOp::recover);
+        telemetry::StoreOp::recover);
     if (lost) return *std::move(lost);
     if (!*rows) {
         store.watch().failed("a store failed during recovery", rows->error());
         return rows->error();
     }
-    if (!(*rows)->empty()) probe("in-recovery");
+    if (!(*rows)->empty()) base::failpoint("in-recovery");
     for (const Record& record : **rows) {
         const auto operation = find_(record.operation);
-        if (operation) operation->metrics.recoveries[observe::RecoveredTo::unknown].add();
-        services_->watch->log->write({.level = observe::Level::warn,
+        if (operation) operation->metrics.recoveries[telemetry::RecoveredTo::unknown].add();
+        services_->watch->log->write({.level = telemetry::Level::warn,
                                       .message = "an attempt never ended; its outcome is unknown",
                                       .operation = record.operation,
-                                      .key_hash = observe::key_hash(record.trace_id),
+                                      .key_hash = telemetry::key_hash(record.trace_id),
                                       .attempt = record.attempts,
                                       .version = record.version,
                                       .store = store.data_source()});
@@ -143,7 +142,7 @@ Result<std::size_t> Caretaker::recover(StoreLine& store, const RecoverRequest& r
 }
 
 /// `hooked`: the coordinator decides what the record becomes.
-void Caretaker::decide(StoreLine& store, const Record& record) {
+void Scheduler::decide(StoreClient& store, const Record& record) {
     const auto operation = find_(record.operation);
     if (!operation || operation->settings.mode != Mode::hooked) return;
     auto resolution =
@@ -166,7 +165,7 @@ void Caretaker::decide(StoreLine& store, const Record& record) {
         std::make_shared<StoreJob>(request, Clock::now() + pass_wait, kept));  // else the next duplicate asks
 }
 
-Result<Caretaker::Cleaned> Caretaker::clean(StoreLine& store) {
+Result<Scheduler::Cleaned> Scheduler::clean(StoreClient& store) {
     auto cleaned = std::make_shared<Result<Cleaned>>(Cleaned{});
     const CleanRequest request{services_->settings.scheduler.cleanup_batch};
     auto lost = store.with_session(
@@ -177,45 +176,45 @@ Result<Caretaker::Cleaned> Caretaker::clean(StoreLine& store) {
                 *cleaned = Cleaned{*rows, *rows >= request.limit || (*rows > 0 && Clock::now() >= deadline)};
             else
                 *cleaned = rows.error();
-            return rows || !ill(rows.error());
+            return rows || !is_outage(rows.error());
         },
-        observe::StoreOp::clean);
+        telemetry::StoreOp::clean);
     if (lost) return *std::move(lost);
     if (!*cleaned) {
         if (cleaned->error().code() != "upkeep-elsewhere")
             store.watch().failed("a store failed during clean-up", cleaned->error());
         return *cleaned;
     }
-    if ((*cleaned)->rows > 0) probe("in-cleanup");
+    if ((*cleaned)->rows > 0) base::failpoint("in-cleanup");
     store.watch().metrics().cleaned.add((*cleaned)->rows);
     return *cleaned;
 }
 
 /// For metrics: at this pace, because a scrape must cost the store nothing.
-void Caretaker::count(Care& care) {
+void Scheduler::count(Care& care) {
     auto counted = std::make_shared<Result<Backlog>>(Error(ErrorKind::unsupported, "this store doesn't count"));
     auto lost = care.store->with_session(Clock::now() + pass_wait, [counted](StoreSession& session, Deadline deadline) {
         if (auto* const census = dynamic_cast<BacklogCensus*>(&session)) *counted = census->backlog(deadline);
-        return counted->has_value() || !ill(counted->error());
+        return counted->has_value() || !is_outage(counted->error());
     });
     const std::lock_guard lock(mutex_);
     care.backlog.reset();
     if (!lost && *counted) care.backlog = **counted;
 }
 
-std::optional<Backlog> Caretaker::backlog(const StoreLine& store) {
+std::optional<Backlog> Scheduler::backlog(const StoreClient& store) {
     const std::lock_guard lock(mutex_);
     const auto at = std::ranges::find(care_, &store, [](const auto& one) { return one->store.get(); });
     return at == care_.end() ? std::nullopt : (*at)->backlog;
 }
 
 /// A batch of large answers that nobody needs any more goes beside a batch of records. True: there may be more.
-bool Caretaker::more_files() const {
+bool Scheduler::more_files() const {
     const std::size_t batch = services_->settings.scheduler.cleanup_batch;
     return services_->answer_files.clean(batch) >= batch;
 }
 
-Caretaker::Clock::time_point Caretaker::tick() {
+Scheduler::Clock::time_point Scheduler::tick() {
     std::vector<std::shared_ptr<Care>> care;
     if (services_->settings.scheduler.enabled) {
         const std::lock_guard lock(mutex_);
@@ -256,7 +255,7 @@ Caretaker::Clock::time_point Caretaker::tick() {
     return next;
 }
 
-Result<std::size_t> Caretaker::recover_now() {
+Result<std::size_t> Scheduler::recover_now() {
     std::vector<std::shared_ptr<Care>> care;
     {
         const std::lock_guard lock(mutex_);
@@ -277,7 +276,7 @@ Result<std::size_t> Caretaker::recover_now() {
     return all;
 }
 
-Result<std::size_t> Caretaker::clean_now() {
+Result<std::size_t> Scheduler::clean_now() {
     std::vector<std::shared_ptr<Care>> care;
     {
         const std::lock_guard lock(mutex_);
@@ -304,14 +303,14 @@ Result<std::size_t> Caretaker::clean_now() {
 
 // ---- its thread
 
-void Caretaker::run_in_background() {
+void Scheduler::run_in_background() {
     const std::lock_guard lock(mutex_);
     if (stopping_ || thread_.joinable()) return;
     thread_ = std::thread([this] { loop(); });
 }
 
-void Caretaker::loop() {
-    own_thread = true;
+void Scheduler::loop() {
+    base::is_engine_thread = true;
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         lock.unlock();
@@ -326,7 +325,7 @@ void Caretaker::loop() {
     }
 }
 
-void Caretaker::stop() {
+void Scheduler::stop() {
     std::thread thread;
     {
         const std::lock_guard lock(mutex_);

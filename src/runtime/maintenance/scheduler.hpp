@@ -2,10 +2,10 @@
 #pragma once
 
 #include "nebis/backlog.hpp"
-#include "runtime/maintenance/eviction_retries.hpp"
-#include "runtime/context/operation_state.hpp"
 #include "runtime/context/engine_context.hpp"
+#include "runtime/context/operation_state.hpp"
 #include "runtime/maintenance/cleanup_schedule.hpp"
+#include "runtime/maintenance/eviction_retries.hpp"
 #include "runtime/maintenance/recovery_schedule.hpp"
 
 #include <chrono>
@@ -22,21 +22,22 @@
 
 namespace nebis::runtime {
 
-/// Does the scheduled recovery and clean-up of every store that the engine uses. The machines of src/runtime/maintenance say when;
-/// this one goes to the stores, on a thread of its own or when ticked. **Threads**: safe.
-class Caretaker {
+/// Does the scheduled recovery and clean-up of every store that the engine uses. The machines of
+/// src/runtime/maintenance say when; this one goes to the stores, on a thread of its own or when ticked. **Threads**:
+/// safe.
+class Scheduler {
 public:
     using Clock = std::chrono::steady_clock;
     using FindOperation = std::function<std::shared_ptr<OperationState>(std::string_view name)>;
-    using LongestLease = std::function<std::chrono::milliseconds(const StoreLine& store)>;
+    using LongestLease = std::function<std::chrono::milliseconds(const StoreClient& store)>;
 
     /// `find` gives the operation of a recovered record, or null; `longest` the longest lease in use on a store.
-    Caretaker(std::shared_ptr<Services> services, FindOperation find, LongestLease longest);
-    ~Caretaker() { stop(); }
+    Scheduler(std::shared_ptr<EngineContext> services, FindOperation find, LongestLease longest);
+    ~Scheduler() { stop(); }
 
-    void add(std::shared_ptr<StoreLine> store);
+    void add(std::shared_ptr<StoreClient> store);
     /// An operator's step that the lock service didn't do: repeated until it does. False: too many wait already.
-    bool evict_later(std::shared_ptr<GateLine> gate, std::string trace_id);
+    bool evict_later(std::shared_ptr<GateClient> gate, std::string trace_id);
     void run_in_background();
     void stop();
 
@@ -47,38 +48,38 @@ public:
     Result<std::size_t> clean_now();
 
     /// What the last pass counted in that store; empty when it couldn't, or none has been.
-    std::optional<Backlog> backlog(const StoreLine& store);
+    std::optional<Backlog> backlog(const StoreClient& store);
 
 private:
     struct Care {
-        std::shared_ptr<StoreLine> store;
-        upkeep::Recovery recovery;
-        upkeep::Cleanup cleanup;
+        std::shared_ptr<StoreClient> store;
+        Recovery recovery;
+        Cleanup cleanup;
         Clock::time_point counts_at;
         std::optional<Backlog> backlog = std::nullopt;  ///< under `mutex_`
     };
 
-    bool in_grace(StoreLine& store);
-    Result<std::size_t> recover(StoreLine& store);
-    Result<std::size_t> recover(StoreLine& store, const RecoverRequest& request);
+    bool in_grace(StoreClient& store);
+    Result<std::size_t> recover(StoreClient& store);
+    Result<std::size_t> recover(StoreClient& store, const RecoverRequest& request);
     struct Cleaned {
         std::size_t rows = 0;
         bool more = false;  ///< a whole batch went, or time ran out before
     };
-    Result<Cleaned> clean(StoreLine& store);
+    Result<Cleaned> clean(StoreClient& store);
     bool more_files() const;
-    void decide(StoreLine& store, const Record& record);
+    void decide(StoreClient& store, const Record& record);
     void count(Care& care);
     void loop();
 
-    const std::shared_ptr<Services> services_;
+    const std::shared_ptr<EngineContext> services_;
     const FindOperation find_;
     const LongestLease longest_;
     std::mutex working_;  ///< one pass at a time
     std::mutex mutex_;
     std::condition_variable changed_;
     std::vector<std::shared_ptr<Care>> care_;
-    EvictionList evictions_;
+    EvictionRetries evictions_;
     bool stopping_ = false;
     std::thread thread_;
 };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base64.hpp"
-#include "toolkit/lock_value.hpp"
 #include "support/etcd_server.hpp"
 #include "support/eventually.hpp"
+#include "toolkit/lock_value.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/failpoint.hpp"
 #include "nebis/sqlite.hpp"
 #include "nebis/testing.hpp"
-#include "base/failpoint.hpp"
 #include "shop.hpp"
 
 #include <stdlib.h>
@@ -24,7 +24,7 @@ protected:
     ~HttpHangUp() override {
         let_go();
         web.reset();
-        runtime::set_probe({});
+        base::set_failpoint_handler({});
         std::filesystem::remove_all(folder);
     }
 
@@ -32,7 +32,7 @@ protected:
         if (GetParam() == std::string_view("in-store"))
             plan->add({.call = fakes::StoreCall::finish, .kind = fakes::StoreFault::Kind::hold});
         else
-            runtime::set_probe([this](std::string_view passed) {
+            base::set_failpoint_handler([this](std::string_view passed) {
                 if (passed == GetParam()) door.pass();
             });
     }

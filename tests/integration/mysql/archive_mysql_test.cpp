@@ -31,7 +31,7 @@ ArchiveWorld world() {
     };
     made.hold_upkeep = [](const std::string& table) {
         auto session = std::make_shared<ForeignMysql>(server.address());
-        const auto digest = identify::to_hex(identify::sha256("/" + server.options().database + "/" + table));
+        const auto digest = base::to_hex(base::sha256("/" + server.options().database + "/" + table));
         EXPECT_EQ(session->run("SELECT GET_LOCK('nebis:" + digest.substr(0, 48) + "',0)"), "1");
         return std::shared_ptr<void>(session.get(), [session](void*) { session->run("SELECT RELEASE_ALL_LOCKS()"); });
     };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "door.hpp"
-#include "faultproxy/fault_proxy.hpp"
 #include "drivers/locks/redis/scripts.hpp"
+#include "faultproxy/fault_proxy.hpp"
 #include "nebis/memory.hpp"
 #include "nebis/nebis.hpp"
 #include "nebis/redis.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "drivers/stores/redis/scripts.hpp"
 #include "faultproxy/fault_proxy.hpp"
 #include "service.hpp"
-#include "drivers/stores/redis/scripts.hpp"
 #include "table.hpp"
 
 #include <gtest/gtest.h>

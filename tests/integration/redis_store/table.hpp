@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/redis_store.hpp"
 #include "drivers/stores/redis/names.hpp"
+#include "nebis/redis_store.hpp"
 #include "support/record_table.hpp"
 #include "support/redis_server.hpp"
 #include "support/redis_users.hpp"

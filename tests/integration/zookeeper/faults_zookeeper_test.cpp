@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "toolkit/lock_value.hpp"
 #include "faultproxy/fault_proxy.hpp"
 #include "names.hpp"
 #include "support/eventually.hpp"
 #include "support/zookeeper_server.hpp"
+#include "toolkit/lock_value.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/abandoned.hpp"
-#include "unit/runtime/log_lines.hpp"
 #include "nebis/testing.hpp"
 #include "runtime/maintenance/eviction_retries.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
+#include "unit/runtime/abandoned.hpp"
+#include "unit/runtime/log_lines.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <gmock/gmock.h>
 
@@ -166,8 +166,8 @@ TEST_F(Purge, when_step_C_fails_it_is_said_and_upkeep_repeats_it_until_it_works)
 }
 
 TEST(Evictions, that_wait_are_bounded) {
-    runtime::EvictionList list;
-    for (std::size_t i = 0; i < runtime::EvictionList::most; ++i) ASSERT_TRUE(list.add(nullptr, "k"));
+    runtime::EvictionRetries list;
+    for (std::size_t i = 0; i < runtime::EvictionRetries::most; ++i) ASSERT_TRUE(list.add(nullptr, "k"));
     EXPECT_FALSE(list.add(nullptr, "one more"));
 }
 

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/owner_id.hpp"
-
 #include "unit/runtime/support.hpp"
 
 #include <sys/wait.h>
@@ -19,13 +18,13 @@ using namespace testkit;
 
 TEST(OwnerTest, C16_owners_are_unique_among_threads_and_forked_children) {
     std::vector<Owner> seen;
-    for (int i = 0; i < 1'000'000; ++i) seen.push_back(runtime::fresh_owner());
+    for (int i = 0; i < 1'000'000; ++i) seen.push_back(base::new_owner_id());
     int pipes[2];
     ASSERT_EQ(pipe(pipes), 0);
     for (int child = 0; child < 8; ++child) {
         if (fork() == 0) {
             for (int i = 0; i < 64; ++i) {
-                const Owner owner = runtime::fresh_owner();
+                const Owner owner = base::new_owner_id();
                 if (write(pipes[1], owner.bytes.data(), owner.bytes.size()) != 16) _exit(1);
             }
             _exit(0);
@@ -42,13 +41,13 @@ TEST(OwnerTest, C16_owners_are_unique_among_threads_and_forked_children) {
         wait(&status);
         EXPECT_EQ(status, 0);
     }
-    for (int i = 0; i < 64; ++i) seen.push_back(runtime::fresh_owner());
+    for (int i = 0; i < 64; ++i) seen.push_back(base::new_owner_id());
     std::mutex mutex;
     std::vector<std::thread> threads;
     for (int t = 0; t < 8; ++t) {
         threads.emplace_back([&] {
             for (int i = 0; i < 64; ++i) {
-                const Owner mine = runtime::fresh_owner();
+                const Owner mine = base::new_owner_id();
                 const std::lock_guard lock(mutex);
                 seen.push_back(mine);
             }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // D7: the one table of settings is complete and true.
 #include "config/key_table.hpp"
-
 #include "loading.hpp"
 
 #include <algorithm>
@@ -107,7 +106,7 @@ TEST(Table, choices_mean_the_enumerators_of_the_same_name) {
     EXPECT_EQ(with("enforcement", "observe").defaults.enforcement, Enforcement::observe);
     EXPECT_EQ(with("enforcement", "off").defaults.enforcement, Enforcement::off);
     EXPECT_EQ(with("profile", "article").defaults.profile, Profile::article);
-    EXPECT_EQ(with("messages.language", "zh").messages.language, observe::Language::zh);
+    EXPECT_EQ(with("messages.language", "zh").messages.language, telemetry::Language::zh);
     EXPECT_EQ(with("http.in-progress-status", "425").http.in_progress_status, InProgressStatus::too_early);
     EXPECT_EQ(with("http.in-progress-status", "202").http.in_progress_status, InProgressStatus::accepted);
     EXPECT_EQ(with("http.mismatch-status", "409").http.mismatch_status, MismatchStatus::conflict);

@@ -305,7 +305,7 @@ TEST(Canonical, C10_hashes_are_pinned) {
                           .content_type = "application/json; charset=utf-8",
                           .body = R"({"userId":7,"orderId":"A-1","lines":[{"n":1.50,"ok":true},null],"timestamp":5})",
                           .headers = {{"If-Match", "\"3\""}, {"Host", "x"}}};
-    const auto hex = [](const RequestHash& h) { return to_hex(h.digest); };
+    const auto hex = [](const RequestHash& h) { return base::to_hex(h.digest); };
     EXPECT_EQ(hex(hash(request, {"/timestamp"}, 2)),
               "045727361b1ba9efb3f31719302d54103851b5406159afbdc70da20b19dcf760");
     EXPECT_EQ(hex(hash(request, {"/timestamp"}, 1)),
@@ -321,7 +321,7 @@ TEST(Canonical, C10_hashes_are_pinned) {
         "1.5m\x02okt}0]m\x07orderIds\x03"
         "A-1m\x06userIdn\x01"
         "7}";
-    EXPECT_EQ(hash(request, {"/timestamp"}).digest, sha256(bytes));
+    EXPECT_EQ(hash(request, {"/timestamp"}).digest, base::sha256(bytes));
 }
 
 TEST(Canonical, C10_large_bodies_hash_like_small_ones) {

@@ -426,7 +426,7 @@ TEST(Identification, property_requests_of_one_verbatim_digest_have_one_hash) {
     const auto one_of = [&](std::initializer_list<const char*> all) {
         return std::string(*(all.begin() + static_cast<std::ptrdiff_t>(random() % all.size())));
     };
-    std::map<Digest, RequestHash> seen;
+    std::map<base::Digest, RequestHash> seen;
     int again = 0;
     for (int round = 0; round < 20'000; ++round) {
         Request request;

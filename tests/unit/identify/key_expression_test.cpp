@@ -172,7 +172,7 @@ TEST(KeyExpression, S3_functions) {
     EXPECT_EQ(on_order("substring(trim(#request.name), 4)"), "B");
     EXPECT_EQ(on_order("#request.umlaut.substring(2, 4)"), "öß") << "characters, not bytes";
     EXPECT_EQ(on_order("#request.umlaut.substring(0, 5)"), "Größe");
-    EXPECT_EQ(on_order("sha256(#request.orderId)"), to_hex(sha256("7")));
+    EXPECT_EQ(on_order("sha256(#request.orderId)"), base::to_hex(base::sha256("7")));
     EXPECT_EQ(on_order("format('%s-%d%%', #request.orderId, #count)"), "7-5%");
     EXPECT_EQ(on_order("format('%s', #count)"), "5");
     EXPECT_EQ(on_order("#request.nested.deep.id.concat('-y')"), "x-y");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "identify/identify.hpp"
 #include "identify/expression/key_expression.hpp"
 #include "identify/expression/key_rule_lint.hpp"
+#include "identify/identify.hpp"
 #include "support.hpp"
 
 #include <set>

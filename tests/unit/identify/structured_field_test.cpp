@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/key_header.hpp"
-
 #include "support.hpp"
 
 namespace nebis::identify_test {

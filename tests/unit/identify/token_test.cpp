@@ -70,11 +70,11 @@ TEST(Token, B025_expired) {
 TEST(Token, B025_Z37_every_changed_bit_is_forged_or_unknown) {
     const auto tokens = service();
     std::string bytes;
-    ASSERT_TRUE(identify::from_base64url(value_of(tokens->create("op")), bytes));
+    ASSERT_TRUE(base::from_base64url(value_of(tokens->create("op")), bytes));
     for (std::size_t i = 0; i < bytes.size() * 8; ++i) {
         std::string changed = bytes;
         changed[i / 8] = static_cast<char>(changed[i / 8] ^ (1 << (i % 8)));
-        const auto error = error_of(tokens->verify(identify::to_base64url(changed), "op"));
+        const auto error = error_of(tokens->verify(base::to_base64url(changed), "op"));
         // Version, length of the key id, key id: then it is none of ours. Everything behind is signed.
         EXPECT_EQ(error.code(), i / 8 < 4 ? "token-unknown" : "token-forged") << i;
     }

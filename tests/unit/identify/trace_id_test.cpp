@@ -73,8 +73,8 @@ TEST(TraceId, N09_B020_a_key_that_looks_like_a_stored_hash_is_hashed_again) {
 // The stored form outlives every build: other bytes here would orphan the records of a running fleet (C10).
 TEST(TraceId, hashed_form_is_pinned) {
     std::string framed;
-    for (const char* part : {"t", "u", "op", "k "}) identify::append_framed(framed, part);
-    EXPECT_EQ(make_trace_id("t", "u", "op", "k "), "sha256:" + identify::to_hex(identify::sha256(framed)));
+    for (const char* part : {"t", "u", "op", "k "}) base::append_framed(framed, part);
+    EXPECT_EQ(make_trace_id("t", "u", "op", "k "), "sha256:" + base::to_hex(base::sha256(framed)));
     EXPECT_EQ(make_trace_id("t", "u", "op", "k "),
               "sha256:30ffef209ef4781d71b8d98f8130b8a27bc4c2d222c8cba0e0c519856da0d372");
 }

@@ -12,11 +12,11 @@
 #include <string>
 
 using nebis::ErrorKind;
-using nebis::seal::aead_open;
-using nebis::seal::aead_seal;
-using nebis::seal::AeadKey;
-using nebis::seal::KeyRing;
-using nebis::seal::RingKey;
+using nebis::payload::aead_open;
+using nebis::payload::aead_seal;
+using nebis::payload::AeadKey;
+using nebis::payload::KeyRing;
+using nebis::payload::RingKey;
 
 namespace {
 
@@ -80,10 +80,10 @@ TEST(KeyRing, S52_what_is_sealed_opens_with_any_key_of_the_ring_and_is_never_the
     for (const std::size_t size : {0U, 1U, 15U, 16U, 17U, 1'000U, 300'000U}) {
         const std::string plain(size, 'p');
         const std::string old = before.seal(plain, "row").value();
-        EXPECT_EQ(nebis::seal::key_id_of(old), "old");
+        EXPECT_EQ(nebis::payload::key_id_of(old), "old");
         EXPECT_EQ(after.open(old, "row").value(), plain);
         const std::string fresh = after.seal(plain, "row").value();
-        EXPECT_EQ(nebis::seal::key_id_of(fresh), "new");
+        EXPECT_EQ(nebis::payload::key_id_of(fresh), "new");
         const auto refused = before.open(fresh, "row");
         ASSERT_FALSE(refused);
         EXPECT_EQ(refused.error().kind(), ErrorKind::corrupt);

@@ -12,8 +12,8 @@ namespace {
 
 using nebis::ErrorKind;
 using nebis::Response;
-using nebis::runtime::decode_response;
-using nebis::runtime::encode_response;
+using nebis::payload::decode_response;
+using nebis::payload::encode_response;
 
 Response sample() {
     Response response;
@@ -93,7 +93,7 @@ TEST(Snapshot, B105_every_cut_and_every_flipped_bit_is_found) {
 
 TEST(Snapshot, bodies_of_a_table_that_was_taken_over_are_read_as_they_are) {
     for (const std::string& body : {std::string(), std::string("{\"a\":1}"), std::string("\xE7\x01\0", 3)}) {
-        const auto read = nebis::runtime::decode_response(nebis::runtime::bare_response(body));
+        const auto read = nebis::payload::decode_response(nebis::payload::bare_response(body));
         ASSERT_TRUE(read);
         EXPECT_EQ(read->status, 200);
         EXPECT_EQ(read->body, body);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/memory.hpp"
 #include "nebis/sqlite.hpp"
+#include "payload/response_format.hpp"
 #include "payload/sealed_gate.hpp"
 #include "payload/sealed_store.hpp"
-#include "payload/response_format.hpp"
 #include "support/resealing_cases.hpp"
 #include "support/sealed_atomic_cases.hpp"
 #include "support/sqlite_bench.hpp"
@@ -32,25 +32,25 @@ INSTANTIATE_TEST_SUITE_P(Embedded, Resealing, ::testing::Values(NewTable(new_sql
                          [](const auto&) { return "sqlite"; });
 
 TEST(ResealingUnable, a_store_that_cannot_go_through_its_rows_says_so) {
-    const auto ring = runtime::Sealing(seal::KeyRing::make({{"k", std::string(32, 's')}}, "").value(), false);
+    const auto ring = payload::Sealer(payload::KeyRing::make({{"k", std::string(32, 's')}}, "").value(), false);
     const auto done =
         runtime::reseal(*memory::store(), ring, {}, std::chrono::steady_clock::now() + std::chrono::seconds(5));
     ASSERT_FALSE(done);
     EXPECT_EQ(done.error().kind(), ErrorKind::unsupported);
 }
 
-std::shared_ptr<const runtime::Sealing> sealing(const std::string& id, bool required = false) {
-    return std::make_shared<const runtime::Sealing>(seal::KeyRing::make({{id, std::string(32, 's')}}, "").value(),
-                                                    required);
+std::shared_ptr<const payload::Sealer> sealing(const std::string& id, bool required = false) {
+    return std::make_shared<const payload::Sealer>(payload::KeyRing::make({{id, std::string(32, 's')}}, "").value(),
+                                                   required);
 }
 
-TEST(Sealing, S57_a_sealed_blob_is_its_own_format_and_unsealed_ones_stay_readable) {
+TEST(Sealer, S57_a_sealed_blob_is_its_own_format_and_unsealed_ones_stay_readable) {
     const auto seals = sealing("k");
     const Response response{200, {{"ETag", "1"}}, "body", false};
     Response carrier = seals->seal(response, "t", 5).value();
-    const std::string blob = runtime::encode_response(carrier);
+    const std::string blob = payload::encode_response(carrier);
     EXPECT_EQ(blob.substr(0, 2), "\xE7\x02");  // what version 1 of the format refuses as another version's
-    EXPECT_EQ(runtime::decode_response(blob).value(), carrier);
+    EXPECT_EQ(payload::decode_response(blob).value(), carrier);
     ASSERT_TRUE(seals->open(carrier, "t", 5));
     EXPECT_EQ(carrier, response);
     Response plain = response;
@@ -58,12 +58,12 @@ TEST(Sealing, S57_a_sealed_blob_is_its_own_format_and_unsealed_ones_stay_readabl
     EXPECT_EQ(plain, response);
 }
 
-TEST(Sealing, S52_a_tombstone_and_an_empty_body_are_sealed_too) {
+TEST(Sealer, S52_a_tombstone_and_an_empty_body_are_sealed_too) {
     const auto seals = sealing("k", true);
     for (const Response& response :
          {Response{}, Response{200, {}, {}, true}, Response{-1, {}, std::string(3, '\0'), false}}) {
         Response carrier = seals->seal(response, "t", 1).value();
-        EXPECT_TRUE(runtime::is_sealed(carrier));
+        EXPECT_TRUE(payload::is_sealed(carrier));
         ASSERT_TRUE(seals->open(carrier, "t", 1));
         EXPECT_EQ(carrier, response);
     }
@@ -120,7 +120,7 @@ TEST(SealedGate, S52_cached_results_are_sealed_and_one_that_does_not_open_is_dro
     const auto shelf = std::make_shared<Shelf>();
     const Deadline deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
     const auto far = compose(std::make_shared<FarLock>(), shelf);
-    const auto session = runtime::sealed(far, sealing("k"))->open(deadline).value();
+    const auto session = payload::sealed(far, sealing("k"))->open(deadline).value();
     CachedResult result;
     result.trace_id = "t";
     result.version = 7;
@@ -129,7 +129,7 @@ TEST(SealedGate, S52_cached_results_are_sealed_and_one_that_does_not_open_is_dro
     Result<bool> left = false;
     session->leave({&leave, 1}, {&left, 1}, deadline);
     ASSERT_TRUE(shelf->kept);
-    EXPECT_TRUE(runtime::is_sealed(shelf->kept->response));
+    EXPECT_TRUE(payload::is_sealed(shelf->kept->response));
 
     const EnterRequest enter{"t", {}, {}, 1'000};
     Result<EnterOutcome> entered = EnterOutcome{};
@@ -144,7 +144,7 @@ TEST(SealedGate, S52_cached_results_are_sealed_and_one_that_does_not_open_is_dro
     EXPECT_FALSE(shelf->kept);
 
     session->leave({&leave, 1}, {&left, 1}, deadline);
-    const auto foreign = runtime::sealed(far, sealing("j"))->open(deadline).value();
+    const auto foreign = payload::sealed(far, sealing("j"))->open(deadline).value();
     foreign->enter({&enter, 1}, {&entered, 1}, deadline);
     EXPECT_EQ(entered.value().kind, EnterOutcome::Kind::granted);
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "payload/spill_files.hpp"
 
-#include "support/temporary_folder.hpp"
-#include "nebis/sqlite.hpp"
-#include "base/failpoint.hpp"
 #include "admin/reseal.hpp"
-#include "unit/runtime/support.hpp"
+#include "base/failpoint.hpp"
+#include "nebis/sqlite.hpp"
 #include "support/planted.hpp"
+#include "support/temporary_folder.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>
@@ -28,7 +28,7 @@ using testkit::request_with;
 
 const std::string large(50'000, 'x');
 
-class AnswerFiles : public ::testing::Test {
+class SpillFiles : public ::testing::Test {
 protected:
     /// Another instance at each call: nothing is remembered but the database and the folder.
     Engine engine(const std::string& more = {}, const std::string& mode = {}) const {
@@ -76,7 +76,7 @@ protected:
     int runs_ = 0;
 };
 
-TEST_F(AnswerFiles, S53_a_large_answer_is_replayed_whole_by_another_instance_and_a_small_one_needs_no_file) {
+TEST_F(SpillFiles, S53_a_large_answer_is_replayed_whole_by_another_instance_and_a_small_one_needs_no_file) {
     const Response whole{201, {{"ETag", "7"}}, large, false};
     EXPECT_EQ(run(engine(), "small", "tiny").response.body, "tiny");
     EXPECT_TRUE(files().empty());
@@ -95,7 +95,7 @@ TEST_F(AnswerFiles, S53_a_large_answer_is_replayed_whole_by_another_instance_and
     EXPECT_NE(row.response->body.find(files().at(0).filename().string()), std::string::npos);
 }
 
-TEST_F(AnswerFiles, S53_callbacks_get_the_whole_answer_too) {
+TEST_F(SpillFiles, S53_callbacks_get_the_whole_answer_too) {
     const Engine one = engine();
     run(one, "k");
     for (const Engine& which : {one, engine()}) {
@@ -112,7 +112,7 @@ TEST_F(AnswerFiles, S53_callbacks_get_the_whole_answer_too) {
     }
 }
 
-TEST_F(AnswerFiles, S53_a_missing_or_altered_file_leaves_the_tombstones_answer_and_nothing_runs_again) {
+TEST_F(SpillFiles, S53_a_missing_or_altered_file_leaves_the_tombstones_answer_and_nothing_runs_again) {
     run(engine(), "k");
     const auto file = files().at(0);
     const std::string before = only_file();
@@ -130,7 +130,7 @@ TEST_F(AnswerFiles, S53_a_missing_or_altered_file_leaves_the_tombstones_answer_a
     EXPECT_EQ(runs_, 1);
 }
 
-TEST_F(AnswerFiles, S52_S53_files_are_sealed_bound_to_their_record_and_come_under_a_new_key) {
+TEST_F(SpillFiles, S52_S53_files_are_sealed_bound_to_their_record_and_come_under_a_new_key) {
     run(engine({}, k1), "a");
     EXPECT_EQ(only_file().find("xxx"), std::string::npos);
     const auto a = files().at(0);
@@ -144,12 +144,12 @@ TEST_F(AnswerFiles, S52_S53_files_are_sealed_bound_to_their_record_and_come_unde
     std::filesystem::rename(aside, b);
 
     std::this_thread::sleep_for(std::chrono::milliseconds(1'100));  // rows that were just written are left alone
-    const auto ring = std::make_shared<const runtime::Sealing>(
-        seal::KeyRing::make({{"k1", "0123456789abcdef0123456789abcdef"}, {"k2", "1123456789abcdef0123456789abcdef"}},
-                            "k2")
+    const auto ring = std::make_shared<const payload::Sealer>(
+        payload::KeyRing::make({{"k1", "0123456789abcdef0123456789abcdef"}, {"k2", "1123456789abcdef0123456789abcdef"}},
+                               "k2")
             .value(),
         false);
-    const runtime::AnswerFiles folder(answers_.path(), 10, ring);
+    const payload::SpillFiles folder(answers_.path(), 10, ring);
     EXPECT_EQ(runtime::reseal(*store(), *ring, {}, soon()).value().unopened, 2U);  // not without the folder
     EXPECT_EQ(runtime::reseal(*store(), *ring, {}, soon(), folder).value().sealed, 2U);
     EXPECT_EQ(run(engine({}, k2), "a").response.body, large);
@@ -157,11 +157,11 @@ TEST_F(AnswerFiles, S52_S53_files_are_sealed_bound_to_their_record_and_come_unde
     EXPECT_EQ(runs_, 2);
 }
 
-TEST_F(AnswerFiles, S53_killed_between_file_and_record_only_an_orphan_stays_until_clean_up) {
+TEST_F(SpillFiles, S53_killed_between_file_and_record_only_an_orphan_stays_until_clean_up) {
     const pid_t child = fork();
     ASSERT_GE(child, 0);
     if (child == 0) {
-        runtime::set_probe([](std::string_view point) {
+        base::set_failpoint_handler([](std::string_view point) {
             if (point == "before-finish") (void)raise(SIGKILL);
         });
         run(engine(), "killed");
@@ -176,7 +176,7 @@ TEST_F(AnswerFiles, S53_killed_between_file_and_record_only_an_orphan_stays_unti
     run(after, "k");
 
     // Nothing that a record could still need goes, whoever cleans.
-    runtime::AnswerFiles folder(answers_.path(), 10, std::make_shared<const runtime::Sealing>());
+    payload::SpillFiles folder(answers_.path(), 10, std::make_shared<const payload::Sealer>());
     EXPECT_TRUE(after.clean_now());
     EXPECT_EQ(folder.clean(10, system_clock::now() + hours(25)), 0U);
     EXPECT_EQ(run(engine(), "k").response.body, large);
@@ -187,7 +187,7 @@ TEST_F(AnswerFiles, S53_killed_between_file_and_record_only_an_orphan_stays_unti
     EXPECT_EQ(files().at(0).filename(), "not-ours");
 }
 
-TEST_F(AnswerFiles, S53_past_its_limits_or_without_its_folder_an_answer_leaves_a_tombstone) {
+TEST_F(SpillFiles, S53_past_its_limits_or_without_its_folder_an_answer_leaves_a_tombstone) {
     const std::string too_large(100'001, 'x');
     EXPECT_EQ(run(engine(), "huge", too_large).response.body, too_large);
     expect_tombstone(run(engine(), "huge"));
@@ -205,14 +205,14 @@ TEST_F(AnswerFiles, S53_past_its_limits_or_without_its_folder_an_answer_leaves_a
     EXPECT_EQ(runs_, 4);
 }
 
-TEST_F(AnswerFiles, S53_a_purge_takes_the_file_along) {
+TEST_F(SpillFiles, S53_a_purge_takes_the_file_along) {
     const Engine one = engine();
     run(one, "k");
     EXPECT_TRUE(one.purge(order(one), request_with("k"), "the customer asked for it").value());
     EXPECT_TRUE(files().empty());
 }
 
-TEST_F(AnswerFiles, a_start_without_the_folder_or_without_its_name_is_refused) {
+TEST_F(SpillFiles, a_start_without_the_folder_or_without_its_name_is_refused) {
     const auto start = [&](const std::string& settings) {
         Engine::Parts parts;
         parts.store = store();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/logged_engine.hpp"
 #include "nebis/refusals.hpp"
 #include "support/metric.hpp"
+#include "unit/runtime/logged_engine.hpp"
 
 namespace shop {
 struct NoFunds : std::runtime_error {

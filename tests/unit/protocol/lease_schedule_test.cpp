@@ -6,15 +6,15 @@
 namespace nebis::protocol {
 namespace {
 
-using Millis = LeaseBook::Millis;
+using Millis = LeaseSchedule::Millis;
 
 class LeaseBookTest : public testing::Test {
 protected:
-    LeaseBook book_;
+    LeaseSchedule book_;
     int tag_ = 0;
 
-    std::vector<LeaseBook::Due> due(Millis now) {
-        std::vector<LeaseBook::Due> out;
+    std::vector<LeaseSchedule::Due> due(Millis now) {
+        std::vector<LeaseSchedule::Due> out;
         book_.collect_due(now, out);
         return out;
     }
@@ -26,7 +26,7 @@ protected:
 };
 
 TEST_F(LeaseBookTest, an_empty_book_has_nothing_to_do) {
-    EXPECT_EQ(book_.next(), LeaseBook::none);
+    EXPECT_EQ(book_.next(), LeaseSchedule::none);
     EXPECT_TRUE(due(1'000'000).empty());
     EXPECT_EQ(ended(1'000'000), 0u);
     EXPECT_EQ(book_.size(), 0u);
@@ -48,7 +48,7 @@ TEST_F(LeaseBookTest, Z17_a_lease_is_renewed_a_third_after_the_last_sending) {
 TEST_F(LeaseBookTest, a_shorter_interval_than_a_third_is_kept) {
     book_.add(0, {.lease = 9'000, .interval = 1'000}, &tag_);
     EXPECT_EQ(book_.next(), 1'000);
-    LeaseBook tiny;
+    LeaseSchedule tiny;
     tiny.add(0, {.lease = 2, .interval = 1'000, .margin = 0}, &tag_);
     EXPECT_EQ(tiny.next(), 1);  // never in the same millisecond
 }
@@ -82,7 +82,7 @@ TEST_F(LeaseBookTest, no_rows_does_too) {
     EXPECT_TRUE(due(4'000).empty());
     EXPECT_EQ(book_.renewed(slot, 4'000, 9'000), 8'500);
     EXPECT_EQ(ended(20'000), 0u);  // the renewer was told already
-    EXPECT_EQ(book_.next(), LeaseBook::none);
+    EXPECT_EQ(book_.next(), LeaseSchedule::none);
 }
 
 TEST_F(LeaseBookTest, Z18_never_beyond_max_in_all) {
@@ -103,7 +103,7 @@ TEST_F(LeaseBookTest, a_look_that_comes_after_max_asks_for_nothing) {
     book_.add(0, {.lease = 9'000, .max = 10'000, .margin = 0}, &tag_);
     EXPECT_TRUE(due(10'000).empty());
     EXPECT_EQ(ended(10'000), 1u);
-    EXPECT_EQ(book_.next(), LeaseBook::none);  // or the renewer would never sleep again
+    EXPECT_EQ(book_.next(), LeaseSchedule::none);  // or the renewer would never sleep again
 }
 
 TEST_F(LeaseBookTest, without_renewal_it_only_ends) {

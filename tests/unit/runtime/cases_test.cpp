@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/failpoint.hpp"
 #include "identify/body/canonical.hpp"
 #include "identify/noise.hpp"
 #include "nebis/testing.hpp"
-#include "base/failpoint.hpp"
 #include "support.hpp"
 #include "support/eventually.hpp"
 
@@ -333,7 +333,7 @@ TEST(Upkeep, its_points_are_passed_once_rows_were_moved_or_deleted) {
     };
     std::vector<std::string> passed;
     std::size_t left = 0;
-    runtime::set_probe([&](std::string_view point) {
+    base::set_failpoint_handler([&](std::string_view point) {
         passed.emplace_back(point);
         left +=
             point == "in-recovery" ? session->recover({}, soon()).value().size() : session->clean({}, soon()).value();
@@ -356,7 +356,7 @@ TEST(Upkeep, its_points_are_passed_once_rows_were_moved_or_deleted) {
     clock.advance(std::chrono::hours(24));
     EXPECT_EQ(engine.recover_now().value(), 1U);
     EXPECT_EQ(engine.clean_now().value(), 1U);
-    runtime::set_probe({});
+    base::set_failpoint_handler({});
     EXPECT_EQ(passed, (std::vector<std::string>{"in-recovery", "in-cleanup"}));
     EXPECT_EQ(left, 0U);
 }

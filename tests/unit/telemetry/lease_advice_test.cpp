@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 using namespace std::chrono_literals;
@@ -132,4 +132,4 @@ TEST(LeaseAdvice, what_is_no_scrape_is_refused_with_its_line) {
 }
 
 }  // namespace
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

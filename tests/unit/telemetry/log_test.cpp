@@ -12,7 +12,7 @@
 #include <mutex>
 #include <thread>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 using namespace std::chrono_literals;
@@ -224,4 +224,4 @@ TEST(Log, a_reader_that_went_away_does_not_end_the_process) {
 }
 
 }  // namespace
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

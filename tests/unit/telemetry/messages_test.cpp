@@ -9,12 +9,12 @@
 #include <algorithm>
 #include <set>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 bool is_utf8(std::string_view text) {
     while (!text.empty()) {
-        const auto length = utf8_sequence(text);
+        const auto length = base::utf8_sequence(text);
         if (length == 0) return false;
         text.remove_prefix(length);
     }
@@ -53,16 +53,16 @@ TEST(Messages, the_ids_of_errors_are_in_it) {
 }
 
 TEST(Utf8, sequences) {
-    EXPECT_EQ(utf8_sequence("a"), 1u);
-    EXPECT_EQ(utf8_sequence("é"), 2u);
-    EXPECT_EQ(utf8_sequence("幂"), 3u);
-    EXPECT_EQ(utf8_sequence("😀"), 4u);
+    EXPECT_EQ(base::utf8_sequence("a"), 1u);
+    EXPECT_EQ(base::utf8_sequence("é"), 2u);
+    EXPECT_EQ(base::utf8_sequence("幂"), 3u);
+    EXPECT_EQ(base::utf8_sequence("😀"), 4u);
     for (const auto* bad : {"\x80", "\xc0\xaf", "\xc1\xbf", "\xe0\x80\x80", "\xed\xa0\x80", "\xf0\x80\x80\x80",
                             "\xf4\x90\x80\x80", "\xf5\x80\x80\x80", "\xe5\xb9", "\xff"}) {
-        EXPECT_EQ(utf8_sequence(bad), 0u) << bad;
+        EXPECT_EQ(base::utf8_sequence(bad), 0u) << bad;
     }
-    EXPECT_EQ(utf8_sequence(""), 0u);
+    EXPECT_EQ(base::utf8_sequence(""), 0u);
 }
 
 }  // namespace
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

@@ -14,7 +14,7 @@
 #include <sstream>
 #include <thread>
 
-namespace nebis::observe {
+namespace nebis::telemetry {
 namespace {
 
 using namespace std::chrono_literals;
@@ -241,4 +241,4 @@ TEST(Metrics, references_stay) {
 }
 
 }  // namespace
-}  // namespace nebis::observe
+}  // namespace nebis::telemetry

@@ -2,8 +2,8 @@
 #include "codec.hpp"
 
 #include "commit_locks.hpp"
-#include "toolkit/key_label.hpp"
 #include "payload/response_format.hpp"
+#include "toolkit/key_label.hpp"
 
 #include <charconv>
 #include <cstring>
@@ -76,13 +76,13 @@ std::int64_t Answer::number(std::size_t row, unsigned column) const noexcept {
     return whole_number(bytes(row, column)).value_or(0);
 }
 
-Result<runtime::RowHead> read_head(const Answer& rows, std::size_t row, unsigned before) {
+Result<protocol::RowHead> read_head(const Answer& rows, std::size_t row, unsigned before) {
     const auto trace_id = rows.bytes(row, before + trace_id_);
     if (rows.bytes(row, before + status_) == committing)
         return Error(ErrorKind::overloaded, "a record's commit isn't on disk yet", {},
                      "ask again; if it lasts, look at the server's disk")
             .with_code("mysql-committing");
-    runtime::RowHead head;
+    protocol::RowHead head;
     const auto status = whole_number(rows.bytes(row, before + status_));
     if (!status || *status < 0 || *status > static_cast<int>(RecordStatus::marked))
         return damaged(trace_id, "unknown status");
@@ -126,7 +126,7 @@ Result<Record> read_record(const Answer& rows, std::size_t row, StoreMillis now,
     record.outcome_ref = rows.bytes(row, before + outcome_ref_);
     record.request_body = rows.bytes(row, before + request_body_);
     if (!rows.is_null(row, before + response_body_)) {
-        auto response = runtime::decode_response(rows.bytes(row, before + response_body_));
+        auto response = payload::decode_response(rows.bytes(row, before + response_body_));
         if (!response) return damaged(record.trace_id, response.error().detail());
         record.response = std::move(*response);
     }

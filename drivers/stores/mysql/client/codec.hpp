@@ -52,7 +52,7 @@ inline constexpr std::string_view record_columns =
 
 /// From the columns after the first `before`. **Errors**: `corrupt` when the row can't be trusted. Never guesses.
 /// `overloaded` while it is `committing`.
-Result<runtime::RowHead> read_head(const Answer& rows, std::size_t row, unsigned before = 0);
+Result<protocol::RowHead> read_head(const Answer& rows, std::size_t row, unsigned before = 0);
 Result<Record> read_record(const Answer& rows, std::size_t row, StoreMillis now, unsigned before = 0);
 
 }  // namespace nebis::mysql

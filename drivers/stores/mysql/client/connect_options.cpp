@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connect_options.hpp"
 
-#include "toolkit/password_file.hpp"
 #include "tls.hpp"
+#include "toolkit/password_file.hpp"
 
 #include <charconv>
 

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "statement_monitor.hpp"
+#include "base/fork.hpp"
+#include "client/connect_options.hpp"
 #include "codec.hpp"
 #include "nebis/mysql.hpp"
-#include "client/connect_options.hpp"
-#include "base/fork.hpp"
 #include "script.hpp"
+#include "statement_monitor.hpp"
 
 #include <span>
 #include <string>
@@ -83,11 +83,11 @@ private:
     Error fault();
 
     /// In a forked child the socket belongs to the parent, so the child must neither use nor close it.
-    bool inherited() const noexcept { return runtime::process_generation() != generation_; }
+    bool inherited() const noexcept { return base::process_generation() != generation_; }
 
     MYSQL* handle_;
-    unsigned generation_ = runtime::process_generation();
-    BodyWatch watch_;
+    unsigned generation_ = base::process_generation();
+    StatementMonitor watch_;
     std::size_t longest_ = 0;  ///< packet that the server takes
     std::vector<std::string> resets_;
     bool galera_ = false;

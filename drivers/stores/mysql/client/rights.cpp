@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "rights.hpp"
 
-#include "sql/archive_options.hpp"
-#include "errors.hpp"
 #include "base/ascii.hpp"
+#include "errors.hpp"
+#include "sql/archive_options.hpp"
 
 namespace nebis::mysql {
 namespace {
@@ -14,7 +14,7 @@ void write_probes(Script& script, const std::string& table, std::string_view col
     script.sql(" FROM `").sql(table).sql("` WHERE FALSE").close();
     script.open("UPDATE `").sql(table).sql("` SET ");
     for (std::string_view rest = columns; !rest.empty();) {
-        const std::string_view column = identify::next_piece(rest, ',');
+        const std::string_view column = base::next_piece(rest, ',');
         script.sql(column).sql("=").sql(column).sql(rest.empty() ? "" : ",");
     }
     script.sql(" WHERE FALSE").close();

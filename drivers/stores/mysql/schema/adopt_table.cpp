@@ -3,9 +3,9 @@
 
 #include "identify/limits.hpp"
 #include "identify/trace_id.hpp"
-#include "sql/schema_text.hpp"
 #include "payload/response_format.hpp"
 #include "schema.hpp"
+#include "sql/schema_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -64,7 +64,7 @@ SchemaStep PlannedStep::shown() const {
     return step;
 }
 
-Takeover::Takeover(const Catalogue& catalogue, std::string table, std::string time_zone)
+TableAdoption::TableAdoption(const Catalogue& catalogue, std::string table, std::string time_zone)
     : catalogue_(catalogue),
       table_(std::move(table)),
       time_zone_(std::move(time_zone)),
@@ -74,7 +74,7 @@ Takeover::Takeover(const Catalogue& catalogue, std::string table, std::string ti
     anew_ = std::ranges::any_of(faults_, &SchemaFault::in_rows);
 }
 
-std::vector<std::string> Takeover::missing() const {
+std::vector<std::string> TableAdoption::missing() const {
     std::vector<std::string> all;
     for (const auto& [message, detail, word, in_rows] : faults_)
         all.push_back(detail.empty() ? message : message + ", " + detail);
@@ -84,7 +84,7 @@ std::vector<std::string> Takeover::missing() const {
 
 // ---- what a row becomes. `row` is "NEW." in a trigger and "was." in a batch.
 
-std::string Takeover::millis(std::string_view row, std::string_view name) const {
+std::string TableAdoption::millis(std::string_view row, std::string_view name) const {
     const auto* const found = catalogue_.column(name);
     if (!found) return now_millis;
     std::string x = column(row, name);
@@ -94,7 +94,7 @@ std::string Takeover::millis(std::string_view row, std::string_view name) const 
     return x;
 }
 
-std::string Takeover::bytes(std::string_view row, std::string_view name) const {
+std::string TableAdoption::bytes(std::string_view row, std::string_view name) const {
     const auto* const found = catalogue_.column(name);
     std::string x = column(row, name);
     return found && is_text(found->kind) ? "CAST(CONVERT(" + x + " USING utf8mb4) AS BINARY)" : x;
@@ -103,7 +103,7 @@ std::string Takeover::bytes(std::string_view row, std::string_view name) const {
 /// identify::make_trace_id of nobody, `biz_type`, `trace_id`: where an engine whose operation has that name, and whose
 /// scope is nobody's, looks for that key. Told in SQL, because others write while the table is taken over; and without
 /// regular expressions on the bytes themselves, about which MySQL and MariaDB differ.
-std::string Takeover::key(std::string_view row) const {
+std::string TableAdoption::key(std::string_view row) const {
     if (ours_) return column(row, "trace_id");
     const std::string operation = bytes(row, "biz_type"), name = bytes(row, "trace_id");
     const std::string readable = "CONCAT(" + hex("||") + "," + operation + "," + hex("|") + "," + name + ")";
@@ -120,18 +120,18 @@ std::string Takeover::key(std::string_view row) const {
            "),256) AS BINARY)) END";
 }
 
-std::string Takeover::value_of(std::string_view row, std::string_view name) const {
+std::string TableAdoption::value_of(std::string_view row, std::string_view name) const {
     const auto* const found = catalogue_.column(name);
     if (name == "trace_id") return key(row);
     if (is_time(name) && found && ours_) return millis(row, name);
     const std::string status = column(row, "status"), updated = millis(row, "update_time");
-    const std::string lease_end = updated + "+" + std::to_string(runtime::adopted_lease);
+    const std::string lease_end = updated + "+" + std::to_string(driver::adopted_lease);
     if (name == "expire_time")
         return "CASE WHEN " + status + "=0 THEN GREATEST(" + millis(row, name) + "," + lease_end + ") ELSE " +
                millis(row, name) + " END";
     if (name == "response_body" && !ours_) {
-        const std::string tombstone = hex(runtime::encode_response({200, {}, {}, true}));
-        const std::string kept = found ? "COALESCE(CONCAT(" + hex(runtime::bare_response({})) + "," + bytes(row, name) +
+        const std::string tombstone = hex(payload::encode_response({200, {}, {}, true}));
+        const std::string kept = found ? "COALESCE(CONCAT(" + hex(payload::bare_response({})) + "," + bytes(row, name) +
                                              ")," + tombstone + ")"
                                        : tombstone;
         return "CASE WHEN " + status + "=1 THEN " + kept + " END";
@@ -147,14 +147,14 @@ std::string Takeover::value_of(std::string_view row, std::string_view name) cons
     return name == "lease_expire_time" ? lease_end : "''";
 }
 
-std::string Takeover::values(std::string_view row) const {
+std::string TableAdoption::values(std::string_view row) const {
     std::string all;
     for (const ColumnRule& rule : column_rules())
         all.append(all.empty() ? "    " : ",\n    ").append(value_of(row, rule.name));
     return all;
 }
 
-std::string Takeover::assignments(std::string_view row) const {
+std::string TableAdoption::assignments(std::string_view row) const {
     std::string all;
     for (const ColumnRule& rule : column_rules())
         all.append(all.empty() ? "    " : ",\n    ").append(rule.name).append("=").append(value_of(row, rule.name));
@@ -163,7 +163,7 @@ std::string Takeover::assignments(std::string_view row) const {
 
 // ---- the plan
 
-std::vector<PlannedStep> Takeover::steps() const {
+std::vector<PlannedStep> TableAdoption::steps() const {
     std::vector<PlannedStep> steps;
     const std::string table = quoted(table_), copy = quoted(copy_of(table_));
     const auto trigger = [&](const char* letter) { return quoted(copy_of(table_) + "_" + letter); };
@@ -234,7 +234,7 @@ std::vector<PlannedStep> Takeover::steps() const {
 
 // ---- what forbids it
 
-std::vector<SchemaObstacle> Takeover::obstacles_of_the_table() const {
+std::vector<SchemaObstacle> TableAdoption::obstacles_of_the_table() const {
     std::vector<SchemaObstacle> found;
     constexpr const char* other = "a table with another purpose? name another one with `--table`";
     if (catalogue_.kind != "BASE TABLE") {
@@ -266,7 +266,7 @@ std::vector<SchemaObstacle> Takeover::obstacles_of_the_table() const {
     return found;
 }
 
-std::vector<Takeover::Check> Takeover::checks_of_the_rows() const {
+std::vector<TableAdoption::Check> TableAdoption::checks_of_the_rows() const {
     const std::string wait = "mend or delete these rows, or wait until they have expired";
     const std::string from = "SELECT COUNT(*) FROM " + quoted(table_) + " AS was WHERE ";
     std::vector<Check> checks;
@@ -301,7 +301,7 @@ std::vector<Takeover::Check> Takeover::checks_of_the_rows() const {
     return checks;
 }
 
-Result<std::vector<SchemaObstacle>> Takeover::obstacles(Connection& connection, Deadline deadline) const {
+Result<std::vector<SchemaObstacle>> TableAdoption::obstacles(Connection& connection, Deadline deadline) const {
     auto found = obstacles_of_the_table();
     if (!found.empty()) return found;
     for (const auto& [sql, what, hint] : checks_of_the_rows()) {

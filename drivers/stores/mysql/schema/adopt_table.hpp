@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "schema/introspection.hpp"
 #include "nebis/migrate.hpp"
+#include "schema/introspection.hpp"
 
 #include <string>
 #include <string_view>
@@ -29,9 +29,9 @@ struct PlannedStep {
     SchemaStep shown() const;
 };
 
-class Takeover {
+class TableAdoption {
 public:
-    Takeover(const Catalogue& catalogue, std::string table, std::string time_zone);
+    TableAdoption(const Catalogue& catalogue, std::string table, std::string time_zone);
 
     /// One sentence for each thing that the steps bring.
     std::vector<std::string> missing() const;

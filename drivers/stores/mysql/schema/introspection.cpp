@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "schema/introspection.hpp"
 
-#include "sql/archive_options.hpp"
 #include "nebis/migrate.hpp"
+#include "sql/archive_options.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "schema/introspection.hpp"
 #include "client/errors.hpp"
 #include "mysql_store.hpp"
+#include "schema/introspection.hpp"
 
 namespace nebis::mysql {
 

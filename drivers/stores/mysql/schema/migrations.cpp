@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migrations.hpp"
 
-#include "sql/archive_options.hpp"
 #include "client/errors.hpp"
-#include "sql/schema_text.hpp"
 #include "schema.hpp"
 #include "schema/adopt_table.hpp"
+#include "sql/archive_options.hpp"
+#include "sql/schema_text.hpp"
 
 #include <algorithm>
 #include <thread>
@@ -136,7 +136,7 @@ Result<MysqlMigrations::Found> MysqlMigrations::look(Connection& connection, con
     auto catalogue = Catalogue::read(connection, table_, deadline);
     if (!catalogue) return without_rights(surely_not_applied(std::move(catalogue).error()));
     if (catalogue->version <= newest_schema &&
-        (catalogue->checksum == 0 || catalogue->checksum == runtime::schema_checksum(schema_text)))
+        (catalogue->checksum == 0 || catalogue->checksum == driver::schema_checksum(schema_text)))
         return look_at_table(connection, *catalogue, options, deadline);
     Found found;
     found.status.state = catalogue->version > newest_schema ? SchemaState::newer : SchemaState::altered;
@@ -160,7 +160,7 @@ Result<MysqlMigrations::Found> MysqlMigrations::look_at_table(Connection& connec
         if (!told) return surely_not_applied(std::move(told).error());
         zone = told->bytes(0, 0);
     }
-    const Takeover takeover(catalogue, table_, zone);
+    const TableAdoption takeover(catalogue, table_, zone);
     status.version = catalogue.version;
     for (const auto& [there, name] :
          {std::pair(catalogue.key_rule, "idempotent_key_rule"), std::pair(catalogue.meta, "idempotent_meta")})

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/archive_options.hpp"
-#include "toolkit/batch_fallback.hpp"
+#include "base/digest.hpp"
 #include "client/errors.hpp"
 #include "idle_timeout.hpp"
-#include "base/digest.hpp"
-#include "requests.hpp"
 #include "payload/response_format.hpp"
+#include "requests.hpp"
 #include "session.hpp"
+#include "sql/archive_options.hpp"
+#include "toolkit/batch_fallback.hpp"
 
 #include <utility>
 
@@ -101,10 +101,10 @@ Result<void> Session::rewrite_batch(std::span<const RewriteRequest> in, std::spa
         const Record& seen = *one.seen;
         script.open("UPDATE ").sql(quoted_).sql(" SET request_body=").bytes(one.request_body).sql(",response_body=");
         if (one.response)
-            script.bytes(runtime::encode_response(*one.response));
+            script.bytes(payload::encode_response(*one.response));
         else
             script.sql("NULL");
-        script.sql(" WHERE trace_id=IF(FIND_IN_SET('").sql(identify::to_hex(identify::sha256(seen.trace_id)));
+        script.sql(" WHERE trace_id=IF(FIND_IN_SET('").sql(base::to_hex(base::sha256(seen.trace_id)));
         script.number(static_cast<std::int64_t>(seen.version)).sql("',@held),").bytes(seen.trace_id).sql(",NULL)");
         write_attempt(script.sql(" AND "), seen.version, seen.owner);
         script.sql(" AND status=").number(static_cast<int>(seen.status));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "schema.hpp"
 
+#include "client/errors.hpp"
+#include "client/rights.hpp"
+#include "nebis/migrate.hpp"
 #include "schema/introspection.hpp"
 #include "sql/archive_options.hpp"
-#include "client/errors.hpp"
-#include "nebis/migrate.hpp"
-#include "client/rights.hpp"
 #include "sql/schema_text.hpp"
 
 #include <algorithm>
@@ -91,7 +91,7 @@ Error bad_table_name() {
 namespace {
 
 std::vector<std::string> for_table(const char* text, std::string_view table) {
-    auto statements = runtime::statements_in(text);
+    auto statements = driver::statements_in(text);
     for (auto& sql : statements)
         for (std::size_t at = 0; (at = sql.find(default_table, at)) != std::string::npos; at += table.size())
             sql.replace(at, default_table.size(), table);

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard_table.hpp"
 
-#include "schema/introspection.hpp"
-#include "sql/split_lock.hpp"
 #include "client/errors.hpp"
 #include "payload/response_format.hpp"
+#include "schema/introspection.hpp"
 #include "session.hpp"
+#include "sql/split_lock.hpp"
 
 #include <thread>
 #include <utility>
@@ -37,7 +37,7 @@ void write_row(Script& script, const Record& row) {
     script.sql(",").text(row.instance).sql(",").text(row.outcome_ref).sql(",");
     optional(row.request_body);
     script.sql(",");
-    optional(row.response ? runtime::encode_response(*row.response) : std::string());
+    optional(row.response ? payload::encode_response(*row.response) : std::string());
     script.sql(")");
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "codec.hpp"
 
-#include "toolkit/key_label.hpp"
 #include "payload/response_format.hpp"
+#include "toolkit/key_label.hpp"
 
 #include <charconv>
 #include <cstring>
@@ -100,10 +100,10 @@ std::int64_t Rows::number(int row, int column) const noexcept {
     return static_cast<std::int64_t>(number);
 }
 
-Result<runtime::RowHead> read_head(const Rows& rows, int row, int first) {
+Result<protocol::RowHead> read_head(const Rows& rows, int row, int first) {
     const auto at = [first](Column column) { return first + column; };
     const auto trace_id = rows.bytes(row, at(trace_id_));
-    runtime::RowHead head;
+    protocol::RowHead head;
     const auto status = rows.number(row, at(status_));
     if (status < 0 || status > static_cast<int>(RecordStatus::marked)) return damaged(trace_id, "unknown status");
     head.status = static_cast<RecordStatus>(status);
@@ -147,7 +147,7 @@ Result<Record> read_record(const Rows& rows, int row, int first, StoreMillis now
     record.outcome_ref = rows.bytes(row, at(outcome_ref_));
     record.request_body = rows.bytes(row, at(request_body_));
     if (!rows.is_null(row, at(response_body_))) {
-        auto response = runtime::decode_response(rows.bytes(row, at(response_body_)));
+        auto response = payload::decode_response(rows.bytes(row, at(response_body_)));
         if (!response) return damaged(record.trace_id, response.error().detail());
         record.response = std::move(*response);
     }

@@ -79,7 +79,7 @@ inline constexpr std::string_view record_names =
     "update_time, instance, outcome_ref, request_body, response_body";
 
 /// **Errors**: `corrupt` when the row can't be trusted. Never guesses.
-Result<runtime::RowHead> read_head(const Rows& rows, int row, int first_column);
+Result<protocol::RowHead> read_head(const Rows& rows, int row, int first_column);
 Result<Record> read_record(const Rows& rows, int row, int first_column, StoreMillis now);
 
 }  // namespace nebis::postgres

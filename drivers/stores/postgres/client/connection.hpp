@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "client/connect_options.hpp"
 #include "codec.hpp"
 #include "nebis/postgres.hpp"
-#include "client/connect_options.hpp"
 #include "statements.hpp"
 
 #include <unistd.h>

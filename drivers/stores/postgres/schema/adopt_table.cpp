@@ -4,8 +4,8 @@
 #include "base/digest.hpp"
 #include "identify/limits.hpp"
 #include "identify/trace_id.hpp"
-#include "sql/schema_text.hpp"
 #include "payload/response_format.hpp"
+#include "sql/schema_text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -32,7 +32,7 @@ bool convertible(const ColumnRule& rule, std::string_view from) {
 
 std::string bytea(std::string_view bytes) {
     std::string hex;
-    for (const char c : bytes) hex += identify::to_hex(std::span(reinterpret_cast<const unsigned char*>(&c), 1));
+    for (const char c : bytes) hex += base::to_hex(std::span(reinterpret_cast<const unsigned char*>(&c), 1));
     return "'\\x" + hex + "'::bytea";
 }
 
@@ -44,14 +44,14 @@ void list(std::string& into, std::string_view separator, const std::string& one)
 
 }  // namespace
 
-Takeover::Takeover(const Catalogue& catalogue, std::string table, std::string time_zone)
+TableAdoption::TableAdoption(const Catalogue& catalogue, std::string table, std::string time_zone)
     : catalogue_(catalogue), table_(std::move(table)), time_zone_(std::move(time_zone)) {
     const auto* const key = catalogue_.column("trace_id");
     ours_ = key && key->type == "bytea" && !catalogue_.column(shadow("trace_id"));
     look();
 }
 
-void Takeover::look() {
+void TableAdoption::look() {
     for (const ColumnRule& rule : column_rules()) {
         Column column{&rule, catalogue_.column(rule.name)};
         const std::string name = "the column " + table_ + "." + std::string(rule.name);
@@ -79,15 +79,15 @@ void Takeover::look() {
             missing_.push_back("the table " + table_ + " has no index on " + column + " as Nebis keeps it");
 }
 
-bool Takeover::filled(std::string_view name) const {
+bool TableAdoption::filled(std::string_view name) const {
     return std::ranges::any_of(columns_, [&](const Column& c) { return c.rule->name == name && c.need == Need::fill; });
 }
-bool Takeover::any(Need need) const {
+bool TableAdoption::any(Need need) const {
     return std::ranges::any_of(columns_, [&](const Column& c) { return c.need == need; });
 }
-std::string Takeover::live(std::string_view name) const { return filled(name) ? shadow(name) : std::string(name); }
+std::string TableAdoption::live(std::string_view name) const { return filled(name) ? shadow(name) : std::string(name); }
 
-std::vector<std::string> Takeover::left_over() const {
+std::vector<std::string> TableAdoption::left_over() const {
     std::vector<std::string> names;
     for (const auto& column : catalogue_.columns)
         if (column.name.ends_with("_before") &&
@@ -99,7 +99,7 @@ std::vector<std::string> Takeover::left_over() const {
 
 // ---- what a row becomes. `row` is "NEW." in the trigger and empty in a query.
 
-std::string Takeover::millis(std::string_view row, std::string_view name) const {
+std::string TableAdoption::millis(std::string_view row, std::string_view name) const {
     const auto* const found = catalogue_.column(name);
     if (!found) return now_millis;
     const std::string x = std::string(row) + "\"" + std::string(name) + "\"";
@@ -109,7 +109,7 @@ std::string Takeover::millis(std::string_view row, std::string_view name) const 
     return x + "::bigint";
 }
 
-std::string Takeover::bytes(std::string_view row, std::string_view name) const {
+std::string TableAdoption::bytes(std::string_view row, std::string_view name) const {
     const auto* const found = catalogue_.column(name);
     const std::string x = std::string(row) + "\"" + std::string(name) + "\"";
     return found && found->type == "bytea" ? x : "convert_to(" + x + "::text, 'UTF8')";
@@ -117,7 +117,7 @@ std::string Takeover::bytes(std::string_view row, std::string_view name) const {
 
 /// identify::make_trace_id of nobody, `biz_type`, `trace_id`: where an engine whose operation has that name, and whose
 /// scope is nobody's, looks for that key. Told in SQL, because others write while the table is taken over.
-std::string Takeover::key(std::string_view row) const {
+std::string TableAdoption::key(std::string_view row) const {
     const std::string operation = std::string(row) + "\"biz_type\"::text",
                       name = std::string(row) + "\"trace_id\"::text";
     const std::string readable = "'||' || " + operation + " || '|' || " + name;
@@ -133,17 +133,17 @@ std::string Takeover::key(std::string_view row) const {
            "), 'hex'), 'UTF8') END";
 }
 
-std::string Takeover::value_of(std::string_view row, std::string_view name) const {
+std::string TableAdoption::value_of(std::string_view row, std::string_view name) const {
     const std::string status = std::string(row) + "\"status\"", updated = millis(row, "update_time");
-    std::string lease_end = updated + " + " + std::to_string(runtime::adopted_lease);
+    std::string lease_end = updated + " + " + std::to_string(driver::adopted_lease);
     const auto* const found = catalogue_.column(name);
     if (name == "trace_id") return key(row);
     if (name == "expire_time" && !ours_)
         return "CASE WHEN " + status + " = 0 THEN greatest(" + millis(row, name) + ", " + lease_end + ") ELSE " +
                millis(row, name) + " END";
     if (name == "response_body" && found && !ours_)
-        return "CASE WHEN " + status + " = 1 THEN coalesce(" + bytea(runtime::bare_response({})) + " || " +
-               bytes(row, name) + ", " + bytea(runtime::encode_response({200, {}, {}, true})) + ") END";
+        return "CASE WHEN " + status + " = 1 THEN coalesce(" + bytea(payload::bare_response({})) + " || " +
+               bytes(row, name) + ", " + bytea(payload::encode_response({200, {}, {}, true})) + ") END";
     if (name == "status") return status + "::smallint";
     if (is_body(name)) return bytes(row, name);
     if (name == "biz_type") return std::string(row) + "\"biz_type\"::text";
@@ -159,7 +159,7 @@ std::string Takeover::value_of(std::string_view row, std::string_view name) cons
 
 // ---- the plan
 
-void Takeover::add_columns(std::vector<PlannedStep>& steps) const {
+void TableAdoption::add_columns(std::vector<PlannedStep>& steps) const {
     std::string changes;
     for (const Column& column : columns_) {
         const std::string name(column.rule->name), type(column.rule->type);
@@ -175,7 +175,7 @@ void Takeover::add_columns(std::vector<PlannedStep>& steps) const {
     steps.push_back({{"add columns", "ALTER TABLE " + quoted() + "\n    " + changes + ";"}, StepKind::quick});
 }
 
-void Takeover::fill_columns(std::vector<PlannedStep>& steps) const {
+void TableAdoption::fill_columns(std::vector<PlannedStep>& steps) const {
     if (!any(Need::fill)) return;
     std::string body, unfilled, first;
     for (const Column& column : columns_) {
@@ -200,7 +200,7 @@ void Takeover::fill_columns(std::vector<PlannedStep>& steps) const {
                      StepKind::batches});
 }
 
-void Takeover::require_values(std::vector<PlannedStep>& steps) const {
+void TableAdoption::require_values(std::vector<PlannedStep>& steps) const {
     std::string check, change;
     for (const Column& column : columns_) {
         const std::string name = live(column.rule->name);
@@ -226,7 +226,7 @@ void Takeover::require_values(std::vector<PlannedStep>& steps) const {
         steps.push_back({{"drop the check", alter + "DROP CONSTRAINT IF EXISTS nebis_whole;"}, StepKind::quick});
 }
 
-void Takeover::make_indexes(std::vector<PlannedStep>& steps) const {
+void TableAdoption::make_indexes(std::vector<PlannedStep>& steps) const {
     const auto make = [&](const std::string& name, std::string_view column, bool unique, const std::string& rest) {
         const std::string on = live(column), quoted_name = "\"" + name + "\"";
         if (catalogue_.has_index(on, unique)) return;
@@ -252,7 +252,7 @@ void Takeover::make_indexes(std::vector<PlannedStep>& steps) const {
     make(table_ + "_expire", "expire_time", false, ") WHERE " + status + " <> 0 AND " + status + " <> 4");
 }
 
-void Takeover::change_names(std::vector<PlannedStep>& steps) const {
+void TableAdoption::change_names(std::vector<PlannedStep>& steps) const {
     if (!any(Need::fill)) return;
     const std::string alter = "ALTER TABLE " + quoted() + " ";
     std::string sql = "DROP TRIGGER nebis_fill ON " + quoted() + ";\nDROP FUNCTION \"" + table_ + "_fill\"();\n";
@@ -270,7 +270,7 @@ void Takeover::change_names(std::vector<PlannedStep>& steps) const {
     steps.push_back({{"let the new columns take the names", sql}, StepKind::quick});
 }
 
-std::vector<PlannedStep> Takeover::steps() const {
+std::vector<PlannedStep> TableAdoption::steps() const {
     std::vector<PlannedStep> steps;
     add_columns(steps);
     fill_columns(steps);
@@ -282,7 +282,7 @@ std::vector<PlannedStep> Takeover::steps() const {
 
 // ---- what forbids it
 
-Result<std::vector<SchemaObstacle>> Takeover::obstacles(Connection& connection, Deadline deadline) const {
+Result<std::vector<SchemaObstacle>> TableAdoption::obstacles(Connection& connection, Deadline deadline) const {
     std::vector<SchemaObstacle> found;
     constexpr const char* other = "a table with another purpose? name another one with `--table`";
     if (catalogue_.kind != "r") {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "schema/introspection.hpp"
 #include "nebis/migrate.hpp"
 #include "schema.hpp"
+#include "schema/introspection.hpp"
 
 #include <string>
 #include <string_view>
@@ -27,9 +27,9 @@ struct PlannedStep {
     Kind kind = Kind::quick;
 };
 
-class Takeover {
+class TableAdoption {
 public:
-    Takeover(const Catalogue& catalogue, std::string table, std::string time_zone);
+    TableAdoption(const Catalogue& catalogue, std::string table, std::string time_zone);
 
     const std::vector<std::string>& missing() const noexcept { return missing_; }
     std::vector<std::string> left_over() const;

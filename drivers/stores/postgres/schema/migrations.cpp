@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "migrations.hpp"
 
-#include "sql/archive_options.hpp"
 #include "client/errors.hpp"
-#include "sql/schema_text.hpp"
 #include "schema.hpp"
 #include "schema/adopt_table.hpp"
+#include "sql/archive_options.hpp"
+#include "sql/schema_text.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -72,7 +72,7 @@ private:
 
 std::string PostgresMigrations::statements(std::string_view beginning) const {
     std::string all;
-    for (const auto& one : runtime::statements_in(schema_sql(table_)))
+    for (const auto& one : driver::statements_in(schema_sql(table_)))
         if (one.starts_with(beginning)) all.append(all.empty() ? "" : "\n").append(one).append(";");
     return all;
 }
@@ -112,7 +112,7 @@ Result<PostgresMigrations::Found> PostgresMigrations::look(Connection& connectio
     auto catalogue = Catalogue::read(connection, table_, deadline);
     if (!catalogue) return without_rights(surely_not_applied(std::move(catalogue).error()));
     if (catalogue->version <= newest_schema &&
-        (catalogue->checksum == 0 || catalogue->checksum == runtime::schema_checksum(schema_text)))
+        (catalogue->checksum == 0 || catalogue->checksum == driver::schema_checksum(schema_text)))
         return look_at_table(connection, *catalogue, options, deadline);
     Found found;
     found.status.state = catalogue->version > newest_schema ? SchemaState::newer : SchemaState::altered;
@@ -134,7 +134,8 @@ Result<PostgresMigrations::Found> PostgresMigrations::look_at_table(Connection& 
         add_archive(catalogue, found);
         return found;
     }
-    const Takeover takeover(catalogue, table_, options.time_zone.empty() ? catalogue.time_zone : options.time_zone);
+    const TableAdoption takeover(catalogue, table_,
+                                 options.time_zone.empty() ? catalogue.time_zone : options.time_zone);
     status.version = catalogue.version;
     for (const auto& [there, name] :
          {std::pair(catalogue.key_rule, "idempotent_key_rule"), std::pair(catalogue.meta, "idempotent_meta")})

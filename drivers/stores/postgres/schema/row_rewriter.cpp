@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "sql/archive_options.hpp"
-#include "toolkit/batch_fallback.hpp"
 #include "client/errors.hpp"
 #include "requests.hpp"
 #include "session.hpp"
+#include "sql/archive_options.hpp"
+#include "toolkit/batch_fallback.hpp"
 
 #include <utility>
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "schema.hpp"
 
-#include "sql/archive_options.hpp"
 #include "client/errors.hpp"
 #include "nebis/migrate.hpp"
+#include "sql/archive_options.hpp"
 #include "sql/schema_text.hpp"
 #include "table_checks.hpp"
 
@@ -150,7 +150,7 @@ std::string for_table(std::string sql, std::string_view table) {
 /// The statements of schema.sql that begin so.
 std::string schema_statements(std::string_view table, const std::string& beginning) {
     std::string all;
-    for (const auto& one : runtime::statements_in(for_table(schema_text, table)))
+    for (const auto& one : driver::statements_in(for_table(schema_text, table)))
         if (one.starts_with(beginning)) all.append(one).append(";\n");
     return all;
 }

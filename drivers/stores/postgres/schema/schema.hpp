@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "schema/introspection.hpp"
 #include "client/connection.hpp"
 #include "exclusive_lock.hpp"
+#include "schema/introspection.hpp"
 
 #include <span>
 #include <string>

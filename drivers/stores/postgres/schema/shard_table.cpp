@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "shard_table.hpp"
 
-#include "sql/split_lock.hpp"
-#include "client/errors.hpp"
 #include "base/digest.hpp"
+#include "client/errors.hpp"
 #include "nebis/split.hpp"
 #include "payload/response_format.hpp"
 #include "schema.hpp"
+#include "sql/split_lock.hpp"
 
 #include <charconv>
 #include <thread>
@@ -24,7 +24,7 @@ constexpr milliseconds step_back{100};
 
 std::string bytea(std::string_view bytes) {
     const auto* const data = reinterpret_cast<const unsigned char*>(bytes.data());
-    return "'\\x" + identify::to_hex(std::span(data, bytes.size())) + "'::bytea";
+    return "'\\x" + base::to_hex(std::span(data, bytes.size())) + "'::bytea";
 }
 std::string text(std::string_view utf8) { return "convert_from(" + bytea(utf8) + ", 'UTF8')"; }
 
@@ -53,7 +53,7 @@ std::string values(const Record& row) {
            ", " + std::to_string(row.lease_expire_time) + ", " + std::to_string(row.expire_time) + ", " +
            std::to_string(row.create_time) + ", " + std::to_string(row.update_time) + ", " + text(row.instance) + ", " +
            text(row.outcome_ref) + ", " + optional(row.request_body) + ", " +
-           optional(row.response ? runtime::encode_response(*row.response) : std::string()) + ")";
+           optional(row.response ? payload::encode_response(*row.response) : std::string()) + ")";
 }
 
 /// Triggers, because only they bind programs that haven't heard of the split: whoever makes one waits until every

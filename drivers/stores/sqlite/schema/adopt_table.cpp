@@ -4,9 +4,9 @@
 #include "errors.hpp"
 #include "identify/limits.hpp"
 #include "identify/trace_id.hpp"
-#include "sql/schema_text.hpp"
 #include "payload/response_format.hpp"
 #include "schema.hpp"
+#include "sql/schema_text.hpp"
 
 #include <algorithm>
 
@@ -34,12 +34,12 @@ void trace_id(sqlite3_context* context, int, sqlite3_value** values) {
 void snapshot(sqlite3_context* context, int, sqlite3_value** values) {
     if (sqlite3_value_int(values[0]) != static_cast<int>(RecordStatus::success)) return sqlite3_result_null(context);
     const bool kept = sqlite3_value_type(values[1]) != SQLITE_NULL;
-    give(context, kept ? runtime::bare_response(text_of(values[1])) : runtime::encode_response({200, {}, {}, true}));
+    give(context, kept ? payload::bare_response(text_of(values[1])) : payload::encode_response({200, {}, {}, true}));
 }
 
 }  // namespace
 
-int Takeover::add_functions(Connection& connection) {
+int TableAdoption::add_functions(Connection& connection) {
     constexpr int flags = SQLITE_UTF8 | SQLITE_DETERMINISTIC | SQLITE_DIRECTONLY;
     const int made = sqlite3_create_function_v2(connection.get(), "nebis_trace_id", 2, flags, nullptr, trace_id,
                                                 nullptr, nullptr, nullptr);
@@ -48,8 +48,8 @@ int Takeover::add_functions(Connection& connection) {
                                       nullptr);
 }
 
-Result<Takeover> Takeover::look(Connection& connection, const std::string& table) {
-    Takeover found;
+Result<TableAdoption> TableAdoption::look(Connection& connection, const std::string& table) {
+    TableAdoption found;
     found.table_ = table;
     auto columns = query(connection,
                          "SELECT name, type, \"notnull\" OR pk > 0, dflt_value IS NULL AND \"notnull\" = 1 AND pk = 0 "
@@ -81,29 +81,31 @@ Result<Takeover> Takeover::look(Connection& connection, const std::string& table
     return found;
 }
 
-const Takeover::Column* Takeover::column(std::string_view name) const {
+const TableAdoption::Column* TableAdoption::column(std::string_view name) const {
     const auto at = std::ranges::find(columns_, name, &Column::name);
     return at == columns_.end() ? nullptr : &*at;
 }
 
-std::string Takeover::key() const { return ours_ ? "CAST(trace_id AS BLOB)" : "nebis_trace_id(biz_type, trace_id)"; }
+std::string TableAdoption::key() const {
+    return ours_ ? "CAST(trace_id AS BLOB)" : "nebis_trace_id(biz_type, trace_id)";
+}
 
 /// Whole numbers are milliseconds already (what some drivers write for DATETIME); texts are UTC, as CURRENT_TIMESTAMP
 /// is.
-std::string Takeover::millis_of(std::string_view name) const {
+std::string TableAdoption::millis_of(std::string_view name) const {
     if (!column(name)) return now_millis;
     const std::string n(name);
     return "CASE typeof(" + n + ") WHEN 'integer' THEN " + n + " WHEN 'text' THEN CAST(round((julianday(" + n +
            ") - 2440587.5) * 86400000.0) AS INTEGER) END";
 }
 
-std::string Takeover::value_of(std::string_view name) const {
+std::string TableAdoption::value_of(std::string_view name) const {
     std::string n(name);
     if (name == "trace_id") return key();
     if (name == "biz_type") return "CAST(biz_type AS TEXT)";
     if (name == "create_time" || name == "update_time") return millis_of(name);
     const std::string updated = millis_of("update_time");
-    std::string lease_end = updated + " + " + std::to_string(runtime::adopted_lease);
+    std::string lease_end = updated + " + " + std::to_string(driver::adopted_lease);
     if (name == "expire_time")
         return ours_ ? millis_of(name)
                      : "CASE WHEN status = 0 THEN max(" + millis_of(name) + ", " + lease_end + ") ELSE " +
@@ -122,14 +124,14 @@ std::string Takeover::value_of(std::string_view name) const {
     return name == "instance" || name == "outcome_ref" ? "''" : "NULL";
 }
 
-std::vector<SchemaStep> Takeover::set_aside() const {
+std::vector<SchemaStep> TableAdoption::set_aside() const {
     // Names of indexes are the file's, not the table's.
     return {{"set the table " + table_ + " aside as " + before(),
              "DROP INDEX IF EXISTS " + table_ + "_lease;\nDROP INDEX IF EXISTS " + table_ + "_expire;\nALTER TABLE " +
                  table_ + " RENAME TO " + before() + ";"}};
 }
 
-SchemaStep Takeover::copy() const {
+SchemaStep TableAdoption::copy() const {
     std::string names, values;
     for (const ColumnRule& rule : column_rules()) {
         names.append(names.empty() ? "" : ", ").append(rule.name);
@@ -139,7 +141,7 @@ SchemaStep Takeover::copy() const {
             "INSERT INTO " + table_ + " (" + names + ")\nSELECT\n" + values + "\nFROM " + before() + ";"};
 }
 
-Result<std::vector<SchemaObstacle>> Takeover::obstacles(Connection& connection) const {
+Result<std::vector<SchemaObstacle>> TableAdoption::obstacles(Connection& connection) const {
     std::vector<SchemaObstacle> found;
     if (!needs_copy()) return found;
     for (const char* const name : {"trace_id", "biz_type", "status", "expire_time"})

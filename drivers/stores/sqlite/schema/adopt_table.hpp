@@ -12,10 +12,10 @@
 /// `<table>_before`.
 namespace nebis::sqlite {
 
-class Takeover {
+class TableAdoption {
 public:
     /// Reads what is there. **Errors**: what SQLite says.
-    static Result<Takeover> look(Connection& connection, const std::string& table);
+    static Result<TableAdoption> look(Connection& connection, const std::string& table);
 
     bool there() const noexcept { return !columns_.empty(); }
     bool needs_copy() const noexcept { return !wrong_.empty(); }

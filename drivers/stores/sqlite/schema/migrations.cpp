@@ -3,9 +3,9 @@
 
 #include "errors.hpp"
 #include "file.hpp"
-#include "sql/schema_text.hpp"
 #include "schema.hpp"
 #include "schema/adopt_table.hpp"
+#include "sql/schema_text.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -39,7 +39,7 @@ private:
     /// What is there, and what `up` would do about it.
     struct Found {
         SchemaStatus status;
-        std::optional<Takeover> table;
+        std::optional<TableAdoption> table;
         bool wal = false;
         std::vector<SchemaStep> steps;  ///< inside the transaction
     };
@@ -71,7 +71,8 @@ Result<std::unique_ptr<Connection>> SqliteMigrations::connect(bool create, const
     auto connection = detail::File(std::move(own)).connect(deadline);
     if (!connection) return connection;
     (*connection)->wait_until(std::min(deadline, std::chrono::steady_clock::now() + options.lock_wait));
-    if (Takeover::add_functions(**connection) != SQLITE_OK) return error_of((*connection)->get(), "add its functions");
+    if (TableAdoption::add_functions(**connection) != SQLITE_OK)
+        return error_of((*connection)->get(), "add its functions");
     return connection;
 }
 
@@ -100,7 +101,7 @@ Result<void> SqliteMigrations::look_at_shared(Connection& connection, Found& fou
         recorded |= row[0] == table_ + "/schema";
         if (row[0] != table_ + "/schema/" + std::to_string(newest_schema)) continue;
         summed = true;
-        if (number_in(row[1]) != runtime::schema_checksum(schema_text)) found.status.state = SchemaState::altered;
+        if (number_in(row[1]) != driver::schema_checksum(schema_text)) found.status.state = SchemaState::altered;
     }
     if (!recorded || !summed || older) missing.push_back("the version of " + table_ + " is not recorded");
     if (found.status.version > newest_schema) found.status.state = SchemaState::newer;
@@ -109,7 +110,7 @@ Result<void> SqliteMigrations::look_at_shared(Connection& connection, Found& fou
 
 Result<SqliteMigrations::Found> SqliteMigrations::look(Connection& connection) const {
     Found found;
-    auto table = Takeover::look(connection, table_);
+    auto table = TableAdoption::look(connection, table_);
     if (!table) return std::move(table).error();
     auto mode = query(connection, "PRAGMA journal_mode");
     if (!mode) return std::move(mode).error();

@@ -2,11 +2,11 @@
 #pragma once
 
 #include "headers.hpp"
-#include "problems.hpp"
+#include "net/listener.hpp"
 #include "net/request_sink.hpp"
+#include "problems.hpp"
 #include "support/eventually.hpp"
 #include "support/http_client.hpp"
-#include "net/listener.hpp"
 
 #include <gtest/gtest.h>
 
@@ -22,7 +22,7 @@ namespace nebis::http {
 using test::eventually;
 
 /// A site without an engine: says what it was asked. Requests to /slow wait until the test lets them go.
-class EchoSite : public Site {
+class EchoSite : public RequestSink {
 public:
     std::optional<Response> admit(Incoming& incoming) override {
         if (incoming.request.path == "/none") return refuse("not-found", {});
@@ -97,7 +97,7 @@ protected:
     }
 
     void start(WireOptions options = quick()) {
-        wire = std::make_unique<Wire>(site, options);
+        wire = std::make_unique<Listener>(site, options);
         const auto started = wire->start();
         ASSERT_TRUE(started) << started.error().text();
         ASSERT_NE(wire->port(), 0);
@@ -124,7 +124,7 @@ protected:
     }
 
     std::shared_ptr<EchoSite> site = std::make_shared<EchoSite>();
-    std::unique_ptr<Wire> wire;
+    std::unique_ptr<Listener> wire;
 };
 
 }  // namespace nebis::http

@@ -351,14 +351,14 @@ TEST_F(WireTest, addresses_that_cannot_be_had_are_errors) {
     for (const auto* listen : {"", "8080", "nowhere:80", "127.0.0.1:", "127.0.0.1:x", "127.0.0.1:70000", "[::1:80"}) {
         WireOptions options;
         options.listen = listen;
-        const auto started = Wire(site, options).start();
+        const auto started = Listener(site, options).start();
         ASSERT_FALSE(started) << listen;
         EXPECT_EQ(started.error().kind(), ErrorKind::misconfigured) << listen;
     }
     start();
     WireOptions taken;
     taken.listen = "127.0.0.1:" + std::to_string(wire->port());
-    const auto started = Wire(site, taken).start();
+    const auto started = Listener(site, taken).start();
     ASSERT_FALSE(started);
     EXPECT_EQ(started.error().kind(), ErrorKind::unavailable);
 }

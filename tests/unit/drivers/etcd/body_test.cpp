@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base64.hpp"
-#include "toolkit/lock_value.hpp"
 #include "errors.hpp"
+#include "gateway_json.hpp"
 #include "http.hpp"
 #include "nebis/etcd.hpp"
-#include "gateway_json.hpp"
+#include "toolkit/lock_value.hpp"
 
 #include <gtest/gtest.h>
 
@@ -29,10 +29,10 @@ TEST(EtcdBase64, every_length_comes_back_and_nonsense_does_not) {
         EXPECT_FALSE(from_base64(bad)) << bad;
 }
 
-TEST(LockMark, comes_back_and_later_ones_of_one_owner_are_greater) {
+TEST(LockValue, comes_back_and_later_ones_of_one_owner_are_greater) {
     Owner one;
     one.bytes.fill(0xAB);
-    const driver::LockMark mark{one, 1'234'567'890'123};
+    const driver::LockValue mark{one, 1'234'567'890'123};
     const auto read = driver::decode_mark(driver::encode(mark));
     ASSERT_TRUE(read);
     EXPECT_EQ(read->owner, one);
@@ -46,7 +46,7 @@ TEST(LockMark, comes_back_and_later_ones_of_one_owner_are_greater) {
     EXPECT_GT(driver::end_of_lease(5, std::numeric_limits<std::int64_t>::max()), 5);
 }
 
-TEST(LockMark, names_hold_no_byte_of_a_caller) {
+TEST(LockValue, names_hold_no_byte_of_a_caller) {
     const std::string name = driver::lock_name("shop:", "tenant\nkey/../x");
     EXPECT_EQ(name.find_first_not_of("0123456789abcdef", name.rfind(':') + 1), std::string::npos);
     EXPECT_EQ(name.substr(0, name.rfind(':') + 1), "shop:idempotent:lock:");

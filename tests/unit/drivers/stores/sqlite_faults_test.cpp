@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "fault_vfs.hpp"
-#include "support/sqlite_bench.hpp"
 #include "support/small_disk.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <algorithm>
 #include <future>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "drivers/stores/sqlite/checkpointer.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/sqlite.hpp"
-#include "drivers/stores/sqlite/checkpointer.hpp"
 #include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/nebis.hpp"
-#include "support/sqlite_bench.hpp"
 #include "support/planted.hpp"
+#include "support/sqlite_bench.hpp"
 
 #include <gmock/gmock.h>
 

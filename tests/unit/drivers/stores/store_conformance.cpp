@@ -74,18 +74,18 @@ nebis::conformance::StoreFixture sqlite_with(nebis::sqlite::Synchronous synchron
 /// The contract holds through seals as well.
 nebis::conformance::StoreFixture sealed_sqlite(const VirtualClock& clock) {
     const auto files = std::make_shared<Files>(nebis::sqlite::Synchronous::normal, clock);
-    const auto sealing = std::make_shared<const nebis::runtime::Sealing>(
-        nebis::seal::KeyRing::make({{"k", std::string(32, 's')}}, "").value(), true);
+    const auto sealing = std::make_shared<const nebis::payload::Sealer>(
+        nebis::payload::KeyRing::make({{"k", std::string(32, 's')}}, "").value(), true);
     const auto made = std::make_shared<std::map<nebis::Store*, std::shared_ptr<nebis::Store>>>();
     nebis::conformance::StoreFixture fixture;
     fixture.make = [=] {
         auto inner = files->make();
-        auto store = nebis::runtime::sealed(inner, sealing);
+        auto store = nebis::payload::sealed(inner, sealing);
         (*made)[store.get()] = inner;
         return store;
     };
     fixture.another = [=](const std::shared_ptr<nebis::Store>& store) {
-        return nebis::runtime::sealed(files->another(made->at(store.get())), sealing);
+        return nebis::payload::sealed(files->another(made->at(store.get())), sealing);
     };
     fixture.advance = [clock](milliseconds by) { clock.advance(by); };
     fixture.not_asked = {"rows_are_paged_and_rewritten"};  // that is done beneath the seals

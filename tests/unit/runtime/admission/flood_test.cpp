@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/faulty_store.hpp"
 #include "runtime/admission/caller_quota.hpp"
 #include "runtime/admission/key_filter.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <map>
 #include <thread>
@@ -17,16 +17,16 @@ namespace {
 using namespace testkit;
 using namespace std::chrono_literals;
 using runtime::CallerQuota;
-using runtime::SeenKeys;
+using runtime::KeyFilter;
 using std::chrono::milliseconds;
 
 std::string key(int number) { return "key-" + std::to_string(number); }
-bool met(SeenKeys& seen, const std::string& key) { return seen.meet(runtime::TraceKey(key)); }
+bool met(KeyFilter& seen, const std::string& key) { return seen.meet(base::HashedKey(key)); }
 
 // ---- the filter by itself
 
-TEST(SeenKeys, S30_what_was_met_is_known_and_what_was_not_is_mostly_not) {
-    SeenKeys seen(100'000);
+TEST(KeyFilter, S30_what_was_met_is_known_and_what_was_not_is_mostly_not) {
+    KeyFilter seen(100'000);
     ASSERT_TRUE(seen.ready());
     int wrong = 0;
     for (int i = 0; i < 90'000; ++i) wrong += met(seen, key(i)) ? 1 : 0;
@@ -34,8 +34,8 @@ TEST(SeenKeys, S30_what_was_met_is_known_and_what_was_not_is_mostly_not) {
     EXPECT_LT(wrong, 2'000);  // one in a hundred when full
 }
 
-TEST(SeenKeys, S30_memory_is_bounded_whatever_comes_and_a_full_one_does_not_become_useless) {
-    SeenKeys seen(8'000);
+TEST(KeyFilter, S30_memory_is_bounded_whatever_comes_and_a_full_one_does_not_become_useless) {
+    KeyFilter seen(8'000);
     const std::size_t before = seen.bytes();
     EXPECT_LT(before, 24'000U);
     for (int i = 0; i < 200'000; ++i) met(seen, key(i));
@@ -47,8 +47,8 @@ TEST(SeenKeys, S30_memory_is_bounded_whatever_comes_and_a_full_one_does_not_beco
     EXPECT_TRUE(met(seen, key(1)));
 }
 
-TEST(SeenKeys, S30_many_threads_meet_at_once) {
-    SeenKeys seen(50'000);
+TEST(KeyFilter, S30_many_threads_meet_at_once) {
+    KeyFilter seen(50'000);
     std::vector<std::thread> threads;
     for (int t = 0; t < 4; ++t)
         threads.emplace_back([&seen, t] {

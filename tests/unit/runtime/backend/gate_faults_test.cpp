@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/faulty_store.hpp"
 #include "base/coverage_point.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -67,7 +67,8 @@ struct GateFaults : testing::Test {
     }
 };
 
-/// More blocking callers than the gate has sessions: its workers queue their begins (src/runtime/call/begin_handoff.cpp).
+/// More blocking callers than the gate has sessions: its workers queue their begins
+/// (src/runtime/call/begin_handoff.cpp).
 struct BusyGate : GateFaults {
     static constexpr int callers = 32;
     std::shared_ptr<FaultyStore> store = std::make_shared<FaultyStore>(memory::store());
@@ -83,7 +84,7 @@ struct BusyGate : GateFaults {
         const Engine engine = Engine::make(std::move(parts)).value();
         const Operation order = engine.operation(policy_of("order")).value();
         lock->acquire_takes = milliseconds(30);
-        const auto relayed = observe::Mark::hits("slept from enter to begun");
+        const auto relayed = base::Mark::hits("slept from enter to begun");
         std::vector<Answer> answers(callers);
         std::latch together(callers);
         std::vector<std::jthread> all;
@@ -98,7 +99,7 @@ struct BusyGate : GateFaults {
             });
         all.clear();
         store->release();
-        EXPECT_GT(observe::Mark::hits("slept from enter to begun"), relayed);
+        EXPECT_GT(base::Mark::hits("slept from enter to begun"), relayed);
         return answers;
     }
 };

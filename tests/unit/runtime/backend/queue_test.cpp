@@ -32,7 +32,7 @@ std::shared_ptr<TestJob> job(std::string key, milliseconds time = milliseconds(1
 }
 
 /// Remembers what it carried; stands still while it is told to.
-class TestCarrier final : public Carrier {
+class TestCarrier final : public BatchRunner {
 public:
     void carry(std::span<Job* const> batch) noexcept override {
         std::unique_lock lock(mutex);
@@ -347,7 +347,7 @@ TEST_F(Queue, sleepers_are_all_woken_though_those_who_should_wake_them_have_left
 }
 
 /// An asker at a busy queue, whose relay puts `second` into another one.
-struct Relayed : Queue, Relay {
+struct Relayed : Queue, Continuation {
     std::shared_ptr<TestCarrier> behind = std::make_shared<TestCarrier>();
     BatchQueue first_queue{carrier, {}}, second_queue{behind, {.queue_max = 1}};
     std::shared_ptr<TestJob> first, second;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/faulty_store.hpp"
 #include "nebis/testing.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <chrono>
 #include <future>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/logged_engine.hpp"
 #include "nebis/testing.hpp"
+#include "unit/runtime/logged_engine.hpp"
 
 namespace nebis::testkit {
 namespace {

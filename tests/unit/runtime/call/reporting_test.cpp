@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/logged_engine.hpp"
 #include "nebis/health.hpp"
 #include "nebis/testing.hpp"
 #include "telemetry/log_limit.hpp"
+#include "unit/runtime/logged_engine.hpp"
 
 #include <filesystem>
 
@@ -23,7 +23,7 @@ TEST_F(Reporting, a_handler_exception_is_logged_with_what_leads_to_its_record) {
     engine.run(pay, request, throwing(std::runtime_error("stoi for order-4711")));
     const Record record = engine.inspect(pay, request).value().value();
     EXPECT_THAT(line_with("threw"),
-                AllOf(HasSubstr(R"("operation":"pay")"), HasSubstr(observe::key_hash(record.trace_id)),
+                AllOf(HasSubstr(R"("operation":"pay")"), HasSubstr(telemetry::key_hash(record.trace_id)),
                       HasSubstr(R"("version":)" + std::to_string(record.version)), HasSubstr(request.request_id),
                       HasSubstr(R"("error.type":"std::runtime_error")"), HasSubstr("stoi for [key]")));
     const Answer duplicate = engine.run(pay, request_with("order-4711"), Counting().handler());
@@ -88,15 +88,15 @@ TEST_F(Reporting, a_store_error_is_logged_with_the_request_id) {
 }
 
 TEST(LogLimit, lets_a_burst_through_and_then_counts_what_it_leaves_out) {
-    observe::LogLimit limit;
-    observe::Event event;
-    const auto now = observe::LogLimit::Clock::now();
+    telemetry::LogLimit limit;
+    telemetry::Event event;
+    const auto now = telemetry::LogLimit::Clock::now();
     int written = 0;
     for (int i = 0; i < 1000; ++i) written += limit.admit(event, now) ? 1 : 0;
     EXPECT_EQ(written, 100);
-    EXPECT_TRUE(limit.admit(event, now + observe::LogLimit::interval));
+    EXPECT_TRUE(limit.admit(event, now + telemetry::LogLimit::interval));
     EXPECT_EQ(event.suppressed, 900U);
-    EXPECT_FALSE(limit.admit(event, now + observe::LogLimit::interval));
+    EXPECT_FALSE(limit.admit(event, now + telemetry::LogLimit::interval));
 }
 
 TEST_F(Reporting, start_up_names_driver_table_and_absolute_path) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/testing.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 #include "support/sqlite_bench.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <pthread.h>
 

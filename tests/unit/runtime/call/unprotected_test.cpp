@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/faulty_store.hpp"
 #include "runtime/backend/circuit_breaker.hpp"
+#include "support/eventually.hpp"
+#include "unit/runtime/faulty_store.hpp"
 #include "unit/runtime/scrape.hpp"
 #include "unit/runtime/support.hpp"
-#include "support/eventually.hpp"
 
 #include <chrono>
 #include <future>
@@ -156,18 +156,18 @@ TEST_F(Unprotected, not_for_an_old_failure_while_the_probe_is_held_up) {
     EXPECT_TRUE(beside.recorded);
 }
 
-TEST(Breaker, opens_for_failures_that_were_noticed_in_time) {
+TEST(CircuitBreaker, opens_for_failures_that_were_noticed_in_time) {
     const auto now = steady_clock::now();
-    runtime::Breaker breaker(1, milliseconds(1'000));
+    runtime::CircuitBreaker breaker(1, milliseconds(1'000));
     EXPECT_FALSE(breaker.failed(now, now - milliseconds(500)));
     EXPECT_TRUE(breaker.allow(now));
     EXPECT_TRUE(breaker.failed(now, now - milliseconds(5)));
     EXPECT_FALSE(breaker.allow(now));
 }
 
-TEST(Breaker, lets_one_probe_through_but_all_when_what_it_knows_is_old) {
+TEST(CircuitBreaker, lets_one_probe_through_but_all_when_what_it_knows_is_old) {
     const auto now = steady_clock::now();
-    runtime::Breaker breaker(1, milliseconds(1'000));
+    runtime::CircuitBreaker breaker(1, milliseconds(1'000));
     breaker.failed(now, now);
     EXPECT_TRUE(breaker.allow(now + milliseconds(1'900)));
     EXPECT_FALSE(breaker.allow(now + milliseconds(1'900)));

@@ -13,13 +13,13 @@ namespace {
 
 using namespace std::chrono_literals;
 using nebis::CachedResult;
+using nebis::base::HashedKey;
 using nebis::runtime::LocalCache;
-using nebis::runtime::TraceKey;
 
 class LocalCaches : public testing::Test {
 protected:
     /// All hashes are one: there is one shard.
-    static TraceKey key(const std::string& text) { return {text, 0}; }
+    static HashedKey key(const std::string& text) { return {text, 0}; }
 
     void put(const std::string& text, std::uint64_t version = 1) {
         auto result = std::make_shared<CachedResult>();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/testing.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/planted.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/logged_engine.hpp"
 #include "nebis/health.hpp"
 #include "nebis/testing.hpp"
+#include "unit/runtime/logged_engine.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>

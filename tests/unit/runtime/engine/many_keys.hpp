@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "unit/runtime/support.hpp"
 #include "support/sqlite_bench.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <random>
 #include <string>

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/metrics.hpp"
 
-#include "unit/runtime/faulty_store.hpp"
 #include "nebis/testing.hpp"
-#include "unit/runtime/scrape.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "unit/runtime/scrape.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -500,11 +500,11 @@ TEST(EngineMetrics, every_metric_and_every_word_of_its_labels_is_written_by_an_e
                              taken_over, caches, observed_and_limited, deaf_log, used_again})
         for (const Scrape& seen : drive()) moved.merge(seen.words(true));
 
-    observe::Metrics all;
+    telemetry::Metrics all;
     all.operation("order");
     all.store("primary");
     std::set<std::string> known = Scrape(all.text()).words(false);
-    for (const auto& row : observe::metric_table()) known.emplace(row.name);
+    for (const auto& row : telemetry::metric_table()) known.emplace(row.name);
     std::vector<std::string> dead;
     std::ranges::set_difference(known, moved, std::back_inserter(dead));
     EXPECT_EQ(dead, std::vector<std::string>{});

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "nebis/testing.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 #include "support/sqlite_bench.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <array>
 #include <atomic>

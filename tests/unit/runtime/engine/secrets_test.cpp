@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/abandoned.hpp"
-#include "unit/runtime/log_lines.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/guesses.hpp"
 #include "support/sqlite_bench.hpp"
+#include "unit/runtime/abandoned.hpp"
+#include "unit/runtime/log_lines.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <gmock/gmock.h>
 

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 /// When recovery (S20) and clean-up (S21) are due; no thread, no clock, no store.
-namespace nebis::upkeep {
+namespace nebis::runtime {
 namespace {
 
 TEST(RecoverySchedule, the_first_pass_comes_one_interval_after_the_start) {
@@ -65,4 +65,4 @@ TEST(CleanupSchedule, S21_the_longer_a_batch_took_the_longer_the_pause) {
 }
 
 }  // namespace
-}  // namespace nebis::upkeep
+}  // namespace nebis::runtime

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/faulty_store.hpp"
 #include "nebis/testing.hpp"
-#include "unit/runtime/scrape.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "unit/runtime/scrape.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <sys/syscall.h>
 #include <time.h>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "unit/runtime/abandoned.hpp"
-#include "unit/runtime/faulty_store.hpp"
 #include "nebis/testing.hpp"
 #include "runtime/backend/recovery_grace.hpp"
-#include "unit/runtime/support.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
+#include "unit/runtime/abandoned.hpp"
+#include "unit/runtime/faulty_store.hpp"
+#include "unit/runtime/support.hpp"
 
 #include <gmock/gmock.h>
 
@@ -44,7 +44,7 @@ Policy retrying() {
 
 // ---- the grace: owners renew and finish first
 
-class Grace : public testing::Test {
+class RecoveryGrace : public testing::Test {
 protected:
     /// Asks until the dead attempt's request runs; how long that took.
     milliseconds taken_over(const Engine& engine, steady_clock::time_point since) {
@@ -67,19 +67,19 @@ protected:
     const std::shared_ptr<FaultyStore> store_ = std::make_shared<FaultyStore>(memory::store());
 };
 
-TEST_F(Grace, after_start_up_nothing_is_taken_over_for_one_lease) {
+TEST_F(RecoveryGrace, after_start_up_nothing_is_taken_over_for_one_lease) {
     leave_abandoned(*store_, retrying(), request_);
     const auto start = steady_clock::now();
     EXPECT_GE(taken_over(keeper(store_), start), lease);
 }
 
-TEST_F(Grace, after_start_up_nothing_is_recovered_for_one_lease) {
+TEST_F(RecoveryGrace, after_start_up_nothing_is_recovered_for_one_lease) {
     leave_abandoned(*store_, policy_of("held"), request_);
     const auto start = steady_clock::now();
     EXPECT_GE(recovered(keeper(store_), start), lease);
 }
 
-TEST_F(Grace, after_an_outage_it_begins_anew) {
+TEST_F(RecoveryGrace, after_an_outage_it_begins_anew) {
     const Engine engine = keeper(store_);
     leave_abandoned(*store_, retrying(), request_);
     taken_over(engine, steady_clock::now());  // the grace of the start is over
@@ -104,7 +104,7 @@ TEST_F(Grace, after_an_outage_it_begins_anew) {
 }
 
 /// No call fails here: one is patient enough, and the others wait behind it for the only session.
-TEST_F(Grace, an_outage_that_was_waited_out_is_one_too) {
+TEST_F(RecoveryGrace, an_outage_that_was_waited_out_is_one_too) {
     const Engine engine = keeper(store_, {}, false);
     leave_abandoned(*store_, retrying(), request_with("first"));
     recovered(engine, steady_clock::now());  // the grace of the start is over
@@ -127,10 +127,10 @@ TEST_F(Grace, an_outage_that_was_waited_out_is_one_too) {
     EXPECT_GE(duplicate.get(), 2 * lease);
 }
 
-TEST_F(Grace, a_stall_spares_only_the_leases_that_it_could_end) {
+TEST_F(RecoveryGrace, a_stall_spares_only_the_leases_that_it_could_end) {
     using std::chrono::seconds;
     const auto start = steady_clock::now(), back = start + std::chrono::hours(1);
-    runtime::Grace grace(start);
+    runtime::RecoveryGrace grace(start);
     grace.waited(back - milliseconds(100), back);
     EXPECT_FALSE(grace.spares(seconds(1), back));
     grace.waited(back - seconds(3), back);

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/attempt/stored_response.hpp"
+
+#include "payload/response_size.hpp"
+#include "payload/spill_files.hpp"
+#include "public/refusals.hpp"
+#include "runtime/attempt/execution_state.hpp"
+
+namespace nebis::runtime {
+
+Result<Response> sealed_for(const ExecutionState* state, Response response, std::string_view trace_id,
+                            std::uint64_t version) {
+    if (state && state->keeps_no_answer && !(response.body.empty() && response.headers.empty()))
+        response = Response{response.status, {}, {}, true};
+    if (state && !response.tombstone) {
+        if (!state->keeps_no_answer) add_refusal_type(response, state->refusal_type);
+        if (!payload::fits_store(response, state->store_limit)) response = Response{response.status, {}, {}, true};
+    }
+    if (!state || !state->sealing || !state->sealing->on()) return response;
+    return state->sealing->seal(response, trace_id, version);
+}
+
+Response in_place_of(ExecutionState* state, const Response& answer, std::chrono::milliseconds retention) {
+    if (payload::is_spilled(answer)) return answer;
+    if (!state || !state->answer_files || answer.tombstone || answer.body.size() > state->spilled_max)
+        return Response{answer.status, {}, {}, true};
+    return state->spilled.emplace(state->answer_files->keep(answer, retention));
+}
+
+}  // namespace nebis::runtime
