@@ -99,7 +99,7 @@ soak: deps  ## the same for T seconds (T=300, also 20m, 2h), with memory, descri
 conformance: build  ## every store and every lock through its suite, on real servers; one table, case × driver
 	@tools/conformance build/$(PRESET)
 
-chaos: build  ## the faults of docs/faults.md and the long tests, on real servers; prints its seed, keeps histories
+chaos: build  ## the faults of proof/coverage.md and the long tests, on real servers; prints its seed, keeps histories
 	tools/chaos build/$(PRESET) $(ARGS)
 
 mutate: deps  ## break each rule of the protocol once: the proofs have to notice

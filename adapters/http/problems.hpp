@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-/// Problem types (RFC 9457): one table, from which answers, docs/problems.md and the server's own page are made.
+/// Problem types (RFC 9457): one table, from which answers, docs/reference/problems.md and the server's own page are made.
 namespace nebis::http {
 
 struct ProblemType {
@@ -37,7 +37,7 @@ struct Problem {
 /// documentation.
 Response problem_response(const Problem& problem, const Presentation& presentation);
 
-/// docs/problems.md.
+/// docs/reference/problems.md.
 std::string problems_markdown();
 
 /// The same as a page with one anchor for each word; `operations` is HTML that stands before it.

@@ -3,7 +3,7 @@
 
 #include "nebis/error.hpp"
 
-/// What every subcommand ends with. Scripts rely on the numbers; docs/migrate.md lists them.
+/// What every subcommand ends with. Scripts rely on the numbers; docs/operate/migrate.md lists them.
 namespace nebis::app {
 
 enum class ExitCode : int {

@@ -123,7 +123,7 @@ struct SplitOptions {
 /// Brings an operation from the first half of its `shards` to all of them, one pair after the other. Every instance
 /// must already have the whole list: it serves from the first half, and follows key by key when they have moved. Killed
 /// or ended half-way it has lost nothing; run it again. Rows that aren't theirs any more are deleted from the old
-/// tables at the end; the triggers that keep old instances out of them stay (see docs/shards.md).
+/// tables at the end; the triggers that keep old instances out of them stay (see docs/operate/shards.md).
 /// **Errors**: `misconfigured` where it refuses; "split-busy"; else what the databases say.
 Result<std::vector<SplitPair>> split(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                      const std::string& operation, const SplitOptions& how, Deadline deadline);

@@ -66,7 +66,7 @@ TEST(NoClock, C49_a_store_that_never_tells_its_time_is_used_all_the_same) {
 }
 
 /// Memory that never comes back is asked of callers who wait on their own thread, and of parts that are near. Others
-/// may wait until it does: docs/faults.md.
+/// may wait until it does: proof/coverage.md.
 TEST_P(NthFailure, fault_49_every_allocation_fails_in_its_turn) {
     const bool outlives_all = near() || shape() == Shape::blocking || shape() == Shape::crowd;
     const milliseconds once{0}, lasting = outlives_all ? milliseconds(std::chrono::hours(1)) : milliseconds(4);

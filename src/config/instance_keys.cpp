@@ -211,7 +211,7 @@ std::vector<Row> upkeep_rows() {
          .unset = "the newest",
          .about = "The hash scheme of new records. Every release reads all earlier schemes. While release 0.1.0 still "
                   "serves "
-                  "beside this one, or may come back, set 2; see docs/upgrade.md.",
+                  "beside this one, or may come back, set 2; see docs/operate/upgrade.md.",
          .too_low = "what only the newest scheme tells apart counts as equal",
          .too_high = "an older release answers repeats of new records with 503"},
         {.path = "instance",
@@ -482,7 +482,7 @@ std::vector<Row> http_rows() {
          .check = check_header_name,
          .reload = true,
          .about = "Further headers of an answer that are kept and replayed, `X-Signature` say. Those without which it "
-                  "can't be read always are (Content-Type, Content-Encoding, Location …: adapters/http/README.md "
+                  "can't be read always are (Content-Type, Content-Encoding, Location …: docs/guide/http.md "
                   "lists them); Set-Cookie never is."},
         {.path = "http.in-progress-status",
          .field = [](T& t) -> Field { return reinterpret_cast<unsigned char*>(&t.settings.http.in_progress_status); },

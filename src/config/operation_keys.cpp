@@ -184,7 +184,7 @@ std::vector<Row> operation_rows() {
          .about = "For an operation that release 0.1.0 registered, and for any with `key-rule-guard: false`: if 0.1.0 "
                   "gives a request another key, look for a record under that key too and reserve it. This costs one "
                   "more write for such a request. Set `false` once no instance of 0.1.0 can come back and its records "
-                  "have expired; see docs/upgrade.md."},
+                  "have expired; see docs/operate/upgrade.md."},
         {.path = "compare",
          .field = [](T& t) -> Field { return choice(t.operation.compare); },
          .kind = Kind::choice,

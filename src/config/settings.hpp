@@ -18,7 +18,7 @@
 #include <vector>
 
 /// Every setting as a plain value. What each one means, its unit, range and default: `table.cpp`, the one table of
-/// settings (D7); the reference page docs/configuration.md is made of it.
+/// settings (D7); the reference page docs/reference/configuration.md is made of it.
 namespace nebis::config {
 
 /// Where a value was written: a file with line and column (from 1), or an environment variable or flag (line 0).

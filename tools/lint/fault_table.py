@@ -1,6 +1,6 @@
-"""The rows of docs/faults.md: `| 1 | fault, and what is right | the tests that show it | what is open |`."""
+"""The rows of proof/coverage.md: `| 1 | fault, and what is right | the tests that show it | what is open |`."""
 import re
 
-DOCUMENT = "docs/faults.md"
+DOCUMENT = "proof/coverage.md"
 NOTHING = "not shown yet"
 ROW = re.compile(r"^\|\s*(\d+)\s*\|([^|]*)\|([^|]*)\|([^|]*)\|\s*$")

@@ -147,7 +147,7 @@ private:
         for (const auto& parameter : url.ignored)
             warnings_.push_back({origin.at,
                                  dotted(origin.path) + ": " + parameter + " has no equivalent and is ignored",
-                                 "remove it; docs/configuration.md lists the parameters that are read"});
+                                 "remove it; docs/reference/configuration.md lists the parameters that are read"});
     }
 
     void read_host_and_port() {

@@ -268,7 +268,7 @@ void SourceMerger::unknown(const Node& key, const Slot& slot, const std::vector<
     } else if (path.size() == 2 && path[0] == "operations" && slots().children.contains(key.text)) {
         hint = "it holds for the whole instance, not for one operation";
     } else {
-        hint = "docs/configuration.md lists every key";
+        hint = "docs/reference/configuration.md lists every key";
     }
     blame(key.at, "unknown key " + shown(key.text) + (path.empty() ? "" : " under " + shown(dotted(path))), hint);
 }
@@ -284,7 +284,7 @@ bool SourceMerger::good_name(const std::vector<std::string>& path, const std::st
             for (const auto& row : telemetry::message_table()) ids.push_back(row.id);
             const auto near = nearest(name, ids);
             complaint = Complaint{"is no message", near ? "did you mean '" + std::string(*near) + "'?"
-                                                        : "docs/configuration.md lists their ids"};
+                                                        : "docs/reference/configuration.md lists their ids"};
         }
     } else if (section == "token.keys" || section == "seal.keys") {
         complaint = check_plain_name(name);
@@ -362,7 +362,7 @@ void SourceMerger::read_environment(const std::map<std::string, std::string>& en
             const std::vector<std::string_view> views(names.begin(), names.end());
             const auto near = nearest(variable, views);
             blame(at, "no setting has this name",
-                  near ? "did you mean " + std::string(*near) + "?" : "docs/configuration.md lists every name");
+                  near ? "did you mean " + std::string(*near) + "?" : "docs/reference/configuration.md lists every name");
         } else if (slot) {
             text(slot->row, std::move(path), value, at, Source::environment);
         }
@@ -386,7 +386,7 @@ void SourceMerger::read_sets(const std::vector<std::string>& sets) {
             for (const auto& known : table()) names.push_back(known.path);
             const auto near = nearest(name, names);
             blame(at, "no setting has this name",
-                  near ? "did you mean '" + std::string(*near) + "'?" : "docs/configuration.md lists every name");
+                  near ? "did you mean '" + std::string(*near) + "'?" : "docs/reference/configuration.md lists every name");
             continue;
         }
         bool good = true;

@@ -278,7 +278,7 @@ private:
         const auto has = [&](std::string_view word) { return name.find(word) != std::string::npos; };
         if (has("ssl") || has("tls") || has("cert") || has("truststore") || has("keystore"))
             return Complaint{"has " + label(written) + ", a TLS option that Nebis does not support",
-                             "remove it, and use the TLS keys of the driver in docs/configuration.md"};
+                             "remove it, and use the TLS keys of the driver in docs/reference/configuration.md"};
         const bool schema = name == "schema" || name == "currentschema" || name == "searchpath";
         if ((schema && value != "public") || name == "options" || name == "service")
             return Complaint{"has " + label(written) + ", which could select another record table",

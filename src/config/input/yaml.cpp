@@ -242,7 +242,7 @@ std::string hint_for(const YAML::ParserException& fault, std::string_view text) 
     if (what.find("end of sequence") != std::string::npos) return "check the brackets and commas of this list";
     if (what.find("unknown token") != std::string::npos)
         return "a text that begins with a special character needs quotes";
-    return "see docs/configuration.md for an example";
+    return "see docs/reference/configuration.md for an example";
 }
 
 // Adds the top-level keys of a further document to `root`.
@@ -308,7 +308,7 @@ Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagn
         faults.push_back({place(fault.mark), "this is no YAML: " + fault.msg, hint_for(fault, text)});
     } catch (const YAML::Exception& fault) {
         faults.push_back(
-            {place(fault.mark), "this is no YAML: " + fault.msg, "see docs/configuration.md for an example"});
+            {place(fault.mark), "this is no YAML: " + fault.msg, "see docs/reference/configuration.md for an example"});
     }
     return {};
 }

@@ -20,7 +20,7 @@ TEST(BadValue, B103_unknown_key_has_place_and_suggestion) {
     EXPECT_THAT(refusal("lock-renew: {enabeld: true}"), AllOf(HasSubstr("under 'lock-renew'"), HasSubstr("'enabled'")));
     EXPECT_THAT(refusal("operations: {pay: {claimm: inside}}"),
                 AllOf(HasSubstr("under 'operations.pay'"), HasSubstr("'claim'")));
-    EXPECT_THAT(refusal("zzz: 1"), HasSubstr("docs/configuration.md"));
+    EXPECT_THAT(refusal("zzz: 1"), HasSubstr("docs/reference/configuration.md"));
 }
 
 TEST(BadValue, B103_wrong_unit_in_the_key_is_recognised) {

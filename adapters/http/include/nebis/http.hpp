@@ -24,7 +24,7 @@
 /// HTTP/1.1 in front of an Engine: a server whose routes are idempotent, and the pieces it is made of for programs that
 /// have a server already (`nebis/http_beast.hpp` joins them to Boost.Beast).
 ///
-/// What callers see is the table of docs/problems.md. Source: draft-ietf-httpapi-idempotency-key-header, RFC 9457, RFC
+/// What callers see is the table of docs/reference/problems.md. Source: draft-ietf-httpapi-idempotency-key-header, RFC 9457, RFC
 /// 9110, RFC 9112.
 namespace nebis::http {
 
@@ -53,11 +53,11 @@ Certainty certainty_of(const Reply& reply) noexcept;
 struct Presentation {
     /// Where people read about the problems; `Link: <…#word>; rel="describedby"`. Empty: no link.
     std::string documentation_url = {};
-    /// What `type` begins with; clients program against it, so choose it once. The word of docs/problems.md follows.
+    /// What `type` begins with; clients program against it, so choose it once. The word of docs/reference/problems.md follows.
     std::string problem_type_base = "urn:nebis:problem:";
     /// The header that marks a replay; its value is "true".
     std::string replayed_header = "Idempotency-Replayed";
-    /// Headers that are kept beyond those without which the answer can't be read; adapters/http/README.md lists them.
+    /// Headers that are kept beyond those without which the answer can't be read; docs/guide/http.md lists them.
     /// Set-Cookie, authentication challenges, framing and hop-by-hop headers are never kept, whatever stands here.
     std::vector<std::string> replay_headers = {};
     int in_progress_status = 409;  ///< the IETF draft's; others say 425 or 202

@@ -37,7 +37,7 @@ TEST(HttpHeaders, C34_what_belongs_to_the_bytes_is_kept_without_a_setting) {
 }
 
 TEST(HttpHeaders, C34_the_readme_names_each_header_that_is_kept_and_no_other) {
-    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/adapters/http/README.md");
+    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/docs/guide/http.md");
     const std::string text = (std::ostringstream() << file.rdbuf()).str();
     const auto from = text.find("Kept headers: ") + 14;
     std::string list = text.substr(from, text.find(';', from) - from);

@@ -84,13 +84,13 @@ TEST(HttpProblems, page_escapes_and_has_an_anchor_for_each_word) {
 
 // D7: the page is made of the table. NEBIS_UPDATE_GOLDEN=1 writes it.
 TEST(HttpProblems, golden_docs_problems_md_is_current) {
-    const std::string path = std::string(NEBIS_SOURCE_DIR) + "/docs/problems.md";
+    const std::string path = std::string(NEBIS_SOURCE_DIR) + "/docs/reference/problems.md";
     if (std::getenv("NEBIS_UPDATE_GOLDEN") != nullptr) std::ofstream(path) << problems_markdown();
     std::ifstream file(path);
     ASSERT_TRUE(file) << path << " is missing; NEBIS_UPDATE_GOLDEN=1 writes it";
     std::stringstream text;
     text << file.rdbuf();
-    EXPECT_EQ(text.str(), problems_markdown()) << "NEBIS_UPDATE_GOLDEN=1 writes docs/problems.md anew";
+    EXPECT_EQ(text.str(), problems_markdown()) << "NEBIS_UPDATE_GOLDEN=1 writes docs/reference/problems.md anew";
 }
 
 }  // namespace
