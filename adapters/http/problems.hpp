@@ -7,7 +7,8 @@
 #include <string>
 #include <string_view>
 
-/// Problem types (RFC 9457): one table, from which answers, docs/reference/problems.md and the server's own page are made.
+/// Problem types (RFC 9457): one table, from which answers, docs/reference/problems.md and the server's own page are
+/// made.
 namespace nebis::http {
 
 struct ProblemType {

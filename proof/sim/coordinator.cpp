@@ -2,7 +2,7 @@
 #include "coordinator.hpp"
 
 #include "nebis/error.hpp"
-#include "runtime/maintenance/scheduler.hpp"
+#include "runtime/attempt/coordinator.hpp"
 
 #include <stdexcept>
 #include <utility>

@@ -1,5 +1,6 @@
 nebis_core_part(runtime
     SOURCES admission/caller_quota.cpp admission/dry_run_table.cpp admission/key_filter.cpp
+            attempt/coordinator.cpp
             attempt/classify_exception.cpp attempt/execution.cpp attempt/lease_renewer.cpp attempt/stored_response.cpp
             backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
             call/answer_builder.cpp call/backend_steps.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp

@@ -361,8 +361,9 @@ void SourceMerger::read_environment(const std::map<std::string, std::string>& en
             for (const auto& row : table()) names.push_back(environment_name(row.path));
             const std::vector<std::string_view> views(names.begin(), names.end());
             const auto near = nearest(variable, views);
-            blame(at, "no setting has this name",
-                  near ? "did you mean " + std::string(*near) + "?" : "docs/reference/configuration.md lists every name");
+            blame(
+                at, "no setting has this name",
+                near ? "did you mean " + std::string(*near) + "?" : "docs/reference/configuration.md lists every name");
         } else if (slot) {
             text(slot->row, std::move(path), value, at, Source::environment);
         }
@@ -386,7 +387,8 @@ void SourceMerger::read_sets(const std::vector<std::string>& sets) {
             for (const auto& known : table()) names.push_back(known.path);
             const auto near = nearest(name, names);
             blame(at, "no setting has this name",
-                  near ? "did you mean '" + std::string(*near) + "'?" : "docs/reference/configuration.md lists every name");
+                  near ? "did you mean '" + std::string(*near) + "'?"
+                       : "docs/reference/configuration.md lists every name");
             continue;
         }
         bool good = true;

@@ -10,10 +10,10 @@
 #include "payload/sealed_store.hpp"
 #include "public/inner_failures.hpp"
 #include "public/refusals.hpp"
+#include "runtime/attempt/coordinator.hpp"
 #include "runtime/attempt/stored_response.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/call/completion_state.hpp"
-#include "runtime/maintenance/scheduler.hpp"
 
 #include <algorithm>
 #include <cstdio>

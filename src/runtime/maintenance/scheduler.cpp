@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/maintenance/scheduler.hpp"
 
-#include "base/coverage_point.hpp"
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"
+#include "runtime/attempt/coordinator.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -29,35 +29,6 @@ bool takes_writes(StoreSession& session, Deadline deadline) {
 }
 
 }  // namespace
-
-Resolution ask_coordinator(TransactionHooks& hooks, const Record& record) {
-    Resolution resolution;
-    if (record.outcome_ref.empty()) {
-        // The id is written before the first branch: without one nothing was begun.
-        resolution.kind = Resolution::Kind::did_not_happen;
-        return resolution;
-    }
-    try {
-        const auto decision = hooks.decision(record.outcome_ref);
-        if (!decision) return resolution;
-        switch (*decision) {
-            case TransactionHooks::Decision::committed:
-                // A database that forgot its last moments may have lost it: then duplicates learn that it is done.
-                resolution.response = record.response.value_or(Response{200, {}, {}, true});
-                resolution.kind = Resolution::Kind::happened;  // last: without memory for the answer nothing is decided
-                break;
-            case TransactionHooks::Decision::rolled_back: resolution.kind = Resolution::Kind::did_not_happen; break;
-            case TransactionHooks::Decision::never_heard:
-                // "Don't know" is not "rolled back" unless the coordinator promises it.
-                if (hooks.presumed_abort()) resolution.kind = Resolution::Kind::did_not_happen;
-                break;
-            case TransactionHooks::Decision::undecided: break;
-        }
-    } catch (...) {
-        NEBIS_COVER("the coordinator threw");
-    }
-    return resolution;
-}
 
 Scheduler::Scheduler(std::shared_ptr<EngineContext> services, FindOperation find, LongestLease longest)
     : services_(std::move(services)), find_(std::move(find)), longest_(std::move(longest)) {}

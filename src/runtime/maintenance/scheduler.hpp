@@ -84,7 +84,4 @@ private:
     std::thread thread_;
 };
 
-/// `hooked`: what the coordinator says about an UNKNOWN record of its transaction. Never throws.
-Resolution ask_coordinator(TransactionHooks& hooks, const Record& record);
-
 }  // namespace nebis::runtime

@@ -24,8 +24,8 @@
 /// HTTP/1.1 in front of an Engine: a server whose routes are idempotent, and the pieces it is made of for programs that
 /// have a server already (`nebis/http_beast.hpp` joins them to Boost.Beast).
 ///
-/// What callers see is the table of docs/reference/problems.md. Source: draft-ietf-httpapi-idempotency-key-header, RFC 9457, RFC
-/// 9110, RFC 9112.
+/// What callers see is the table of docs/reference/problems.md. Source: draft-ietf-httpapi-idempotency-key-header, RFC
+/// 9457, RFC 9110, RFC 9112.
 namespace nebis::http {
 
 using nebis::Request;
@@ -53,7 +53,8 @@ Certainty certainty_of(const Reply& reply) noexcept;
 struct Presentation {
     /// Where people read about the problems; `Link: <…#word>; rel="describedby"`. Empty: no link.
     std::string documentation_url = {};
-    /// What `type` begins with; clients program against it, so choose it once. The word of docs/reference/problems.md follows.
+    /// What `type` begins with; clients program against it, so choose it once. The word of docs/reference/problems.md
+    /// follows.
     std::string problem_type_base = "urn:nebis:problem:";
     /// The header that marks a replay; its value is "true".
     std::string replayed_header = "Idempotency-Replayed";

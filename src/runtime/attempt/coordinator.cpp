@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/attempt/coordinator.hpp"
+
+#include "base/coverage_point.hpp"
+
+namespace nebis::runtime {
+
+Resolution ask_coordinator(TransactionHooks& hooks, const Record& record) {
+    Resolution resolution;
+    if (record.outcome_ref.empty()) {
+        // The id is recorded before the first branch starts, so no branch has started.
+        resolution.kind = Resolution::Kind::did_not_happen;
+        return resolution;
+    }
+    try {
+        const auto decision = hooks.decision(record.outcome_ref);
+        if (!decision) return resolution;
+        switch (*decision) {
+            case TransactionHooks::Decision::committed:
+                // The response may have been lost in a database crash. Duplicates then get a tombstone.
+                resolution.response = record.response.value_or(Response{200, {}, {}, true});
+                resolution.kind = Resolution::Kind::happened;  // set last: the copy above may throw
+                break;
+            case TransactionHooks::Decision::rolled_back: resolution.kind = Resolution::Kind::did_not_happen; break;
+            case TransactionHooks::Decision::never_heard:
+                // An unknown transaction counts as rolled back only if the coordinator guarantees that.
+                if (hooks.presumed_abort()) resolution.kind = Resolution::Kind::did_not_happen;
+                break;
+            case TransactionHooks::Decision::undecided: break;
+        }
+    } catch (...) {
+        NEBIS_COVER("the coordinator threw");
+    }
+    return resolution;
+}
+
+}  // namespace nebis::runtime
