@@ -165,7 +165,7 @@ void Dispatcher::serve(Incoming incoming, Answered answered) {
     Exchange exchange(presentation_);
     auto handler = exchange.wrap(route.handler);
     // The engine answers what it knows at once, on this thread; a handler runs in the pool; a duplicate that waits
-    // holds no thread (C39).
+    // holds no thread.
     AsyncOptions options{.answers = &inline_executor(), .caller_gone = std::move(incoming.gone)};
     engine_.run_async(route.operation, std::move(incoming.request), std::move(handler), pool_, std::move(options),
                       [self = shared_from_this(), exchange, answered = std::move(answered)](Answer answer) {

@@ -131,7 +131,7 @@ bool has_value(const Answer& answer) {
 
 Certainty certainty_of(const Reply& reply) noexcept {
     switch (reply.status) {
-        case 401:  // a challenge is no answer to the request, and it can't be replayed (C33)
+        case 401:  // a challenge is no answer to the request, and it can't be replayed
         case 407:
         case 408:
         case 425:

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-/// Which headers of an answer travel, and which are kept for duplicates (C30, C33).
+/// Which headers of an answer travel, and which are kept for duplicates.
 namespace nebis::http {
 
 bool same_name(std::string_view left, std::string_view right) noexcept;
@@ -32,7 +32,7 @@ bool valid_header(const Header& header) noexcept;
 /// handler.
 std::vector<Header> end_to_end(std::vector<Header> headers);
 
-/// What a duplicate needs to read the kept bytes as the first caller did (C34), and to find what was made. README.md
+/// What a duplicate needs to read the kept bytes as the first caller did, and to find what was made. README.md
 /// names them for users.
 std::span<const std::string_view> always_kept_headers() noexcept;
 

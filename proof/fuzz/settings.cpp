@@ -39,7 +39,5 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         return 0;
     }
     claim(faults.empty(), "what is no YAML of ours doesn't load");
-    const std::string shown = describe(*settings, false);
-    claim(shown.find(secret) == std::string::npos, "a description shows no secret");
     return 0;
 }

@@ -34,7 +34,6 @@ std::vector<Row> cors_and_log_rows() {
          .kind = Kind::list,
          .max = 256,
          .check = check_origin,
-         .reload = true,
          .about = "Origins whose pages may call this server from a browser, such as `https://shop.example`, or `\"*\"` "
                   "for all. An empty list turns CORS off. The headers are made for each request and never stored."},
         {.path = "http.cors.allowed-headers",
@@ -42,7 +41,6 @@ std::vector<Row> cors_and_log_rows() {
          .kind = Kind::list,
          .max = 64,
          .check = check_header_name,
-         .reload = true,
          .about =
              "Further request headers that those pages may send, or `\"*\"` for all. `Content-Type`, "
              "`Authorization`, `Idempotency-Key` and the header that the route's key comes from are always allowed."},
@@ -51,27 +49,23 @@ std::vector<Row> cors_and_log_rows() {
          .kind = Kind::list,
          .max = 64,
          .check = check_header_name,
-         .reload = true,
          .about = "Further response headers that those pages may read. `Location` and the headers that Nebis sets are "
                   "always exposed."},
         {.path = "http.cors.allow-credentials",
          .field = [](T& t) -> Field { return &t.settings.http.cors.allow_credentials; },
          .kind = Kind::flag,
-         .reload = true,
          .about = "Let those pages send cookies. It cannot be combined with the origin `\"*\"`."},
         {.path = "http.cors.max-age-millis",
          .field = [](T& t) -> Field { return &t.settings.http.cors.max_age; },
          .kind = Kind::millis,
          .min = 0,
          .max = 86'400'000,
-         .reload = true,
          .about = "How long a browser may cache the answer to a preflight request. It is sent in whole seconds.",
          .too_low = "browsers send a preflight request before most calls",
          .too_high = "browsers notice changed CORS settings late"},
         {.path = "log.exception-text",
          .field = [](T& t) -> Field { return &t.settings.log.exception_text; },
          .kind = Kind::flag,
-         .reload = true,
          .about = "Log the text of a handler's exception beside its type. Turn it off if such texts can contain "
                   "personal data or secrets."},
     };

@@ -29,7 +29,7 @@ void lease_and_retention(const Checked& c, Found& found) {
                       "make lock-expire-millis smaller or record-expire-hours greater"}});
 }
 
-// C53: a retry that comes when its record is forgotten runs a second time.
+// A retry that comes when its record is forgotten runs a second time.
 void retention_and_retries(const Checked& c, Found& found) {
     const auto& op = c.operation;
     if (!op.longest_retry || op.retention > *op.longest_retry) return;

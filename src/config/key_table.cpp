@@ -26,4 +26,13 @@ const Row* find_row(std::string_view path) {
     return row == rows.end() ? nullptr : &*row;
 }
 
+std::string setting_text(const Settings& settings, std::string_view path) {
+    const Row* row = find_row(path);
+    if (!row || row->kind == Kind::secret || path.find('<') != std::string_view::npos) return {};
+    Settings copy = settings;  // accessors want to write
+    std::string out;
+    for (const auto& item : value_of(*row, {copy, copy.defaults, {}}).items) out += (out.empty() ? "" : ", ") + item;
+    return out;
+}
+
 }  // namespace nebis::config

@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
-/// The one table of settings (D7). Loader, environment names, `--set`, `config show`, reference page and JSON schema
-/// are all read from it.
+/// The table of configuration keys. The loader, the environment names, `--set`, the reference page and the JSON schema
+/// are derived from it. Default values are in defaults.hpp.
 namespace nebis::config {
 
 enum class Kind : std::uint8_t { flag, count, bytes, millis, hours, text, choice, list, secret };
@@ -52,7 +52,6 @@ struct Row {
     std::vector<std::string_view> choices{};
     std::optional<Complaint> (*check)(std::string_view) = nullptr;  ///< each text or item
     std::string_view alternative{};  ///< keys of one group stand for the same value: only one of them may be written
-    bool reload = false;             ///< may change while requests are in flight
     bool fleet = false;              ///< all instances that share a store must agree
     std::string_view unset{};        ///< what an absent value means, where no default can be shown
     std::string_view about{};

@@ -295,7 +295,6 @@ private:
                        near ? "did you mean '" + std::string(*near) + "'?" : "see its README"});
                 continue;
             }
-            if (found->kind == DriverKey::Kind::secret) settings_.secrets.insert(path);
             if (all.contains(path)) check_driver_value(path, *found, value);
         }
         for (const auto& known : declared->second) {

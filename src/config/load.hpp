@@ -33,8 +33,4 @@ Result<Settings> load(const std::string& path, const LoadOptions& options = {});
 /// working directory.
 Result<Settings> load_text(std::string_view text, const std::string& name, const LoadOptions& options = {});
 
-/// All settings as YAML that `load` takes again (but for masked secrets); with `origins`, where each value comes from
-/// as a comment.
-std::string describe(const Settings& settings, bool origins);
-
 }  // namespace nebis::config

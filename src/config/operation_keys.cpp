@@ -40,14 +40,12 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.enabled; },
          .kind = Kind::flag,
          .operation = true,
-         .reload = true,
          .about = "`false` is the same as `enforcement: off`."},
         {.path = "enforcement",
          .field = [](T& t) -> Field { return choice(t.operation.enforcement); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"enforce", "observe", "off"},
-         .reload = true,
          .about = "`observe` counts what would have been refused or replayed and lets every request run; nothing is "
                   "stored. `off` lets requests "
                   "through untouched."},
@@ -148,13 +146,11 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.key_required; },
          .kind = Kind::flag,
          .operation = true,
-         .reload = true,
          .about = "`false` lets a request without a key run unprotected, and counts it."},
         {.path = "strict-key-header",
          .field = [](T& t) -> Field { return &t.operation.strict_key_header; },
          .kind = Kind::flag,
          .operation = true,
-         .reload = true,
          .about = "`true` accepts the key header only as a quoted Structured Field String, as the IETF draft asks; "
                   "`false` accepts bare text too."},
         {.path = "noise",
@@ -206,7 +202,6 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"automatic", "allow", "refuse"},
-         .reload = true,
          .about = "Whether a different request may use a key whose last attempt failed without any effect (FAIL). "
                   "`automatic` allows it if the key comes from a key expression or from key fields, because the client "
                   "has no other key to use. `refuse` answers with a mismatch."},
@@ -242,7 +237,6 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.caller_required; },
          .kind = Kind::flag,
          .operation = true,
-         .reload = true,
          .about = "`true` refuses requests without a verified principal."},
 
         // ---- effect and lease
@@ -272,7 +266,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 10,
          .max = 60'000,
-         .reload = true,
          .about = "The lease: how long an attempt that stops renewing keeps its right to execute.",
          .too_low = "a pause or a slow database loses the lease of a live attempt, and its outcome becomes unknown or "
                     "is fenced off",
@@ -281,7 +274,6 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.renew; },
          .kind = Kind::flag,
          .operation = true,
-         .reload = true,
          .about = "Prolong the lease while the handler runs. Without it every handler must end within "
                   "`lock-expire-millis`."},
         {.path = "lock-renew.renew-interval-millis",
@@ -290,7 +282,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 3,
          .max = 60'000,
-         .reload = true,
          .about = "How often leases are renewed; never less often than every third of the lease.",
          .too_low = "needless writes",
          .too_high = "fewer tries before a lease ends; beyond a third of the lease it has no effect"},
@@ -300,7 +291,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 10,
          .max = 3'600'000,
-         .reload = true,
          .about = "The longest an attempt may live, renewals included.",
          .too_low = "long handlers lose their lease although they are well",
          .too_high = "a handler that hangs blocks its key that long"},
@@ -313,7 +303,6 @@ std::vector<Row> operation_rows() {
          .min = 1,
          .max = year_hours,
          .alternative = "retention",
-         .reload = true,
          .about = "How long a final record counts; after that the same key may run again. Make it longer than the "
                   "longest time after which a "
                   "client or broker may still repeat a request.",
@@ -326,7 +315,6 @@ std::vector<Row> operation_rows() {
          .min = 20,
          .max = year_millis,
          .alternative = "retention",
-         .reload = true,
          .unset = "`record-expire-hours`",
          .about = "The same in milliseconds, for windows of minutes.",
          .too_low = "a late retry runs a second time",
@@ -337,7 +325,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 1,
          .max = year_millis,
-         .reload = true,
          .unset = "not known, not checked",
          .about = "The longest time after a request at which its client or broker may still send it again: its retry "
                   "queue, its redelivery, an outage of all instances. A retention that isn't longer is refused at the "
@@ -351,7 +338,6 @@ std::vector<Row> operation_rows() {
          .min = 1,
          .max = year_hours,
          .alternative = "unknown-retention",
-         .reload = true,
          .unset = "until settled",
          .about = "How long past its retention a record of unknown outcome still holds its key back. When it ends the "
                   "request may run again although "
@@ -365,7 +351,6 @@ std::vector<Row> operation_rows() {
          .min = 20,
          .max = year_millis,
          .alternative = "unknown-retention",
-         .reload = true,
          .unset = "until settled",
          .about = "The same in milliseconds.",
          .too_low = "a request whose effect happened runs a second time",
@@ -377,7 +362,6 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"throw", "return", "wait"},
-         .reload = true,
          .about = "What a duplicate gets while the first attempt is in progress, its outcome unknown, or the record "
                   "marked. `throw`: "
                   "RepeatSubmitException (HTTP 409); `return`: the value of the response producer; `wait`: wait for "
@@ -389,7 +373,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 1,
          .max = 3'600'000,
-         .reload = true,
          .about = "The longest wait of `duplicate-handler: wait`, and of a duplicate that meets an uncommitted `claim: "
                   "inside`.",
          .too_low = "duplicates are refused that could have had the answer",
@@ -399,7 +382,6 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"replay", "refuse"},
-         .reload = true,
          .about = "What a duplicate of a finished request gets: the kept answer again, or a refusal."},
         {.path = "on-unknown",
          .field = [](T& t) -> Field { return choice(t.operation.on_unknown); },
@@ -416,7 +398,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 0,
          .max = 600'000,
-         .reload = true,
          .about = "How long this process answers finished duplicates from its own memory. 0: not at all.",
          .too_low = "every finished duplicate asks the lock service or the store",
          .too_high = "an operator's purge takes full effect only after that time"},
@@ -446,7 +427,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .max = 256,
          .check = check_exception_type,
-         .reload = true,
          .about = "C++ types after which nothing has happened and the request may run again. Types that leave the "
                   "outcome open (time-outs, lost "
                   "connections) are refused here unless `on-unknown: retry`."},
@@ -456,7 +436,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .max = 256,
          .check = check_exception_type,
-         .reload = true,
          .about = "C++ types that are the final answer: every duplicate gets the same failure again."},
         {.path = "unknown-exceptions",
          .field = [](T& t) -> Field { return &t.operation.unknown_exceptions; },
@@ -464,7 +443,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .max = 256,
          .check = check_exception_type,
-         .reload = true,
          .about = "C++ types after which nobody knows whether the effect happened."},
         {.path = "exception-classifier",
          .field = [](T& t) -> Field { return &t.operation.exception_classifier.name; },
@@ -497,7 +475,6 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.fail_open; },
          .kind = Kind::flag,
          .operation = true,
-         .reload = true,
          .about = "Go on to the record table when the lock service is down or slow. The table still protects; only "
                   "speed is lost."},
         {.path = "on-store-failure",
@@ -505,7 +482,6 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"deny", "allow"},
-         .reload = true,
          .about = "When the store is away: `deny` answers 503; `allow` runs the request unprotected and counts it. A "
                   "store that says \"not now\", or too many requests at once, are answered 503 either way."},
         {.path = "budget-millis",
@@ -514,7 +490,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 5,
          .max = 60'000,
-         .reload = true,
          .about = "The longest a call may spend in Nebis itself; handler and waiting for another attempt not counted. "
                   "Each word from the store may take half of what is left, so that there is time to read back and to "
                   "record. It must be shorter than the lease; when not written it is at most half of it.",
@@ -549,7 +524,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 1,
          .max = 64 * mebibyte,
-         .reload = true,
          .about = "Larger requests are refused (HTTP 413).",
          .too_low = "honest requests are refused",
          .too_high = "one request may cost that much memory and hashing time"},
@@ -559,7 +533,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 0,
          .max = 16 * mebibyte,
-         .reload = true,
          .about = "Larger answers are given once but not kept: duplicates learn that the request is done. `0` keeps no "
                   "answer at all, only that it was given.",
          .too_low = "duplicates get no answer to replay",
@@ -570,7 +543,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 0,
          .max = 256 * mebibyte,
-         .reload = true,
          .about = "Answers larger than `max-response-bytes` are kept after all, up to this size, in files of "
                   "`spill.folder`. `0`: none.",
          .too_low = "duplicates get no answer to replay",
@@ -580,7 +552,6 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.store_request; },
          .kind = Kind::flag,
          .operation = true,
-         .reload = true,
          .about = "Keep a redacted snapshot of the request in the record. It helps people who settle unknown outcomes, "
                   "and holds personal data."},
         {.path = "redact",
@@ -589,7 +560,6 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .max = 64,
          .check = check_json_pointer,
-         .reload = true,
          .about =
              "Fields of a JSON body that the request's snapshot shows as `***`, as exact JSON pointers; `*` stands "
              "for one level: `[/card/number, /items/*/note]`. A body that isn't JSON is then not kept. An "

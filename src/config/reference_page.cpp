@@ -148,7 +148,6 @@ void row_text(std::string& out, const Row& row, Settings& defaults) {
     out += "- " + type_text(row) + "; default: " + default_text(row, defaults) + "\n";
     std::string marks;
     if (row.operation) marks += ", operation";
-    if (row.reload) marks += ", live";
     if (row.fleet) marks += ", fleet";
     if (!marks.empty()) out += "- *" + marks.substr(2) + "*\n";
     if (!row.too_low.empty()) out += "- too low: " + std::string(row.too_low) + "\n";

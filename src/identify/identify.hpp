@@ -18,7 +18,7 @@
 #include <string_view>
 #include <vector>
 
-/// Step 1 of the protocol: who is this request? Decided once, here, and carried from then on (C08).
+/// Step 1 of the protocol: who is this request? Decided once, here, and carried from then on.
 namespace nebis::identify {
 
 /// The noise with which an operation's older records may have been written; see upgrade.hpp.
@@ -101,7 +101,7 @@ public:
 
     std::string rule_digest() const { return identify::rule_digest(rules()); }
 
-    /// S4: fields of the key rule that look like time or chance, and other rules that look unstable. For `nebis lint`
+    /// Fields of the key rule that look like time or chance, and other rules that look unstable. For `nebis lint`
     /// and the start.
     std::vector<std::string> warnings() const;
 
@@ -155,7 +155,7 @@ private:
     std::optional<CanonicalHash> made_ = {};
 };
 
-/// S6: `request.request_id` when it is sane (1–128 visible ASCII characters), else one derived from the trace id, the
+/// `request.request_id` when it is sane (1–128 visible ASCII characters), else one derived from the trace id, the
 /// same on every retry. For tracing; never identity.
 std::string request_id_for(const Request& request, const Identity& identity);
 

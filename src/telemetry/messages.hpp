@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-/// The one catalogue of messages that callers see (S63): titles of problem documents, texts of RepeatSubmitException
+/// The one catalogue of messages that callers see: titles of problem documents, texts of RepeatSubmitException
 /// and of the default answers of `duplicate-handler: return`. In English and Chinese; overridable once for all
 /// operations by `messages.overrides.<id>`.
 namespace nebis::telemetry {

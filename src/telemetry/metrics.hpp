@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-/// What Nebis counts about itself (S39). Names, labels and help: the one table in metrics.cpp.
+/// What Nebis counts about itself. Names, labels and help: the one table in metrics.cpp.
 namespace nebis::telemetry {
 
 /// Label `outcome`: those of `Outcome` in the same order, and `unprotected` for requests that ran without protection.

@@ -365,7 +365,7 @@ Task<> Connection::await_answer() {
     socket_.cancel(ignored);  // the watch
 }
 
-/// A client that hangs up cancels nothing that runs (C25); but if its request waits as a duplicate, nobody waits any
+/// A client that hangs up cancels nothing that runs; but if its request waits as a duplicate, nobody waits any
 /// more (B062).
 void Connection::watch_for_hang_up() {
     socket_.async_wait(Socket::wait_read, [weak = weak_from_this()](const error_code& failed) {

@@ -50,7 +50,7 @@ struct HandlerPool::State : std::enable_shared_from_this<State> {
         }
     }
 
-    /// C26: a handler ends it. Its place is free for another one, at once if work waits.
+    /// A handler ends it. Its place is free for another one, at once if work waits.
     void lose_this_thread() {
         const std::lock_guard lock(mutex);
         const auto self = std::ranges::find(threads, std::this_thread::get_id(), &std::thread::get_id);

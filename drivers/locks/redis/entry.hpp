@@ -16,9 +16,9 @@ struct Names {
     std::string result;
 };
 
-/// S9, S29: `<prefix>idempotent:lock:{<SHA-256 of the trace id, in hex>}` and `…:record:{…}`; never a caller's bytes.
+/// `<prefix>idempotent:lock:{<SHA-256 of the trace id, in hex>}` and `…:record:{…}`; never a caller's bytes.
 Names names_of(std::string_view prefix, std::string_view trace_id);
-/// Where leaves are told (S54).
+/// Where leaves are told.
 std::string channel_of(std::string_view prefix);
 
 /// How every result that answers this request begins: its format and the request's hash.

@@ -20,7 +20,7 @@ Error no_resources(ErrorKind kind, const std::exception& thrown) {
     return {kind, "no resources to talk to Redis", thrown.what()};
 }
 
-/// A subscriber to the leaves of everybody (S54).
+/// A subscriber to the leaves of everybody.
 class Watch final : public GateWatch {
 public:
     explicit Watch(std::unique_ptr<Connection> connection) : connection_(std::move(connection)) {}

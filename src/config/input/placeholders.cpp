@@ -107,13 +107,4 @@ std::variant<Expansion, Complaint> expand_placeholders(std::string_view text,
     return std::move(expander).result();
 }
 
-std::string escape_placeholders(std::string_view value) {
-    std::string out;
-    for (std::size_t at = 0; at < value.size(); ++at) {
-        if (value.substr(at).starts_with("${")) out += '$';
-        out += value[at];
-    }
-    return out;
-}
-
 }  // namespace nebis::config

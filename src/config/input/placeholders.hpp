@@ -24,7 +24,4 @@ struct Expansion {
 std::variant<Expansion, Complaint> expand_placeholders(std::string_view text,
                                                        const std::map<std::string, std::string>& variables);
 
-/// The text that expands to `value`.
-std::string escape_placeholders(std::string_view value);
-
 }  // namespace nebis::config

@@ -26,7 +26,7 @@ inline constexpr std::size_t max_key_bytes = 4096;
 /// stands between two taken ones (or of `further`, for rules whose pieces vary), taken pieces never touch, and it
 /// doesn't begin with '~'. Otherwise each piece is written with its length, behind a '~': "~3:1:21=:1:3".
 /// **Errors**: `rejected_input`: "key-missing" when a taken piece is blank or nothing is taken at all (such a key would
-/// be shared by strangers, C01, B024); "key-invalid" when the key gets longer than `max_key_bytes`.
+/// be shared by strangers); "key-invalid" when the key gets longer than `max_key_bytes`.
 Result<std::string> join_key(const std::vector<KeyPart>& parts, std::string_view further = {});
 
 }  // namespace nebis::identify

@@ -9,7 +9,7 @@
 /// What can be said about a key rule without seeing a request.
 namespace nebis::identify {
 
-/// S4: warns about parts that change with each retry (time, chance, tracing), each warning one sentence. `members` are
+/// Warns about parts that change with each retry (time, chance, tracing), each warning one sentence. `members` are
 /// the member names that a key expression walks through.
 std::vector<std::string> lint_key_rule(const KeyRule& rule, const std::vector<std::string>& members);
 

@@ -1,5 +1,5 @@
 nebis_test(config_test
-    SOURCES bad_file_test.cpp bad_value_test.cpp choice_test.cpp contradiction_test.cpp cron_test.cpp describe_test.cpp
+    SOURCES bad_file_test.cpp bad_value_test.cpp choice_test.cpp contradiction_test.cpp cron_test.cpp
             layers_test.cpp load_test.cpp names_test.cpp table_test.cpp
     LINK Nebis::core
     LABELS unit

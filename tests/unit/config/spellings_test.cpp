@@ -55,9 +55,7 @@ TEST(Placeholders, literal_text_stays) {
                               .sets = {"datasources.primary.path=${c}"}};
     const auto settings = loaded("", options);
     EXPECT_EQ(settings.lock.values.at("password"), "a${b");
-    const auto shown = load_text(describe(settings, false), "shown.yaml");
-    ASSERT_TRUE(shown) << shown.error().text();
-    EXPECT_EQ(shown->data_sources.at("primary").values.at("path"), "${c}");
+    EXPECT_EQ(settings.data_sources.at("primary").values.at("path"), "${c}");
 }
 
 TEST(Placeholders, come_from_the_process_and_fill_every_kind_of_value) {
@@ -95,7 +93,6 @@ TEST(Placeholders, expanded_secrets_are_not_printed) {
     const LoadOptions options{.environment = {{"SECRET", "hunter2 hunter2 hunter2 hunter2 hunter2"}}};
     const auto settings = loaded("seal.keys.k1.secret: ${SECRET}\nlock.password: ${SECRET}", options);
     EXPECT_EQ(settings.seal.keys.at("k1").secret, options.environment.at("SECRET"));
-    EXPECT_THAT(describe(settings, true), Not(HasSubstr("hunter2")));
     for (const std::string key : {"instance", "wait-millis", "mode", "fail-open", "key-fields", "lock.url"})
         EXPECT_THAT(refusal(key + ": ${SECRET}", options), AllOf(HasSubstr(key), Not(HasSubstr("hunter2"))));
 }

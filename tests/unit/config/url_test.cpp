@@ -122,7 +122,6 @@ TEST(ConnectionUrls, malformed_ones_are_refused_without_the_password) {
         EXPECT_THAT(refusal("datasources.primary.url: '" + url + "'"),
                     AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("primary.url"), Not(HasSubstr("hunter2"))))
             << url;
-    EXPECT_THAT(describe(loaded("lock.url: 'redis://:hunter2@h'"), true), Not(HasSubstr("hunter2")));
 }
 
 TEST(ConnectionUrls, unknown_parameters_never_weaken_tls_or_move_the_table) {
