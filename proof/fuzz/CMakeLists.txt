@@ -13,7 +13,7 @@ nebis_fuzz(fuzz_snapshot SOURCES snapshot.cpp LINK Nebis::core CORPUS corpus/sna
 nebis_fuzz(fuzz_structured_field SOURCES structured_field.cpp LINK Nebis::core CORPUS corpus/structured_field)
 nebis_fuzz(fuzz_token SOURCES token.cpp LINK Nebis::core CORPUS corpus/token)
 foreach(target IN ITEMS fuzz_http_request fuzz_redis_reply)
-    target_include_directories(${target} PRIVATE "${Nebis_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/drivers/common")
+    target_include_directories(${target} PRIVATE "${Nebis_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/adapters/http")
 endforeach()
 if(NOT NEBIS_SANITIZE MATCHES "fuzzer")
     nebis_program(planted_fault SOURCES planted_fault.cpp "${Nebis_SOURCE_DIR}/cmake/fuzz_replay.cpp")

@@ -10,7 +10,6 @@
 #include <string>
 
 using namespace nebis;
-using namespace nebis::runtime;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     if (size == 0) return 0;

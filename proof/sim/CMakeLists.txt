@@ -25,7 +25,7 @@ add_library(nebis_simulator STATIC
     workloads/all.cpp workloads/bookings.cpp workloads/messages.cpp workloads/orders.cpp workloads/payments.cpp)
 nebis_compile_alone(model_store.cpp)
 target_compile_definitions(nebis_simulator PRIVATE NEBIS_COVER_COUNT=${mark_count})
-target_include_directories(nebis_simulator PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/src"
+target_include_directories(nebis_simulator PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" ${NEBIS_PRIVATE_INCLUDES}
                                            PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
 target_link_libraries(nebis_simulator PRIVATE nebis_flags OpenSSL::Crypto
                                       PUBLIC nebis_checker nebis_strawman Nebis::core Nebis::local ${CMAKE_DL_LIBS})

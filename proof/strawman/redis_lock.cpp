@@ -20,7 +20,7 @@ const redis::Script remove_script("return redis.call('DEL', KEYS[1])");
 class RedisLock final : public IdempotentLock {
 public:
     explicit RedisLock(const redis::Options& options)
-        : line_(redis::make_line(redis::Servers::make(options).value())) {}
+        : line_(redis::make_line(redis::ServerTopology::make(options).value())) {}
 
     bool try_lock(const std::string& trace_id, const std::string& request_id, Millis expire) override {
         return ask(lock_script, trace_id, {request_id, std::to_string(expire)});
@@ -42,7 +42,7 @@ private:
     }
 
     std::mutex mutex_;
-    std::unique_ptr<redis::Line> line_;
+    std::unique_ptr<redis::Router> line_;
 };
 
 }  // namespace

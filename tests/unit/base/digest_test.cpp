@@ -11,14 +11,14 @@ namespace {
 
 using namespace identify;
 
-TEST(base::Digest, sha256_fits_the_published_vectors) {
+TEST(Digest, sha256_fits_the_published_vectors) {
     EXPECT_EQ(base::to_hex(base::sha256("")), "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");
     EXPECT_EQ(base::to_hex(base::sha256("abc")), "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
     EXPECT_EQ(base::to_hex(base::sha256(std::string(1'000'000, 'a'))),
               "cdc76e5c9914fb9281a1c7e284d73e67f1809a48a497200e046d39ccc7112cd0");
 }
 
-TEST(base::Digest, instances_may_be_nested_and_threads_dont_share) {
+TEST(Digest, instances_may_be_nested_and_threads_dont_share) {
     base::Sha256 outer;
     outer.update("a");
     {
@@ -34,14 +34,14 @@ TEST(base::Digest, instances_may_be_nested_and_threads_dont_share) {
     EXPECT_EQ(elsewhere, base::sha256("abc"));
 }
 
-TEST(base::Digest, hmac_fits_rfc4231) {
+TEST(Digest, hmac_fits_rfc4231) {
     EXPECT_EQ(base::to_hex(base::hmac_sha256(std::string(20, '\x0b'), "Hi There")),
               "b0344c61d8db38535ca8afceaf0bf12b881dc200c9833da726e9376c2e32cff7");
     EXPECT_EQ(base::to_hex(base::hmac_sha256("Jefe", "what do ya want for nothing?")),
               "5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843");
 }
 
-TEST(base::Digest, base64url_fits_rfc4648_and_round_trips) {
+TEST(Digest, base64url_fits_rfc4648_and_round_trips) {
     EXPECT_EQ(base::to_base64url(""), "");
     EXPECT_EQ(base::to_base64url("f"), "Zg");
     EXPECT_EQ(base::to_base64url("fo"), "Zm8");
@@ -57,7 +57,7 @@ TEST(base::Digest, base64url_fits_rfc4648_and_round_trips) {
     }
 }
 
-TEST(base::Digest, base64url_has_one_text_for_each_value) {
+TEST(Digest, base64url_has_one_text_for_each_value) {
     std::string out;
     EXPECT_FALSE(base::from_base64url("Z", out)) << "a lone character";
     EXPECT_FALSE(base::from_base64url("Zm9vZ", out));
@@ -68,7 +68,7 @@ TEST(base::Digest, base64url_has_one_text_for_each_value) {
     EXPECT_FALSE(base::from_base64url("Zm\xc3\xa4", out));
 }
 
-TEST(base::Digest, equality_and_chance) {
+TEST(Digest, equality_and_chance) {
     EXPECT_TRUE(base::constant_time_equal("abc", "abc"));
     EXPECT_FALSE(base::constant_time_equal("abc", "abd"));
     EXPECT_FALSE(base::constant_time_equal("abc", "abcd"));
@@ -80,7 +80,7 @@ TEST(base::Digest, equality_and_chance) {
     }
 }
 
-TEST(base::Digest, framing_can_be_taken_apart_in_one_way_only) {
+TEST(Digest, framing_can_be_taken_apart_in_one_way_only) {
     std::string one, other;
     base::append_framed(one, "ab"), base::append_framed(one, "c");
     base::append_framed(other, "a"), base::append_framed(other, "bc");

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "base/fork.hpp"
-#include "client/connect_options.hpp"
+#include "connect_options.hpp"
 #include "codec.hpp"
 #include "nebis/mysql.hpp"
 #include "script.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "client/connect_options.hpp"
+#include "connect_options.hpp"
 #include "codec.hpp"
 #include "nebis/postgres.hpp"
 #include "statements.hpp"

@@ -84,7 +84,7 @@ struct BusyGate : GateFaults {
         const Engine engine = Engine::make(std::move(parts)).value();
         const Operation order = engine.operation(policy_of("order")).value();
         lock->acquire_takes = milliseconds(30);
-        const auto relayed = base::Mark::hits("slept from enter to begun");
+        const auto relayed = base::CoveragePoint::hits("slept from enter to begun");
         std::vector<Answer> answers(callers);
         std::latch together(callers);
         std::vector<std::jthread> all;
@@ -99,7 +99,7 @@ struct BusyGate : GateFaults {
             });
         all.clear();
         store->release();
-        EXPECT_GT(base::Mark::hits("slept from enter to begun"), relayed);
+        EXPECT_GT(base::CoveragePoint::hits("slept from enter to begun"), relayed);
         return answers;
     }
 };

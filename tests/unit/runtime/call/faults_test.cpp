@@ -220,7 +220,7 @@ TEST_F(Faults, C23_when_finish_fails_for_good_the_caller_gets_the_true_answer_an
     EXPECT_TRUE(
         eventually([&] { return e.run(order, request_with("k"), counting.handler()).outcome == Outcome::replayed; }));
     EXPECT_EQ(counting.count(), 1);
-    EXPECT_GT(base::Mark::hits("answered before the record was written"), 0U);
+    EXPECT_GT(base::CoveragePoint::hits("answered before the record was written"), 0U);
 }
 
 TEST_F(Faults, a_stuck_driver_costs_a_worker_but_no_callback_s_time_budget) {
