@@ -2,7 +2,7 @@
 #include "failure_log.hpp"
 
 #include "runtime/attempt/classify_exception.hpp"
-#include "runtime/call/credential_headers.hpp"
+#include "base/credential_headers.hpp"
 #include "runtime/engine/core.hpp"
 
 #include <new>

@@ -3,7 +3,7 @@
 #include "base/coverage_point.hpp"
 #include "base/digest.hpp"
 #include "runtime/call/call.hpp"
-#include "runtime/call/credential_headers.hpp"
+#include "base/credential_headers.hpp"
 
 #include <cctype>
 #include <unordered_map>
