@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "failure_log.hpp"
 
-#include "runtime/attempt/classify_exception.hpp"
 #include "base/credential_headers.hpp"
-#include "runtime/engine/core.hpp"
+#include "base/exception_info.hpp"
+#include "telemetry/telemetry.hpp"
 
 #include <new>
 
@@ -21,7 +21,7 @@ void redact(std::string& text, std::string_view secret, std::string_view placeho
 void redact_request(std::string& text, const Request& request) {
     redact(text, request.body, "[body]");
     for (const Header& header : request.headers) {
-        if (!runtime::holds_credentials(header)) continue;
+        if (!base::holds_credentials(header)) continue;
         const std::string_view value = header.value;
         redact(text, value, "[credentials]");
         redact(text, value.substr(value.find(' ') + 1), "[credentials]");  // without "Bearer "
@@ -36,24 +36,24 @@ FailureLog::FailureLog(const Engine& engine, telemetry::Level level, std::string
 void FailureLog::write(std::string_view route, std::string_view request_id, std::string_view detail) const noexcept {
     telemetry::Event event{
         .level = level_, .message = message_, .operation = route, .request_id = request_id, .detail = detail};
-    if (limit_.admit(event)) engine_.core()->services()->watch->log->write(event);
+    if (limit_.admit(event)) telemetry::log_of(engine_).log.write(event);
 }
 
 void FailureLog::write(std::string_view route, std::string_view request_id, const Request& request,
                        const std::exception_ptr& failure) const noexcept {
     telemetry::Event event{.level = level_, .message = message_, .operation = route, .request_id = request_id};
     if (!limit_.admit(event)) return;
-    const runtime::EngineContext& services = *engine_.core()->services();
-    runtime::Thrown thrown;
+    const telemetry::EngineLog target = telemetry::log_of(engine_);
+    base::Thrown thrown;
     try {
-        thrown = runtime::describe(failure);
+        thrown = base::describe(failure);
         redact_request(thrown.text, request);
     } catch (const std::bad_alloc&) {
         thrown.text.clear();
     }
     event.error_kind = thrown.type;
-    if (services.settings.log.exception_text) event.detail = thrown.text;
-    services.watch->log->write(event);
+    if (target.exception_text) event.detail = thrown.text;
+    target.log.write(event);
 }
 
 }  // namespace nebis::http

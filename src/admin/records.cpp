@@ -59,15 +59,15 @@ Result<Target> target_of(const Core& core, const Operation& operation, const Req
 }
 
 void audit(Core& core, const Target& target, const char* what, const Record& record, std::string_view reason) {
-    core.services()->watch->log->write({.level = telemetry::Level::warn,
-                                        .message = what,
-                                        .operation = *target.operation.name,
-                                        .outcome = to_string(record.status),
-                                        .key_hash = telemetry::key_hash(target.trace_id),
-                                        .attempt = record.attempts,
-                                        .version = record.version,
-                                        .store = target.store().data_source(),
-                                        .detail = reason});
+    core.services()->telemetry->log->write({.level = telemetry::Level::warn,
+                                            .message = what,
+                                            .operation = *target.operation.name,
+                                            .outcome = to_string(record.status),
+                                            .key_hash = telemetry::key_hash(target.trace_id),
+                                            .attempt = record.attempts,
+                                            .version = record.version,
+                                            .store = target.store().data_source(),
+                                            .detail = reason});
 }
 
 /// Steps A and C of an operator's change of a final row: no cached answer may survive it.

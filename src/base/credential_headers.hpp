@@ -9,9 +9,9 @@
 #include <array>
 #include <string_view>
 
-namespace nebis::runtime {
+namespace nebis::base {
 
-/// Whether a header is one of those that commonly say who the caller is.
+/// Whether a header commonly carries the credentials of the caller.
 inline bool holds_credentials(const Header& header) noexcept {
     static constexpr std::array<std::string_view, 10> names{
         "Authorization", "Cookie",         "X-Api-Key",       "Api-Key",       "ApiKey",
@@ -21,4 +21,4 @@ inline bool holds_credentials(const Header& header) noexcept {
     });
 }
 
-}  // namespace nebis::runtime
+}  // namespace nebis::base

@@ -95,17 +95,6 @@ Classification by_certainty(Certainty certainty, const Seen& seen, RecordStatus 
 
 }  // namespace
 
-Thrown describe(const std::exception_ptr& failure) {
-    try {
-        std::rethrow_exception(failure);
-    } catch (const std::exception& thrown) {
-        return {base::type_name(typeid(thrown)), thrown.what()};
-    } catch (...) {
-        const std::type_info* const type = abi::__cxa_current_exception_type();
-        return {type ? base::type_name(*type) : std::string(), {}};
-    }
-}
-
 Classification classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept {
     try {
         const Seen seen = look_at(failure);

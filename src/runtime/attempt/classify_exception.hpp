@@ -23,10 +23,4 @@ struct Classification {
 /// or unknown is FAIL. Never throws.
 Classification classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept;
 
-struct Thrown {
-    std::string type;
-    std::string text;  ///< empty unless it is a std::exception
-};
-Thrown describe(const std::exception_ptr& failure);
-
 }  // namespace nebis::runtime

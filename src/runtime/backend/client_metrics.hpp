@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/version.hpp"
 #include "runtime/backend/circuit_breaker.hpp"
 #include "runtime/backend/job.hpp"
-#include "telemetry/log.hpp"
 #include "telemetry/log_limit.hpp"
-#include "telemetry/messages.hpp"
-#include "telemetry/metrics.hpp"
+#include "telemetry/telemetry.hpp"
 
 #include <chrono>
 #include <memory>
@@ -16,16 +13,6 @@
 #include <utility>
 
 namespace nebis::runtime {
-
-/// What the engine tells the outside about itself. Shared with worker threads, which may outlive the engine when a
-/// driver is stuck.
-struct Telemetry {
-    explicit Telemetry(const std::string& instance) : metrics(version(), instance) {}
-
-    telemetry::Metrics metrics;
-    std::unique_ptr<telemetry::Log> log = telemetry::make_silent_log();
-    telemetry::Messages messages;
-};
 
 /// How the way to a store or lock service stands at this moment: for gauges, which nobody keeps while nobody looks.
 struct ClientStats {
@@ -38,12 +25,12 @@ struct ClientStats {
 /// The part of it that belongs to one store or lock service.
 class ClientMetrics {
 public:
-    ClientMetrics(std::shared_ptr<Telemetry> watch, std::string name)
-        : watch_(std::move(watch)), name_(std::move(name)), metrics_(watch_->metrics.store(name_)) {}
+    ClientMetrics(std::shared_ptr<telemetry::Telemetry> telemetry, std::string name)
+        : telemetry_(std::move(telemetry)), name_(std::move(name)), metrics_(telemetry_->metrics.store(name_)) {}
 
     const std::string& name() const noexcept { return name_; }
     telemetry::StoreMetrics& metrics() const noexcept { return metrics_; }
-    telemetry::Log& log() const noexcept { return *watch_->log; }
+    telemetry::Log& log() const noexcept { return *telemetry_->log; }
 
     void called(telemetry::StoreOp op, std::size_t rows, std::chrono::steady_clock::duration duration,
                 const Error* worst) noexcept {
@@ -57,14 +44,14 @@ public:
     }
     /// The lock service has answered these jobs, or has not in time.
     void locked(std::span<Job* const> batch, Deadline sent, Deadline now) noexcept {
-        auto& waits = watch_->metrics.instance().lock_wait;
+        auto& waits = telemetry_->metrics.instance().lock_wait;
         for (const Job* job : batch) waits.observe(now - (job->queued == Deadline{} ? sent : job->queued));
     }
     void away(const Error* why) noexcept {
         telemetry::Event event{
             .level = telemetry::Level::error, .message = "store or lock service is away", .store = name_};
         if (why) event.error_kind = to_string(why->kind()), event.detail = why->detail(), event.hint = why->hint();
-        watch_->log->write(event);
+        telemetry_->log->write(event);
     }
     /// An error of work that no request waits for. `trace_id` is empty if it is not about one record.
     void failed(std::string_view message, const Error& error, std::string_view trace_id = {}) {
@@ -75,10 +62,10 @@ public:
         event.key_hash = key_hash;
         event.error_kind = to_string(error.kind());
         event.detail = detail;
-        watch_->log->write(event);
+        telemetry_->log->write(event);
     }
     void back() noexcept {
-        watch_->log->write(
+        telemetry_->log->write(
             {.level = telemetry::Level::warn, .message = "store or lock service is back", .store = name_});
     }
 
@@ -90,7 +77,7 @@ private:
                                                          : telemetry::StoreResult::failed;
     }
 
-    std::shared_ptr<Telemetry> watch_;
+    std::shared_ptr<telemetry::Telemetry> telemetry_;
     std::string name_;
     telemetry::StoreMetrics& metrics_;
     std::shared_ptr<telemetry::LogLimit> failure_lines_ = std::make_shared<telemetry::LogLimit>();

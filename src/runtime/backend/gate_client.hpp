@@ -72,7 +72,7 @@ public:
     /// The operator's steps; blocks.
     Result<void> evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis, Deadline deadline);
 
-    ClientMetrics& watch() noexcept { return watch_; }
+    ClientMetrics& reporter() noexcept { return watch_; }
     ClientStats state() const;
     /// Returns at once; `state` will tell whether it answered by the deadline.
     void knock(Deadline deadline);

@@ -80,7 +80,7 @@ public:
     StoreClock& clock() noexcept { return clock_; }
     /// The most bytes that the server accepts for a stored response; the greatest value if it has no limit.
     std::size_t response_limit() const noexcept { return response_limit_; }
-    ClientMetrics& watch() noexcept { return watch_; }
+    ClientMetrics& reporter() noexcept { return watch_; }
 
     /// Direct stores only. `now`: the caller's last look at the clock; nothing here takes time.
     Result<BeginOutcome> begin(BeginRequest request, Deadline deadline, Clock::time_point now);

@@ -41,7 +41,7 @@ Answer Call::bare(Outcome outcome) const {
 std::string Call::words(Outcome outcome) const {
     const auto message = message_of(outcome);
     if (!message) return {};
-    const telemetry::Messages& texts = services_->watch->messages;
+    const telemetry::Messages& texts = services_->telemetry->messages;
     std::string text(texts.text(*message));
     if (outcome != Outcome::mismatch || !request_) return text;
     if (identify::is_compressed(*request_))
@@ -53,7 +53,7 @@ std::string Call::words(Outcome outcome) const {
 
 Answer Call::refused(Error error, Outcome outcome) const {
     Answer answer = bare(outcome);
-    answer.message = services_->watch->messages.text(error.code(), error.message());
+    answer.message = services_->telemetry->messages.text(error.code(), error.message());
     answer.error = std::move(error);
     if (outcome == Outcome::unavailable) answer.retry_after = services_->settings.breaker.open;
     return answer;
@@ -78,7 +78,7 @@ Response Call::missing_response() const {
 
 /// Nobody has proved that the earlier attempt's effect can't happen any more, so this run is an operator's business.
 void Call::met_forgotten(const BeginOutcome& taken) {
-    services_->watch->log->write(
+    services_->telemetry->log->write(
         {.level = telemetry::Level::warn,
          .message = "an unknown outcome was never settled, and its request runs again: at-least-once",
          .operation = *operation_->name,
@@ -183,7 +183,7 @@ Answer Call::make_answer(const Action& action) {
             answer.error = Error(ErrorKind::overloaded, "this caller has made as many new keys as it may for now", {},
                                  "quota.new-keys")
                                .with_code("too-many-new-keys");
-            answer.message = services_->watch->messages.text(Message::too_many_new_keys);
+            answer.message = services_->telemetry->messages.text(Message::too_many_new_keys);
             answer.retry_after = quota_wait_;
             break;
         case Verdict::unavailable:
@@ -194,7 +194,7 @@ Answer Call::make_answer(const Action& action) {
                     Error(ErrorKind::maybe_applied, "the commit's fate is not known", answer.error->detail());
             answer.retry_after = services_->settings.breaker.open;
             if (answer.error->kind() == ErrorKind::overloaded)
-                answer.message = services_->watch->messages.text(Message::overloaded);
+                answer.message = services_->telemetry->messages.text(Message::overloaded);
             if (answer.error->kind() == ErrorKind::corrupt) {
                 NEBIS_COVER("met a damaged record");
                 operation_->metrics.damaged.add();

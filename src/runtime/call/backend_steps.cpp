@@ -151,7 +151,7 @@ struct Call::Posted {
 std::optional<protocol::Event> Call::elsewhere(Event::Kind ended, std::function<Next()> work) {
     if (blocking() || options_.executor == &inline_executor()) return work();
     auto task = std::make_shared<Posted>(shared_from_this(), ended, std::move(work));
-    const EngineContext::Visit visit(*services_);  // the call may end before `post` returns
+    const DrainLatch::Hold hold(services_->drain);  // the call may end before `post` returns
     try {
         options_.executor->post([task] { task->run(); });
     } catch (...) {
@@ -173,7 +173,7 @@ protocol::Event Call::never_run(Event::Kind ended) {
 void Call::resolved(telemetry::Resolved how) {
     if (!ambiguous_) return;
     ambiguous_.reset();
-    home_->store->watch().metrics().ambiguous[how].add();
+    home_->store->reporter().metrics().ambiguous[how].add();
 }
 
 // ---- the gate
@@ -195,7 +195,7 @@ protocol::Event Call::entered(Result<EnterOutcome> outcome) {
         operation_->metrics.fail_open.add(operation_->rules.fail_open ? 1 : 0);
         return failed(Event::Kind::enter_failed, std::move(outcome).error());
     }
-    auto& counters = services_->watch->metrics.instance().gate_cache;
+    auto& counters = services_->telemetry->metrics.instance().gate_cache;
     Event event = this->event(Event::Kind::entered, !operation_->gate->direct());
     event.enter = outcome->kind;
     event.remaining = outcome->remaining_millis;

@@ -47,7 +47,7 @@ Call::~Call() {
         dropped.outcome = Outcome::fenced_off;
         land(dropped, protocol::Verdict::fenced_off);
     }
-    if (counted_) services_->call_ended();
+    if (counted_) services_->drain.leave();
     if (options_.done) {  // dropped on the way out of a process: its caller is answered all the same
         std::exchange(options_.done, nullptr)(made([this] {
             Answer dropped = bare(Outcome::unavailable);
@@ -66,13 +66,13 @@ Call::Admission Call::admit(EngineContext& services, OperationState& operation, 
     const auto refuse = [&](Error error, Outcome outcome = Outcome::refused) {
         Answer answer;
         answer.outcome = outcome;
-        answer.message = services.watch->messages.text(error.code(), error.message());
+        answer.message = services.telemetry->messages.text(error.code(), error.message());
         answer.request_id = request.request_id;
         answer.error = std::move(error);
         operation.metrics.answered(answer);
         admission.answer = std::move(answer);
     };
-    if (services.closed.load(std::memory_order_acquire)) {
+    if (services.drain.closed()) {
         refuse(Error(ErrorKind::unavailable, "the engine is shutting down").with_code("unavailable"),
                Outcome::unavailable);
         return admission;
@@ -130,7 +130,7 @@ LocalCache::Found Call::look_near(EngineContext& services, const OperationState&
     if (operation.settings.local_cache.count() == 0 || operation.settings.enforcement != Enforcement::enforce)
         return {};
     auto found = services.cache.find(key, now);
-    if (!found.result) services.watch->metrics.instance().local_cache[telemetry::CacheResult::miss].add();
+    if (!found.result) services.telemetry->metrics.instance().local_cache[telemetry::CacheResult::miss].add();
     return found;
 }
 
@@ -148,7 +148,7 @@ Result<RequestHash> Call::hash_of(EngineContext& services, identify::Identificat
 
 std::optional<Answer> Call::from_cache(EngineContext& services, OperationState& operation, const Request& request,
                                        const identify::Identity& identity, const CachedResult& hit) {
-    auto& counters = services.watch->metrics.instance().local_cache;
+    auto& counters = services.telemetry->metrics.instance().local_cache;
     if (hit.request_hash != identity.hash) {
         counters[telemetry::CacheResult::other_request].add();
         return std::nullopt;  // the store's word decides about a mismatch
@@ -157,7 +157,7 @@ std::optional<Answer> Call::from_cache(EngineContext& services, OperationState& 
     Answer answer;
     if (operation.settings.on_finished == OnFinished::refuse) {
         answer.outcome = Outcome::duplicate;
-        answer.message = services.watch->messages.text(telemetry::Message::duplicate);
+        answer.message = services.telemetry->messages.text(telemetry::Message::duplicate);
     } else {
         answer.outcome = Outcome::replayed;
         answer.response = hit.response;
@@ -258,7 +258,7 @@ void Call::identified(Admission admission) {
 }
 
 void Call::count_call() {
-    if (!std::exchange(counted_, true)) services_->calls.fetch_add(1, std::memory_order_acq_rel);
+    if (!std::exchange(counted_, true)) services_->drain.enter();
 }
 
 void Call::begin_work() {
@@ -279,7 +279,7 @@ Call::Next Call::first_step() {
         return std::nullopt;
     };
     count_call();
-    if (services_->closed.load(std::memory_order_acquire))
+    if (services_->drain.closed())
         return end(refused(Error(ErrorKind::unavailable, "the engine is shutting down"), Outcome::unavailable));
     if (!keyed_ || operation_->settings.enforcement != Enforcement::enforce) return event(Event::Kind::start);
     if (home_->store->store()->waits_for_this_thread())
@@ -341,7 +341,7 @@ void Call::make_whole(const EngineContext& services, Answer& answer) {
     try {
         if (payload::is_spilled(answer.response)) answer.response = services.answer_files.whole(answer.response);
         if (answer.response.tombstone)
-            answer.message = services.watch->messages.text(telemetry::Message::done_not_stored);
+            answer.message = services.telemetry->messages.text(telemetry::Message::done_not_stored);
     } catch (const std::exception& fault) {
         answer = plain_answer(services, fault, answer.handler_ran);
     }
@@ -400,7 +400,7 @@ void Call::finish_call() {
     land_late();
     if (counted_) {
         counted_ = false;
-        services_->call_ended();
+        services_->drain.leave();
     }
 }
 

@@ -419,7 +419,7 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
                 event.not_started = true;
                 if (operation_->rules.claim_inside && !handler_ran_ && error_) home_->store->begin_failed(*error_);
                 handler_ran_ = false;
-                if (pool_was_full(error_)) home_->store->watch().metrics().overloaded.add();
+                if (pool_was_full(error_)) home_->store->reporter().metrics().overloaded.add();
             }
             break;
         case AtomicReport::Kind::found:

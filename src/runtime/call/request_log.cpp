@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log lines about single requests: handler exceptions, unknown outcomes, store errors, unscoped credentials.
 #include "base/coverage_point.hpp"
-#include "base/digest.hpp"
-#include "runtime/call/call.hpp"
 #include "base/credential_headers.hpp"
+#include "base/digest.hpp"
+#include "base/exception_info.hpp"
+#include "runtime/call/call.hpp"
 
 #include <cctype>
 #include <unordered_map>
@@ -55,9 +56,9 @@ void hide_body_parts(std::string& text, std::string_view body) {
 }  // namespace
 
 void Call::warn_of_credentials(EngineContext& services, OperationState& operation, const Request& request) {
-    const auto header = std::ranges::find_if(request.headers, holds_credentials);
+    const auto header = std::ranges::find_if(request.headers, base::holds_credentials);
     if (header == request.headers.end() || !operation.watches_credentials.exchange(false)) return;
-    services.watch->log->write(
+    services.telemetry->log->write(
         {.level = telemetry::Level::warn,
          .message = "a request has credentials but no principal, so callers who use the same key share one answer",
          .operation = *operation.name,
@@ -67,7 +68,7 @@ void Call::warn_of_credentials(EngineContext& services, OperationState& operatio
 }
 
 void Call::warn_of_noise(EngineContext& services, const OperationState& operation, const std::string& pointer) {
-    services.watch->log->write(
+    services.telemetry->log->write(
         {.level = telemetry::Level::warn,
          .message = "two requests differ only in a field that looks like noise, so they count as different",
          .operation = *operation.name,
@@ -85,7 +86,7 @@ void Call::log_request(telemetry::Event event, std::string_view request_id) cons
     const std::uint64_t own = execution_.version.load(std::memory_order_relaxed);
     if (!event.version && own != 0) event.version = own;
     if (!event.version && record_) event.version = record_->version;
-    services_->watch->log->write(event);
+    services_->telemetry->log->write(event);
 }
 
 void Call::log_exception(const std::exception_ptr& failure, std::string_view request_id) const {
@@ -95,13 +96,13 @@ void Call::log_exception(const std::exception_ptr& failure, std::string_view req
                            .outcome = to_string(thrown_as_)};
     if (thrown_as_ == RecordStatus::rejected) event.level = telemetry::Level::info;
     if (!(unknown ? operation_->unknown_exception_lines : operation_->exception_lines).admit(event)) return;
-    Thrown thrown = describe(failure);
+    base::Thrown thrown = base::describe(failure);
     event.error_kind = thrown.type;
     if (services_->settings.log.exception_text) {
         if (request_) {
             hide(thrown.text, request_->body, "[body]");
             for (const Header& header : request_->headers)
-                if (holds_credentials(header)) hide(thrown.text, header.value, "[credentials]");
+                if (base::holds_credentials(header)) hide(thrown.text, header.value, "[credentials]");
         }
         hide(thrown.text, execution_.key, "[key]");
         if (request_) hide_body_parts(thrown.text, request_->body);

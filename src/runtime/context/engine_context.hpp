@@ -10,11 +10,12 @@
 #include "runtime/admission/caller_quota.hpp"
 #include "runtime/admission/key_filter.hpp"
 #include "runtime/attempt/lease_renewer.hpp"
-#include "runtime/backend/client_metrics.hpp"
 #include "runtime/duplicates/local_cache.hpp"
 #include "runtime/duplicates/single_flight.hpp"
+#include "telemetry/telemetry.hpp"
 
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <memory>
 #include <mutex>
@@ -22,16 +23,57 @@
 
 namespace nebis::runtime {
 
-/// What all calls of one engine share. Outlives the engine's last handle for as long as a call is still on its way.
+/// Counts the calls in progress, so that shutdown can refuse new ones and wait for the others. **Threads**: safe.
+class DrainLatch {
+public:
+    /// Counts as a call while it exists. Held by an engine thread that runs the application's code.
+    class Hold {
+    public:
+        explicit Hold(DrainLatch& latch) noexcept : latch_(latch) { latch_.enter(); }
+        ~Hold() { latch_.leave(); }
+        Hold(const Hold&) = delete;
+        Hold& operator=(const Hold&) = delete;
+
+    private:
+        DrainLatch& latch_;
+    };
+
+    bool closed() const noexcept { return closed_.load(std::memory_order_acquire); }
+    void close() noexcept { closed_.store(true, std::memory_order_release); }
+
+    void enter() noexcept { calls_.fetch_add(1, std::memory_order_acq_rel); }
+    void leave() noexcept {
+        if (calls_.fetch_sub(1, std::memory_order_acq_rel) == 1 && closed()) {
+            const std::lock_guard lock(mutex_);
+            empty_.notify_all();
+        }
+    }
+
+    /// Returns false if calls are still in progress after `timeout`.
+    bool close_and_wait(std::chrono::milliseconds timeout) {
+        close();
+        std::unique_lock lock(mutex_);
+        return empty_.wait_for(lock, timeout, [&] { return calls_.load(std::memory_order_acquire) == 0; });
+    }
+
+private:
+    std::atomic<bool> closed_{false};
+    std::atomic<std::int64_t> calls_{0};
+    std::mutex mutex_;
+    std::condition_variable empty_;
+};
+
+/// The state that all calls of one engine share. Calls in progress keep it alive after the engine's last handle is
+/// destroyed.
 struct EngineContext {
-    EngineContext(config::Settings with, std::shared_ptr<Telemetry> tell, std::string name,
-                  std::shared_ptr<const payload::Sealer> seals)
-        : settings(std::move(with)),
-          watch(std::move(tell)),
+    EngineContext(config::Settings loaded, std::shared_ptr<telemetry::Telemetry> reports, std::string name,
+                  std::shared_ptr<const payload::Sealer> sealer)
+        : settings(std::move(loaded)),
+          telemetry(std::move(reports)),
           instance(std::move(name)),
-          sealing(std::move(seals)),
+          sealing(std::move(sealer)),
           answer_files(settings.spill.folder, settings.spill.files_max, sealing,
-                       [to = watch](const Error& error) {
+                       [to = telemetry](const Error& error) {
                            to->log->write({.level = telemetry::Level::warn,
                                            .message = "a large answer is kept as a tombstone",
                                            .error_kind = to_string(error.kind()),
@@ -42,14 +84,14 @@ struct EngineContext {
           flights(settings.limits.waiters_max),
           seen_keys(settings.limits.flood_filter_keys),
           quota(settings.limits.quota_callers),
-          renewer(watch->metrics.instance()) {}
+          renewer(telemetry->metrics.instance()) {}
 
-    /// This process is a child of the one that opened the engine: see fork.hpp.
+    /// True in a child of the process that opened the engine; see base/fork.hpp.
     bool inherited() const noexcept { return generation != base::process_generation(); }
 
     const unsigned generation = base::process_generation();
     const config::Settings settings;
-    const std::shared_ptr<Telemetry> watch;
+    const std::shared_ptr<telemetry::Telemetry> telemetry;
     const std::string instance;
     const std::shared_ptr<const payload::Sealer> sealing;
     payload::SpillFiles answer_files;
@@ -59,33 +101,8 @@ struct EngineContext {
     KeyFilter seen_keys;
     CallerQuota quota;
     LeaseRenewer renewer;
-
-    // ---- who is inside, for bounds and for drain
-    std::atomic<bool> closed{false};
-    std::atomic<std::int64_t> calls{0};     ///< whose machine hasn't ended, and visits
-    std::atomic<std::int64_t> attempts{0};  ///< handlers in flight
-
-    void call_ended() noexcept {
-        if (calls.fetch_sub(1, std::memory_order_acq_rel) == 1 && closed.load(std::memory_order_acquire)) {
-            const std::lock_guard lock(drain_mutex);
-            drained.notify_all();
-        }
-    }
-    /// A thread of ours in somebody else's code, for which a drain waits as for a call.
-    class Visit {
-    public:
-        explicit Visit(EngineContext& services) noexcept : services_(services) {
-            services_.calls.fetch_add(1, std::memory_order_acq_rel);
-        }
-        ~Visit() { services_.call_ended(); }
-        Visit(const Visit&) = delete;
-        Visit& operator=(const Visit&) = delete;
-
-    private:
-        EngineContext& services_;
-    };
-    std::mutex drain_mutex;
-    std::condition_variable drained;
+    std::atomic<std::int64_t> attempts{0};  ///< handlers that are running
+    DrainLatch drain;
 };
 
 }  // namespace nebis::runtime

@@ -51,7 +51,7 @@ constexpr auto start_pause = milliseconds(50);
 /// What a start asks of a store, again and again until the store is there: it may still be coming up, or be busy with
 /// a whole fleet that starts. Any other answer stands.
 template <class Ask>
-auto once_there(const Telemetry& watch, const std::string& data_source, Deadline deadline, Ask ask) {
+auto once_there(const telemetry::Telemetry& watch, const std::string& data_source, Deadline deadline, Ask ask) {
     for (bool told = false;; told = true) {
         auto answer = ask();
         if (answer) return answer;
@@ -91,7 +91,7 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
     auto sealing = std::make_shared<const payload::Sealer>(*std::move(ring), settings.seal.required);
     const std::string instance =
         settings.instance.empty() ? own_instance_name(settings.scheduler.own_rows_only) : settings.instance;
-    auto watch = std::make_shared<Telemetry>(instance);
+    auto watch = std::make_shared<telemetry::Telemetry>(instance);
     telemetry::LogOptions log;
     log.instance = instance;
     log.sink = core->parts_.log;
@@ -171,7 +171,7 @@ Result<std::shared_ptr<GateClient>> Core::gate(const std::string& name) {
         options.session_wait = service.session_wait;
         line = GateClient::make(payload::sealed(*std::move(made), services()->sealing), std::move(options),
                                 services()->timers,
-                                ClientMetrics(services()->watch, name.empty() ? "lock" : "lock:" + name));
+                                ClientMetrics(services()->telemetry, name.empty() ? "lock" : "lock:" + name));
     }
     const std::lock_guard lock(works_->mutex);  // a scrape may be reading
     works_->gates.emplace(name, line);
@@ -204,24 +204,25 @@ Result<Shard> Core::place(const std::string& data_source, const std::string& tab
         if (!made) return std::move(made).error();
         store = *std::move(made);
     }
-    auto ready = once_there(*services()->watch, data_source, deadline, [&]() -> Result<void> {
+    auto ready = once_there(*services()->telemetry, data_source, deadline, [&]() -> Result<void> {
         if (!by_hand && source.create_schema)
             if (auto created = store->create_schema(deadline); !created) return created;
         return store->verify(deadline);
     });
     if (!ready) return std::move(ready).error();
 
-    services()->watch->log->write({.message = "data source opened",
-                                   .store = data_source,
-                                   .detail = by_hand ? describe_data_source(store->name(), {}, {})
-                                                     : describe_data_source(source.driver, table, source)});
+    services()->telemetry->log->write({.message = "data source opened",
+                                       .store = data_source,
+                                       .detail = by_hand ? describe_data_source(store->name(), {}, {})
+                                                         : describe_data_source(source.driver, table, source)});
     Shard place;
     if (auto warning = check_response_limit(*store, with.defaults.max_response_bytes))
         place.cautions.push_back("data source '" + data_source + "': " + *warning);
     for (std::string& caution : store->cautions())
         place.cautions.push_back("data source '" + data_source + "': " + std::move(caution));
     for (const std::string& caution : place.cautions)
-        services()->watch->log->write({.level = telemetry::Level::warn, .message = "configuration", .detail = caution});
+        services()->telemetry->log->write(
+            {.level = telemetry::Level::warn, .message = "configuration", .detail = caution});
 
     StoreClient::Options options;
     options.data_source = data_source;
@@ -232,7 +233,7 @@ Result<Shard> Core::place(const std::string& data_source, const std::string& tab
     options.breaker_open = with.breaker.open;
     options.session_wait = source.session_wait;
     place.store = StoreClient::make(payload::sealed(std::move(store), services()->sealing), std::move(options),
-                                    services()->timers, ClientMetrics(services()->watch, data_source));
+                                    services()->timers, ClientMetrics(services()->telemetry, data_source));
     works_->caretaker->add(place.store);        // first: whoever finds this place takes its upkeep for granted
     const std::lock_guard lock(works_->mutex);  // `warnings` may be reading
     works_->places.emplace(name, place);
@@ -269,7 +270,7 @@ Result<std::string> Core::agree(StoreClient& store, std::string name, std::strin
     };
     auto kept = std::make_shared<Kept>(Kept{std::move(name), std::move(digest), accept});
     const Deadline deadline = std::chrono::steady_clock::now() + services()->settings.limits.start_timeout;
-    return once_there(*services()->watch, store.data_source(), deadline, [&]() -> Result<std::string> {
+    return once_there(*services()->telemetry, store.data_source(), deadline, [&]() -> Result<std::string> {
         auto lost = store.with_session(deadline, [kept](StoreSession& session, Deadline until) {
             kept->stands = session.key_rule(kept->name, kept->digest, kept->accept, until);
             return kept->stands.has_value() || kept->stands.error().kind() != ErrorKind::unavailable;
@@ -309,10 +310,10 @@ Result<std::vector<bool>> Core::guard_shards(const config::OperationSettings& se
 void Core::advise(const OperationState& operation) {
     const config::Settings& with = services()->settings;
     const auto warn = [&](const std::string& section, const std::string& warning) {
-        services()->watch->log->write({.level = telemetry::Level::warn,
-                                       .message = "configuration",
-                                       .operation = *operation.name,
-                                       .detail = warning});
+        services()->telemetry->log->write({.level = telemetry::Level::warn,
+                                           .message = "configuration",
+                                           .operation = *operation.name,
+                                           .detail = warning});
         const std::lock_guard lock(works_->mutex);
         works_->advice.emplace_back(section, warning);
     };
@@ -363,21 +364,21 @@ Result<std::shared_ptr<OperationState>> Core::build(const Policy& policy, const 
     std::vector<std::string> upgrade_warnings;
     who = agreed_identifier(*settings, *std::move(who), *where->front().store, upgrade_warnings);
     if (!who) return std::move(who).error();
-    auto& metrics = services()->watch->metrics.operation(settings->operation);
+    auto& metrics = services()->telemetry->metrics.operation(settings->operation);
     auto state = std::make_shared<OperationState>(*std::move(settings), *std::move(who), *std::move(hides),
                                                   *std::move(where), *split, *gate, metrics);
     state->policy = policy;
     advise(*state);
     for (const std::string& warning : state->warnings)
-        services()->watch->log->write({.level = telemetry::Level::warn,
-                                       .message = "key rule looks unstable",
-                                       .operation = policy.operation,
-                                       .detail = warning});
+        services()->telemetry->log->write({.level = telemetry::Level::warn,
+                                           .message = "key rule looks unstable",
+                                           .operation = policy.operation,
+                                           .detail = warning});
     for (std::string& warning : upgrade_warnings) {
-        services()->watch->log->write({.level = telemetry::Level::warn,
-                                       .message = "configuration",
-                                       .operation = policy.operation,
-                                       .detail = warning});
+        services()->telemetry->log->write({.level = telemetry::Level::warn,
+                                           .message = "configuration",
+                                           .operation = policy.operation,
+                                           .detail = warning});
         state->warnings.push_back(std::move(warning));
     }
     return state;
@@ -438,11 +439,7 @@ std::vector<std::string> Core::warnings() const {
 
 bool Core::drain(milliseconds timeout) {
     if (inherited()) return false;
-    EngineContext& services = *works_->services;
-    services.closed.store(true, std::memory_order_release);
-    std::unique_lock lock(services.drain_mutex);
-    return services.drained.wait_for(lock, timeout,
-                                     [&] { return services.calls.load(std::memory_order_acquire) == 0; });
+    return services()->drain.close_and_wait(timeout);
 }
 
 /// Leases first, so that nothing new is asked of the stores; then the stores' workers; the timers last, because queues
@@ -465,13 +462,7 @@ Core::~Core() {
         return;
     }
     auto stop = [works = works_, timeout = works_->services->settings.limits.drain_timeout] {
-        EngineContext& services = *works->services;
-        services.closed.store(true, std::memory_order_release);
-        {
-            std::unique_lock lock(services.drain_mutex);
-            services.drained.wait_for(lock, timeout,
-                                      [&] { return services.calls.load(std::memory_order_acquire) == 0; });
-        }
+        works->services->drain.close_and_wait(timeout);
         works->stop();
     };
     // The last handle may well die inside a callback, on a thread that is about to be waited for: then somebody else
@@ -485,7 +476,7 @@ Core::~Core() {
     } catch (const std::exception&) {
         // Neither memory nor a thread for that: nothing new is taken, and the threads there are stay until the process
         // ends.
-        works_->services->closed.store(true, std::memory_order_release);
+        works_->services->drain.close();
         works_->for_ever = works_;
     }
 }

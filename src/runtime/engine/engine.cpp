@@ -143,4 +143,9 @@ Result<DriverSettings> Engine::data_source(std::string_view driver, std::string_
     return DriverSettings{wanted, settings.defaults.table, found->second.values};
 }
 
+telemetry::EngineLog telemetry::log_of(const Engine& engine) noexcept {
+    const runtime::EngineContext& context = *engine.core()->services();
+    return {*context.telemetry->log, context.settings.log.exception_text};
+}
+
 }  // namespace nebis

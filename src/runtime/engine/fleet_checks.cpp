@@ -65,10 +65,10 @@ Result<identify::RuleAgreement> Core::guard_key_rule(const config::OperationSett
         if (!stored) return std::move(stored).error();
     }
     if (*stored == ours.digest) return ours;
-    services()->watch->log->write({.level = telemetry::Level::error,
-                                   .message = "the key rule differs from the fleet's; this operation is not served",
-                                   .operation = settings.operation,
-                                   .store = store.data_source()});
+    services()->telemetry->log->write({.level = telemetry::Level::error,
+                                       .message = "the key rule differs from the fleet's; this operation is not served",
+                                       .operation = settings.operation,
+                                       .store = store.data_source()});
     return Error(ErrorKind::misconfigured,
                  "the key rule of operation '" + settings.operation + "' differs from what the fleet agreed on",
                  "here " + ours.digest.substr(0, 16) + ", there " + stored->substr(0, 16),

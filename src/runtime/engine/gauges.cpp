@@ -71,9 +71,9 @@ std::string Core::metrics() const {
     const std::lock_guard one_at_a_time(scraping_);
     {
         const std::lock_guard lock(works_->mutex);
-        for (const auto& [name, place] : works_->places) begin_anew(place.store->watch().metrics());
+        for (const auto& [name, place] : works_->places) begin_anew(place.store->reporter().metrics());
         for (const auto& [name, place] : works_->places) {
-            auto& metrics = place.store->watch().metrics();
+            auto& metrics = place.store->reporter().metrics();
             add(metrics, place.store->state());
             if (const auto skew = skew_of(place.store->clock())) metrics.clock_skew_millis.set(*skew);
             if (const auto backlog = works_->caretaker->backlog(*place.store))
@@ -81,12 +81,12 @@ std::string Core::metrics() const {
         }
         for (const auto& [name, gate] : works_->gates) {
             if (!gate) continue;  // no lock service was asked for
-            begin_anew(gate->watch().metrics());
-            add(gate->watch().metrics(), gate->state());
+            begin_anew(gate->reporter().metrics());
+            add(gate->reporter().metrics(), gate->state());
         }
         for (const auto& [name, operation] : works_->operations) tell(*operation, *works_->caretaker);
     }
-    return services()->watch->metrics.text();
+    return services()->telemetry->metrics.text();
 }
 
 }  // namespace nebis::runtime

@@ -30,7 +30,7 @@ bool serves(const OperationState& operation) {
 Health Core::health() const {
     if (inherited()) return {.ready = false, .away = {base::forked_error().text()}};
     Health health;
-    health.draining = services()->closed.load(std::memory_order_acquire);
+    health.draining = services()->drain.closed();
     std::set<std::string> away;
     std::vector<std::shared_ptr<StoreClient>> stores;
     std::vector<std::shared_ptr<GateClient>> gates;
@@ -46,11 +46,11 @@ Health Core::health() const {
     // What is slow, but in time for requests, isn't away.
     const Deadline deadline = std::chrono::steady_clock::now() + services()->settings.defaults.budget;
     const auto look = [&](auto& line) {
-        if (is_away(line.state())) away.insert(line.watch().name());
+        if (is_away(line.state())) away.insert(line.reporter().name());
         line.knock(deadline);
     };
     for (const auto& store : stores) {
-        if (store->new_keys() != StoreClient::NewKeys::work) away.insert(store->watch().name());
+        if (store->new_keys() != StoreClient::NewKeys::work) away.insert(store->reporter().name());
         look(*store);
     }
     for (const auto& gate : gates) look(*gate);

@@ -28,8 +28,8 @@ void EvictionRetries::repeat(EngineContext& services) {
         services.cache.drop(std::string_view(key.trace_id));
         const auto dropped = key.gate->evict(key.trace_id, nullptr, 0, Clock::now() + one_try);
         if (dropped)
-            services.watch->log->write({.message = "the lock service has let go of a purged record",
-                                        .key_hash = telemetry::key_hash(key.trace_id)});
+            services.telemetry->log->write({.message = "the lock service has let go of a purged record",
+                                            .key_hash = telemetry::key_hash(key.trace_id)});
         lock.lock();
         if (dropped) continue;
         keys_.push_back(std::move(key));  // behind the others: one that always fails holds nobody up

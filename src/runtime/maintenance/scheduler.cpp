@@ -93,20 +93,20 @@ Result<std::size_t> Scheduler::recover(StoreClient& store, const RecoverRequest&
         telemetry::StoreOp::recover);
     if (lost) return *std::move(lost);
     if (!*rows) {
-        store.watch().failed("a store failed during recovery", rows->error());
+        store.reporter().failed("a store failed during recovery", rows->error());
         return rows->error();
     }
     if (!(*rows)->empty()) base::failpoint("in-recovery");
     for (const Record& record : **rows) {
         const auto operation = find_(record.operation);
         if (operation) operation->metrics.recoveries[telemetry::RecoveredTo::unknown].add();
-        services_->watch->log->write({.level = telemetry::Level::warn,
-                                      .message = "an attempt never ended; its outcome is unknown",
-                                      .operation = record.operation,
-                                      .key_hash = telemetry::key_hash(record.trace_id),
-                                      .attempt = record.attempts,
-                                      .version = record.version,
-                                      .store = store.data_source()});
+        services_->telemetry->log->write({.level = telemetry::Level::warn,
+                                          .message = "an attempt never ended; its outcome is unknown",
+                                          .operation = record.operation,
+                                          .key_hash = telemetry::key_hash(record.trace_id),
+                                          .attempt = record.attempts,
+                                          .version = record.version,
+                                          .store = store.data_source()});
         decide(store, record);
     }
     return (*rows)->size();
@@ -153,11 +153,11 @@ Result<Scheduler::Cleaned> Scheduler::clean(StoreClient& store) {
     if (lost) return *std::move(lost);
     if (!*cleaned) {
         if (cleaned->error().code() != "upkeep-elsewhere")
-            store.watch().failed("a store failed during clean-up", cleaned->error());
+            store.reporter().failed("a store failed during clean-up", cleaned->error());
         return *cleaned;
     }
     if ((*cleaned)->rows > 0) base::failpoint("in-cleanup");
-    store.watch().metrics().cleaned.add((*cleaned)->rows);
+    store.reporter().metrics().cleaned.add((*cleaned)->rows);
     return *cleaned;
 }
 
