@@ -75,11 +75,7 @@ int Connection::switch_to_write_ahead_log() {
 
 int Connection::begin_immediate() { return step_once(begin_immediate_, handle_, "BEGIN IMMEDIATE"); }
 int Connection::begin_read() { return step_once(begin_read_, handle_, "BEGIN"); }
-
-int Connection::commit() {
-    const GatheredLog gathered(handle_, log_room_);
-    return step_once(commit_, handle_, "COMMIT");
-}
+int Connection::commit() { return step_once(commit_, handle_, "COMMIT"); }
 
 int Connection::begin_body() { return step_once(savepoint_, handle_, "SAVEPOINT nebis_body"); }
 

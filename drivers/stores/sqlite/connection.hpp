@@ -2,11 +2,9 @@
 #pragma once
 
 #include "checkpointer.hpp"
-#include "gathered_log.hpp"
 #include "nebis/sqlite.hpp"
 #include "statement.hpp"
 
-#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -74,7 +72,6 @@ private:
     bool commit_allowed_ = true;
     bool rolled_back_ = false;
     bool spent_ = false;
-    std::array<char, GatheredLog::room_bytes> log_room_;
 };
 
 }  // namespace nebis::sqlite

@@ -492,7 +492,7 @@ TEST_F(SqliteFaultKinds, S54_a_commit_with_a_slow_flush_is_heard_when_it_is_ther
     EXPECT_LT(late[late.size() / 2], poll / 2);
 }
 
-// ---- the log of a commit, gathered
+// ---- a failed write in a large commit
 
 /// 64 begins in one commit, whose n-th write fails. Whether there was one.
 bool commit_has_write(int nth, sqlite::Synchronous synchronous, std::size_t bytes_each) {
@@ -513,7 +513,6 @@ bool commit_has_write(int nth, sqlite::Synchronous synchronous, std::size_t byte
     const bool struck = FaultVfs::struck();
     FaultVfs::heal();
     EXPECT_EQ(out.back().has_value(), !struck) << nth;
-    // Nothing that was held back may be missing for others, or come later and lie over what they wrote.
     const std::string whole =
         "SELECT count(*) FROM idempotent_record WHERE CAST(request_body AS TEXT) = '" + ballast + "'";
     EXPECT_EQ(another.number(whole), struck ? 0 : 64) << nth;
@@ -523,17 +522,8 @@ bool commit_has_write(int nth, sqlite::Synchronous synchronous, std::size_t byte
     return struck;
 }
 
-TEST(SqliteGatheredLog, seventy_pages_take_few_writes_and_each_that_fails_leaves_nothing) {
-    for (const auto synchronous : {sqlite::Synchronous::full, sqlite::Synchronous::normal}) {
-        int writes = 0;
-        while (commit_has_write(writes + 1, synchronous, 3'000)) ++writes;
-        EXPECT_GT(writes, 4);
-        EXPECT_LT(writes, 12);
-    }
-}
-
-// Then SQLite writes pages before the commit, and the commit writes some of them over in their places.
-TEST(SqliteGatheredLog, a_commit_larger_than_the_cache_is_whole_or_nothing) {
+// SQLite writes pages before such a commit, and the commit writes some of them over in their places.
+TEST(SqliteLargeCommit, a_commit_larger_than_the_cache_is_whole_or_nothing) {
     for (int nth = 1; commit_has_write(nth, sqlite::Synchronous::normal, 50'000);) nth += 199;
 }
 
