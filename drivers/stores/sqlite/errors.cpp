@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "errors.hpp"
 
-#include "base/digest.hpp"
-
 namespace nebis::sqlite {
 
 Error error_of(int code, std::string_view doing, std::string detail) {

@@ -26,7 +26,4 @@ bool connection_is_spent(int code) noexcept;
 /// The fault lies in this one row (a constraint, a size); the transaction goes on.
 bool only_this_row(int code) noexcept;
 
-/// "key 3f5a0c9d1b22…": names a record in messages and logs without showing its key (B105).
-std::string shown(std::string_view trace_id);
-
 }  // namespace nebis::sqlite

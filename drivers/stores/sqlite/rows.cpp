@@ -5,6 +5,7 @@
 #include "payload/response_format.hpp"
 #include "sql/lease_counts.hpp"
 #include "toolkit/backlog.hpp"
+#include "toolkit/key_label.hpp"
 
 #include <array>
 #include <cstring>
@@ -179,7 +180,8 @@ Error Rows::failed(std::string_view doing) {
 
 Error Rows::damaged(std::string_view trace_id, std::string_view what) {
     code_ = SQLITE_OK;
-    return Error(ErrorKind::corrupt, "the record of " + shown(trace_id) + " can't be trusted: " + std::string(what), {},
+    return Error(ErrorKind::corrupt,
+                 "the record of " + driver::shown(trace_id) + " can't be trusted: " + std::string(what), {},
                  "it was altered from outside or written by a newer version; nothing runs for this key until the row "
                  "is mended or purged")
         .with_code("record-damaged");

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "base/digest.hpp"
 #include "change_watch.hpp"
 #include "errors.hpp"
 #include "nebis/engine.hpp"
@@ -24,10 +23,6 @@ Error in_file(const Error& error, const detail::File& file) {
 }
 
 }  // namespace
-
-std::string shown(std::string_view trace_id) {
-    return "key " + base::to_hex(base::sha256(trace_id)).substr(0, 12) + "…";
-}
 
 StoreTraits SqliteStore::traits() const noexcept {
     StoreTraits traits;
