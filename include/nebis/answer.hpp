@@ -14,52 +14,50 @@
 
 namespace nebis {
 
-/// What is kept and replayed: a status, the headers that may be replayed in order, the body bytes.
-/// For function calls only `body` (the codec's bytes) is used; for a REJECTED one `body` is the message and `status`
-/// its status.
+/// What is stored and replayed: a status, the replayable headers in order, and the body. A function call uses only
+/// `body`, which holds the codec's bytes. In a REJECTED record, `body` and `status` are those of the refusal.
 struct Response {
     int status = 0;
     std::vector<Header> headers;
     std::string body;
-    /// The body could not be kept, being too large or refused by its codec: the row is a tombstone. The first caller
-    /// had the whole answer; duplicates learn that it is done.
+    /// True if the body could not be stored, because it was too large or its codec failed. The first caller received
+    /// the whole response; duplicates learn only that the request is done.
     bool tombstone = false;
     friend bool operator==(const Response&, const Response&) = default;
 };
 
-/// How a protected call ended, seen by its caller.
+/// How a protected call ended.
 enum class Outcome : std::uint8_t {
-    fresh,            ///< the handler ran in this call; `response` or `failure` is its own
-    replayed,         ///< SUCCESS or REJECTED of an earlier attempt, given again
+    fresh,            ///< the handler ran in this call and produced `response` or `failure`
+    replayed,         ///< the stored result (SUCCESS or REJECTED) of an earlier attempt
     in_progress,      ///< another attempt holds the lease; see `retry_after`
-    mismatch,         ///< same key, other request; nothing ran
-    outcome_unknown,  ///< the record is UNKNOWN and held; nothing ran
-    duplicate,        ///< `mark` mode: seen inside the window; or a finished record with `on-finished: refuse`
+    mismatch,         ///< the key was used for a different request; nothing ran
+    outcome_unknown,  ///< the record is UNKNOWN and waits to be settled; nothing ran
+    duplicate,        ///< a repeat in `mark` mode, or of a finished request with `on-finished: refuse`
     fenced_off,       ///< the handler ran but lost its lease to another attempt; its result is not recorded
-    unavailable,      ///< store (or lock without fail-open) unreachable or overloaded; nothing ran unless `handler_ran`
-    refused,  ///< the request can't be identified (key missing, token forged …), or its caller may make no new
-              ///< key now (S59, code "too-many-new-keys"); see `error`
+    unavailable,      ///< a backend is unavailable or overloaded; nothing ran unless `handler_ran` is set
+    refused,          ///< the request has no valid key or token, or its caller is over quota; see `error`
 };
 
 std::string_view to_string(Outcome outcome) noexcept;
 
-/// The whole answer to one protected call. A plain value.
+/// The full result of one protected call.
 struct Answer {
     Outcome outcome = Outcome::refused;
-    Response response;           ///< for fresh (when the handler returned) and replayed
-    std::exception_ptr failure;  ///< fresh only: what the handler threw
-    bool rejected = false;       ///< the record is REJECTED: `response` is a refusal (fresh or replayed)
-    bool recorded = true;        ///< fresh: the result is durable. False: true answer, record still being written
-    bool handler_ran = false;    ///< the handler was started by this very call
-    bool unprotected = false;    ///< `on-store-failure: allow` or observe mode let it through
-    bool joined = false;         ///< answered by an attempt of the same process without any I/O
-    std::chrono::milliseconds retry_after{0};  ///< in_progress, unavailable: when to try again
-    std::uint64_t fencing_token = 0;           ///< version of the record that answered; 0 when none
-    std::uint32_t attempt = 0;                 ///< attempt number of the record that answered
-    bool produced = false;                     ///< `response` was made by the ResponseProducer for a refused duplicate
-    std::string message;         ///< what to tell the caller of a refused duplicate; from the catalogue (S63)
-    std::string request_id;      ///< passed through or derived
-    std::optional<Error> error;  ///< unavailable and refused: why
+    Response response;           ///< set for `replayed`, and for `fresh` if the handler returned
+    std::exception_ptr failure;  ///< for `fresh`: the exception that the handler threw
+    bool rejected = false;       ///< the record is REJECTED, and `response` is the refusal
+    bool recorded = true;        ///< for `fresh`: false if the result is valid but not yet durably stored
+    bool handler_ran = false;    ///< this call started the handler
+    bool unprotected = false;    ///< the call ran without a record (`on-store-failure: allow`, observe mode)
+    bool joined = false;         ///< answered by an attempt in the same process, without I/O
+    std::chrono::milliseconds retry_after{0};  ///< for `in_progress` and `unavailable`: when to retry
+    std::uint64_t fencing_token = 0;           ///< the version of the record; 0 if there is none
+    std::uint32_t attempt = 0;                 ///< the attempt number of the record
+    bool produced = false;                     ///< the ResponseProducer made `response` for a refused duplicate
+    std::string message;                       ///< the configured text for the caller of a refused duplicate
+    std::string request_id;                    ///< the request's own id, or one that Nebis derived
+    std::optional<Error> error;                ///< for `unavailable` and `refused`: the reason
 };
 
 }  // namespace nebis

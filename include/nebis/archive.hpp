@@ -3,19 +3,17 @@
 
 #include <chrono>
 
-/// Hot and archive (S22): instead of deleting the final records whose retention ended, clean-up moves them into a table
-/// beside the record table, `<table>_archive`, where nobody but a person looks. The record table stays small, and what
-/// happened can be read for as long as the books require it.
+/// With an archive, clean-up moves expired final records to the table `<table>_archive` instead of deleting them. Nebis
+/// does not look for keys there, so an archived key is free again, like a deleted one.
 ///
-/// A record that counts is never moved: an archived key is a free key, as a deleted one is. A move is one transaction
-/// of one batch, so whatever dies in the middle leaves each row in exactly one of the two. UNKNOWN records stay until
-/// they are settled.
+/// Each batch moves in one transaction, so after a crash every row is in exactly one of the two tables. UNKNOWN records
+/// stay in the record table until they are settled.
 namespace nebis {
 
 struct ArchiveOptions {
     bool enabled = false;
-    std::chrono::milliseconds after = std::chrono::days(7);   ///< how long past its retention a row stays hot
-    std::chrono::milliseconds keep = std::chrono::days(365);  ///< how long past its retention a row is kept at all
+    std::chrono::milliseconds after = std::chrono::days(7);   ///< time from a row's expiry until it is archived
+    std::chrono::milliseconds keep = std::chrono::days(365);  ///< time from a row's expiry until it is deleted
 };
 
 }  // namespace nebis

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-/// What a record table holds that hasn't ended: for metrics and for whoever is on call. Optional: a driver's session is
-/// a BacklogCensus too when it can count without reading the table.
+/// Counts of unfinished records, for metrics. A store's session can optionally implement BacklogCensus if it can count
+/// them without a table scan.
 namespace nebis {
 
 struct Backlog {
@@ -18,16 +18,16 @@ struct Backlog {
         std::string operation;
         RecordStatus status = RecordStatus::processing;
         std::size_t records = 0;
-        std::int64_t oldest_millis = 0;  ///< since the oldest of these attempts began
+        std::int64_t oldest_millis = 0;  ///< the age of the oldest of these attempts
     };
     std::vector<Open> open;
-    std::int64_t cleanup_lag_millis = 0;  ///< since clean-up could have taken the oldest record that is still there
+    std::int64_t cleanup_lag_millis = 0;  ///< how long the oldest expired record has been due for clean-up
 };
 
-/// **Threads**, **time**, **errors**: as of the StoreSession that it is a part of.
+/// Threads, deadlines and errors are those of the StoreSession that implements it.
 class BacklogCensus {
 public:
-    /// More rows than this aren't counted, of either status: an incident must not make its metrics slow.
+    /// Counting stops at this many rows for each status, so that metrics stay fast during an incident.
     static constexpr std::size_t most_rows = 10'000;
 
     virtual ~BacklogCensus() = default;

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-/// A look at record tables in operation: what a start checks, and what would take it too long. The program `nebis
-/// doctor` is made of this.
+/// Checks record tables that are in use: the start-up checks, and some that are too slow for start-up. This is what
+/// `nebis doctor` runs.
 namespace nebis {
 
 struct Drivers;      // extend.hpp
@@ -19,16 +19,16 @@ struct OpenOptions;  // engine.hpp
 
 struct Checkup {
     std::string table;
-    /// Why no instance could start, or why the records can't be trusted, with what helps. Empty: all is well.
+    /// Why an instance could not start, or why the records cannot be trusted. Empty if no problem was found.
     std::optional<Error> trouble;
-    std::vector<std::string> cautions;   ///< as `Engine::warnings` gives them
-    std::optional<KeyReport> key;        ///< empty: this store has no index that could lose records, or wasn't asked
-    std::chrono::milliseconds ahead{0};  ///< the store's clock, of this machine's
+    std::vector<std::string> cautions;   ///< the same texts as `Engine::warnings`
+    std::optional<KeyReport> key;        ///< empty if the unique index was not checked
+    std::chrono::milliseconds ahead{0};  ///< how far the store's clock is ahead of this machine's
 };
 
-/// Looks at the tables that a configuration file names for one data source, or at `table` alone if it isn't empty.
-/// Beside a running fleet; changes nothing. **Errors**: `misconfigured` for the file; what is wrong with a table is
-/// its `trouble`.
+/// Checks the tables that the configuration file names for one data source, or only `table` if that is not empty. It
+/// changes nothing and is safe while instances run.
+/// **Errors**: `misconfigured` for an invalid file. A problem with a table is reported in its `trouble`.
 Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                       const std::string& data_source, const std::string& table, Deadline deadline);
 

@@ -49,8 +49,8 @@ concept JsonWritable = requires(std::string& out, const T& value) {
     JsonOf<T>::write(out, value);
 };
 
-/// What a refused duplicate gets with `duplicate-handler: return` when no ResponseProducer is set. Specialise for your
-/// own types: `static T make(std::string_view message)`.
+/// The result for a refused duplicate with `duplicate-handler: return` and no ResponseProducer. Specialise it for your
+/// own types with `static T make(std::string_view message)`.
 template <class T, class Enable = void>
 struct DefaultAnswer;
 
@@ -81,7 +81,7 @@ struct Codec<bool> {
 
 namespace detail {
 
-/// The compiler's extended floating-point types are not among them.
+/// Excludes the compiler's extended floating-point types.
 template <class T>
 concept Number = (std::is_integral_v<T> && !std::is_same_v<T, bool>) || std::is_same_v<T, float> ||
                  std::is_same_v<T, double> || std::is_same_v<T, long double>;
@@ -95,7 +95,7 @@ bool read_number(std::string_view text, Int128& value);
 bool read_number(std::string_view text, Uint128& value);
 #endif
 
-/// The type that a number is written and read as: `float` by itself, since its shortest text is its own.
+/// The type in which a number is written and read. `float` stays `float`, because it has its own shortest text.
 template <class T>
 using Widest = std::conditional_t<std::is_floating_point_v<T> || (sizeof(T) > sizeof(long long)), T,
                                   std::conditional_t<std::is_signed_v<T>, long long, unsigned long long>>;
@@ -104,7 +104,7 @@ std::string number_text(unsigned long long value);
 std::string number_text(float value);
 std::string number_text(double value);
 std::string number_text(long double value);
-/// True: all of it was one number, and in range.
+/// True if the whole text is one number within range.
 bool read_number(std::string_view text, long long& value);
 bool read_number(std::string_view text, unsigned long long& value);
 bool read_number(std::string_view text, float& value);
@@ -123,7 +123,7 @@ struct Codec<T, std::enable_if_t<detail::Number<T>>> {
         if (!detail::read_number(bytes, wide)) return detail::no_number();
         const auto value = static_cast<T>(wide);
         if constexpr (std::is_integral_v<T>)
-            if (static_cast<detail::Widest<T>>(value) != wide) return detail::no_number();  // too large for it
+            if (static_cast<detail::Widest<T>>(value) != wide) return detail::no_number();  // out of range
         return value;
     }
 };
@@ -138,19 +138,19 @@ struct Codec<T, std::enable_if_t<std::is_enum_v<T>>> {
         auto number = Codec<long long>::decode(bytes);
         if (!number) return std::move(number).error();
         const auto value = static_cast<Number>(*number);
-        if (static_cast<long long>(value) != *number) return detail::no_number();  // too large for it
+        if (static_cast<long long>(value) != *number) return detail::no_number();  // out of range
         return static_cast<T>(value);
     }
 };
 
-/// One byte tells whether a value follows.
+/// The first byte says whether a value follows.
 template <class T>
 struct Codec<std::optional<T>, std::enable_if_t<Encodable<T>>> {
     static std::string encode(const std::optional<T>& value) { return value ? "1" + Codec<T>::encode(*value) : "0"; }
     static Result<std::optional<T>> decode(std::string_view bytes) {
         if (bytes == "0") return std::optional<T>{};
         if (bytes.empty() || bytes.front() != '1')
-            return Error(ErrorKind::corrupt, "a kept optional result is damaged");
+            return Error(ErrorKind::corrupt, "a stored optional result is damaged");
         auto inner = Codec<T>::decode(bytes.substr(1));
         if (!inner) return std::move(inner).error();
         return std::optional<T>(std::move(*inner));
@@ -159,9 +159,9 @@ struct Codec<std::optional<T>, std::enable_if_t<Encodable<T>>> {
 
 namespace detail {
 
-/// A list is kept item by item, each behind its length: "3:tea6:coffee".
+/// A list is stored item by item, each after its length: "3:tea6:coffee".
 void append_item(std::string& out, std::string_view item);
-/// Takes the next item off `rest`. False: there is none, or it is damaged.
+/// Removes the next item from `rest`. Returns false if there is none or it is damaged.
 bool take_item(std::string_view& rest, std::string_view& item);
 Error no_list();
 
@@ -186,7 +186,7 @@ struct Codec<std::vector<T>, std::enable_if_t<Encodable<T>>> {
     }
 };
 
-/// Names and values in turn.
+/// Alternating names and values.
 template <class T, class Compare>
 struct Codec<std::map<std::string, T, Compare>, std::enable_if_t<Encodable<T>>> {
     using Map = std::map<std::string, T, Compare>;
@@ -238,7 +238,7 @@ template <class T>
 void write_json(std::string& out, const T& value) {
     static_assert(
         JsonWritable<T>,
-        "nebis: an argument of this wrapped function can't be written as JSON; include nebis/describe.hpp and "
+        "nebis: an argument of this wrapped function cannot be written as JSON; include nebis/describe.hpp and "
         "BOOST_DESCRIBE_STRUCT its type and the types inside it, or specialise nebis::JsonOf");
     if constexpr (JsonWritable<T>) JsonOf<T>::write(out, value);
 }

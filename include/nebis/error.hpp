@@ -14,27 +14,26 @@
 
 namespace nebis {
 
-/// Faults sorted by what the caller should do about them, not by where they arose.
-/// Outcomes ("somebody else holds it") are never errors; see store.hpp and answer.hpp.
+/// Errors are grouped by what the caller should do. A result such as "in progress" is an outcome, not an error; see
+/// answer.hpp.
 enum class ErrorKind : std::uint8_t {
-    unavailable,     ///< surely not applied; the part is down or too slow. Try later.
-    overloaded,      ///< surely not applied; a bound was reached. Try later, more slowly.
-    maybe_applied,   ///< nobody knows whether the write happened. Read back by owner before anything else.
-    rejected_input,  ///< the request itself is wrong. Correct it; trying again is useless.
-    misconfigured,   ///< settings, schema or wiring are wrong. An operator must act.
-    unsupported,     ///< this part can't do that. Choose another.
-    corrupt,         ///< stored data can't be trusted. Never executed, never guessed.
+    unavailable,     ///< not applied: a backend is down or too slow. Retry later.
+    overloaded,      ///< not applied: a limit was reached. Retry later, at a lower rate.
+    maybe_applied,   ///< the write may have happened. Read the record and compare its owner first.
+    rejected_input,  ///< the request is invalid. Retrying does not help.
+    misconfigured,   ///< the settings, schema or set-up are wrong. An operator must act.
+    unsupported,     ///< this driver or component cannot do that.
+    corrupt,         ///< stored data is damaged. The request is not executed.
     internal,        ///< a bug in Nebis. Please report it.
 };
 
-/// Stable text of a kind ("unavailable", …), used in metrics, logs and problem types.
+/// The stable name of a kind, such as "unavailable". Used in metrics, logs and problem types.
 std::string_view to_string(ErrorKind kind) noexcept;
 
-/// A fault: kind, a sentence of ours, the detail of the part that failed, and a hint that names the key or command to
-/// use.
+/// An error: its kind, a message, details from the component that failed, and a hint that names the remedy.
 ///
-/// `message` and `hint` are safe to log and to show. `detail` may hold foreign text (a driver's message): log it, don't
-/// show it to callers. None of them ever holds a raw idempotency key, a token, or a body.
+/// `message` and `hint` are safe to log and to show. `detail` may hold a server's or library's own text: log it, but do
+/// not show it to callers. None of them contains a raw idempotency key, a token or a body.
 class [[nodiscard]] Error {
 public:
     Error(ErrorKind kind, std::string message, std::string detail = {}, std::string hint = {})
@@ -44,8 +43,7 @@ public:
     const std::string& message() const noexcept { return message_; }
     const std::string& detail() const noexcept { return detail_; }
     const std::string& hint() const noexcept { return hint_; }
-    /// A stable word for this very fault where one exists ("key-missing", "token-expired", …), else empty. Problem
-    /// types use it.
+    /// A stable identifier such as "key-missing" or "token-expired"; empty if the error has none.
     const std::string& code() const noexcept { return code_; }
 
     Error&& with_code(std::string code) && {
@@ -57,7 +55,7 @@ public:
         return std::move(*this);
     }
 
-    /// "message: detail (hint)". For logs and terminals.
+    /// Returns "message: detail (hint)", for logs and terminals.
     std::string text() const;
 
 private:
@@ -68,8 +66,7 @@ private:
     std::string code_;
 };
 
-/// Thrown by the user-facing wrapper for every fault and refusal that isn't one of the more precise types below.
-/// (The article's `IdempotentException`.)
+/// Thrown by wrapped functions for every error that has no more specific type below.
 class IdempotentException : public std::runtime_error {
 public:
     explicit IdempotentException(Error error) : std::runtime_error(error.text()), error_(std::move(error)) {}
@@ -79,9 +76,7 @@ private:
     Error error_;
 };
 
-/// A value or an `Error`.
-///
-/// **Errors**: `value()` on an error throws `IdempotentException`; `*` and `->` on an error are undefined.
+/// A value or an `Error`. On an error, `value()` throws `IdempotentException`, and `*` and `->` are undefined.
 template <class T>
 class [[nodiscard]] Result {
 public:
@@ -103,7 +98,7 @@ public:
         else
             std::construct_at(&error_, std::move(other.error_));
     }
-    /// Only where a move can't fail: the old content is gone before the new one comes.
+    /// Requires a move that cannot throw, because the old content is destroyed first.
     Result& operator=(Result other) noexcept requires std::is_nothrow_move_constructible_v<T> {
         std::destroy_at(this);
         return *std::construct_at(this, std::move(other));
@@ -147,7 +142,7 @@ class [[nodiscard]] Result<void> {
 public:
     using value_type = void;
 
-    Result() noexcept {}  // not `= default`: then each `return {}` would fill the room of an Error with zeros
+    Result() noexcept {}  // with `= default`, each `return {}` would zero the storage of the Error
     Result(Error error) : error_(std::move(error)) {}  // NOLINT: implicit on purpose
 
     bool has_value() const noexcept { return !error_; }
@@ -162,17 +157,16 @@ private:
     std::optional<Error> error_;
 };
 
-// ---- what a handler throws to say what it knows ----------------------------------------------------------------
+// ---- exceptions with which a handler reports its outcome
 
-/// The handler knows that nothing happened and nothing can happen any more. Record: FAIL; the same key may run again at
-/// once.
+/// The effect did not happen and cannot happen later. The record becomes FAIL, and the key may run again immediately.
 class NotExecuted : public std::runtime_error {
 public:
     explicit NotExecuted(const std::string& why) : std::runtime_error(why) {}
 };
 
-/// The business refuses for good (validation, insufficient balance …). Record: REJECTED; every duplicate gets the same
-/// refusal. `status` is the HTTP status that adapters answer with (default 422).
+/// A final business refusal, such as an insufficient balance. The record becomes REJECTED, and every duplicate gets the
+/// same refusal. Adapters respond with the HTTP status `status`.
 class Rejected : public std::runtime_error {
 public:
     explicit Rejected(const std::string& why, int status = 422) : std::runtime_error(why), status_(status) {}
@@ -182,20 +176,20 @@ private:
     int status_;
 };
 
-/// Nobody knows whether the effect happened (a time-out after sending, a connection lost). Record: UNKNOWN; then by
-/// `on-unknown`. The wrapper throws it too, to a duplicate that meets such a record.
+/// The effect may have happened, for example after a timeout. The record becomes UNKNOWN, and `on-unknown` decides what
+/// follows. A wrapped function also throws it to a duplicate of such a request.
 class OutcomeUnknown : public std::runtime_error {
 public:
     explicit OutcomeUnknown(const std::string& why) : std::runtime_error(why) {}
 };
 
-/// Thrown to a duplicate that is refused: in progress, or seen before in `mark` mode. Thrown by a handler, it means
-/// "the business doesn't accept this now": record FAIL. Source: the article, §4.1 and §4.3.
+/// Thrown to a duplicate whose first attempt is in progress, or that repeats a request in `mark` mode. If a handler
+/// throws it, the request is declined for now and the record becomes FAIL.
 class RepeatSubmitException : public std::runtime_error {
 public:
     explicit RepeatSubmitException(const std::string& why, std::int64_t retry_after_millis = 0)
         : std::runtime_error(why), retry_after_millis_(retry_after_millis) {}
-    /// When trying again makes sense, in milliseconds; 0 when unknown.
+    /// The suggested delay before a retry; 0 if unknown.
     std::int64_t retry_after_millis() const noexcept { return retry_after_millis_; }
 
 private:

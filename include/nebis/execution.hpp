@@ -13,40 +13,39 @@ namespace runtime {
 struct ExecutionState;
 }
 
-/// One attempt, as its handler sees it.
+/// Describes the current attempt to its handler.
 ///
-/// **Threads**: every member may be called from any thread. **Lifetime**: a copyable handle; it may outlive the call,
-/// and then says that the lease is lost.
+/// **Threads**: safe.
+/// **Lifetime**: a copyable handle. It may outlive the call, and then reports that the lease is lost.
 class Execution {
 public:
     explicit Execution(std::shared_ptr<runtime::ExecutionState> state) : state_(std::move(state)) {}
 
-    /// The idempotency key as the client gave it or the generator made it. Never log it.
+    /// The idempotency key as the client sent it or the generator made it. Never log it.
     const std::string& key() const noexcept;
     const std::string& operation() const noexcept;
-    /// The stored form of scope + operation + key (column `trace_id`).
+    /// The record's primary key (column `trace_id`), made from the scope, the operation and the key.
     const std::string& trace_id() const noexcept;
-    /// 1 for the first attempt on this record, then 2, 3 …
+    /// The attempt number on this record, starting at 1.
     std::uint32_t attempt() const noexcept;
-    /// The record's version. Grows at every take-over: a resource that remembers the greatest token it saw can refuse
-    /// an older attempt (S47). 0 inside `claim: inside` before the record is inserted.
+    /// The record's version, which grows with every take-over. A resource that remembers the highest token it has seen
+    /// can reject an older attempt. With `claim: inside` it is 0 until the record is inserted.
     std::uint64_t fencing_token() const noexcept;
-    /// Random id of this attempt, 32 hex digits.
+    /// The random id of this attempt, as 32 hex digits.
     std::string owner() const;
     const std::string& request_id() const noexcept;
-    /// The moment after which `check()` fails unless the lease is renewed meanwhile. Monotonic clock.
+    /// The time after which `check()` fails unless the lease is renewed.
     std::chrono::steady_clock::time_point deadline() const noexcept;
-    /// Fires, once and for good, when the lease can't be renewed.
+    /// Requests a stop when the lease is lost. A lost lease is never regained.
     std::stop_token stop_token() const noexcept;
-    /// True while the lease surely lives: the monotonic clock is before the last renewal's sending + lease − margin.
+    /// True while the lease is certainly held. It is counted from when the last renewal was sent, less a safety margin.
     bool holds_lease() const noexcept;
-    /// Call before an effect that can't be undone. **Errors**: throws `OutcomeUnknown` when the lease is lost. Never
-    /// waits.
+    /// Throws `OutcomeUnknown` if the lease is lost. Call it before an effect that cannot be undone. Never waits.
     void check() const;
 
     const std::shared_ptr<runtime::ExecutionState>& state() const noexcept {
         return state_;
-    }  ///< for drivers of `atomic`
+    }  ///< for transaction runners
 
 private:
     std::shared_ptr<runtime::ExecutionState> state_;

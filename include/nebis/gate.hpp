@@ -10,17 +10,17 @@
 #include <string>
 #include <string_view>
 
-/// The gate: what stands in front of the store to make it fast. It is a hint, never the truth: whatever a gate says or
-/// forgets, no two attempts both count. Source: protocol, steps 2 and 5.
+/// A gate is a lock service, with an optional result cache, that keeps duplicates away from the store. It only improves
+/// speed. The store decides, so a gate that is wrong or loses data cannot make two attempts count.
 namespace nebis {
 
-/// A finished result as a gate may answer it. Only SUCCESS and REJECTED are ever cached.
+/// A finished result in a gate's cache. Only SUCCESS and REJECTED are cached.
 struct CachedResult {
     RecordStatus status = RecordStatus::success;
     std::uint64_t version = 0;
     std::uint32_t attempts = 0;
     RequestHash request_hash;
-    std::string trace_id;  ///< checked after reading: a connection mix-up must never replay somebody else's answer
+    std::string trace_id;  ///< checked after reading, so that a mixed-up reply never replays another key's result
     Response response;
 };
 
@@ -29,23 +29,23 @@ struct EnterRequest {
     Owner owner;
     RequestHash request_hash;
     std::int64_t lease_millis = 0;
-    std::string_view key = {};  ///< as the client gave it, for gates that others share: never log it
+    std::string_view key = {};  ///< the raw key, for locks shared with other systems; never log it
 };
 
 struct EnterOutcome {
     enum class Kind : std::uint8_t { granted, held, finished };
     Kind kind = Kind::granted;
-    std::int64_t remaining_millis = 0;   ///< held
-    std::optional<CachedResult> result;  ///< finished; scope and hash fit
-    bool unreadable_result = false;  ///< granted, held: a damaged or foreign result stood there; as if there were none
+    std::int64_t remaining_millis = 0;   ///< for `held`: the rest of the lease
+    std::optional<CachedResult> result;  ///< for `finished`: a result with the same trace id and request hash
+    bool unreadable_result = false;      ///< a damaged or foreign result was found and ignored
 };
 
-/// Drop the lock if it is ours; and, only if it is ours, keep the result.
+/// Releases the lock and caches the result, both only if `owner` holds the lock.
 struct LeaveRequest {
     std::string_view trace_id;
     Owner owner;
-    const CachedResult* result = nullptr;  ///< null: nothing to keep
-    std::int64_t result_ttl_millis = 0;    ///< ≤ rest of the retention − lock time
+    const CachedResult* result = nullptr;  ///< null: nothing to cache
+    std::int64_t result_ttl_millis = 0;    ///< at most the remaining retention less the lock time
     std::string_view key = {};
 };
 
@@ -56,34 +56,36 @@ struct LockRenewRequest {
     std::string_view key = {};
 };
 
-/// **Threads**: one at a time. Same promises as StoreSession: every `out` set, nothing thrown, deadline kept.
+/// One connection to a gate. Like a StoreSession, it sets every element of `out`, never throws and returns by the
+/// deadline. **Threads**: one at a time.
 class GateSession {
 public:
     virtual ~GateSession() = default;
     virtual void enter(std::span<const EnterRequest> in, std::span<Result<EnterOutcome>> out, Deadline deadline) = 0;
-    /// True: the lock was ours and is gone. False: it wasn't ours, and nothing was kept.
+    /// The result is true if the lock was released, and false if the owner did not hold it; then nothing is cached.
     virtual void leave(std::span<const LeaveRequest> in, std::span<Result<bool>> out, Deadline deadline) = 0;
     virtual void renew(std::span<const LockRenewRequest> in, std::span<Result<bool>> out, Deadline deadline) = 0;
-    /// The operator's steps A (`take`: drop the result, take the lock unconditionally) and C (drop both).
+    /// Used by purge. Removes the cached result. If `take` is set, gives that owner the lock; otherwise releases the
+    /// lock.
     virtual Result<void> evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis,
                                Deadline deadline) = 0;
 };
 
-/// Hears of others that leave (S54). **Threads**: one at a time.
+/// Reports that another process has released a lock. **Threads**: one at a time.
 class GateWatch {
 public:
     virtual ~GateWatch() = default;
-    /// True: somebody has left since the last call. False: nobody until the deadline. Messages may get lost, so whoever
-    /// waits looks for itself from time to time. **Errors**: as a session's; then this watch is spent.
+    /// Returns true if a lock was released since the last call, and false at the deadline. Notifications may be lost,
+    /// so waiting duplicates also poll. **Errors**: those of a session; the watch is not used again after one.
     virtual Result<bool> wait(Deadline deadline) = 0;
 };
 
 struct GateTraits {
     std::size_t max_sessions = 1;
     std::size_t batch_max = 64;
-    bool in_process = false;  ///< answers at once from memory: called directly, without a queue
-    /// It stands for others who don't know the record table, so nobody may run without its word: operations with
-    /// `fail-open` are refused.
+    bool in_process = false;  ///< works in memory, so it is called directly and not through a queue
+    /// True if systems that do not read the record table rely on this lock. Operations with `fail-open` are then
+    /// refused.
     bool keeps_others_out = false;
 };
 
@@ -93,23 +95,22 @@ public:
     virtual std::string_view name() const noexcept = 0;
     virtual GateTraits traits() const noexcept = 0;
     virtual Result<std::unique_ptr<GateSession>> open(Deadline deadline) = 0;
-    /// Null: this gate tells nobody. The default.
+    /// Returns null, the default, if the gate sends no notifications.
     virtual Result<std::unique_ptr<GateWatch>> watch(Deadline deadline);
 };
 
-/// The article's extension point: a lock with a time limit. Implement this for a new lock service and `compose` it.
-/// **Threads**: safe.
+/// A lock with a lease. To support a new lock service, implement this and pass it to `compose`. **Threads**: safe.
 class Lock {
 public:
     virtual ~Lock() = default;
     virtual std::string_view name() const noexcept = 0;
-    /// 0: acquired. > 0: somebody else holds it for that many milliseconds more (1 when not known).
+    /// Returns 0 if the lock was acquired, otherwise the milliseconds for which another owner holds it (1 if unknown).
     virtual Result<std::int64_t> acquire(std::string_view name, const Owner& owner, std::int64_t lease_millis,
                                          Deadline deadline) = 0;
     virtual Result<bool> renew(std::string_view name, const Owner& owner, std::int64_t lease_millis,
                                Deadline deadline) = 0;
     virtual Result<bool> release(std::string_view name, const Owner& owner, Deadline deadline) = 0;
-    /// Answers at once from memory.
+    /// True if it works in memory and never waits.
     virtual bool in_process() const noexcept { return false; }
 };
 
@@ -122,8 +123,8 @@ public:
     virtual Result<void> evict(std::string_view trace_id, Deadline deadline) = 0;
 };
 
-/// A gate made of a lock, and of a result cache if given. The composition keeps the gate's rules: a result is put only
-/// while the lock is ours. The cache gets half of a call's time, so that one that hangs leaves the lock its own.
+/// Makes a gate from a lock and an optional result cache. A result is cached only while its owner holds the lock. The
+/// cache gets half of a call's time, so that a hanging cache leaves time for the lock.
 std::shared_ptr<Gate> compose(std::shared_ptr<Lock> lock, std::shared_ptr<ResultCache> cache = nullptr);
 
 }  // namespace nebis

@@ -18,12 +18,12 @@
 #include <utility>
 #include <vector>
 
-/// Wrapping a callable. `engine.idempotent(policy, args("request"), &charge)` gives an object that is called like
-/// `charge`, blocks like `charge`, and runs it once for each key. The same object has the callback shape (`async`) and
-/// the coroutine shape (`awaitable`).
+/// Wraps a callable. `engine.idempotent(policy, args("request"), &charge)` returns an object that is called like
+/// `charge` and runs it once for each key. The object can also be called with a callback (`async`) or from a coroutine
+/// (`awaitable`).
 namespace nebis {
 
-/// Names of the arguments, as key expressions and the request hash see them.
+/// The names by which key expressions and the request hash refer to the arguments.
 struct ArgNames {
     std::vector<std::string> names;
 };
@@ -34,7 +34,7 @@ ArgNames args(Text&&... names) {
 
 namespace detail {
 
-/// What a call operator takes and gives.
+/// The parameters and result of a call operator.
 template <class F>
 struct Method;
 template <class C, class R, class... A>
@@ -56,7 +56,7 @@ struct Method<R (C::*)(A...) const& noexcept(Noexcept)> : Method<R (C::*)(A...)>
 template <class F>
 struct Signature {
     static_assert(std::is_void_v<F>,
-                  "nebis: the parameters of this callable can't be told, because it is generic, overloaded or a member "
+                  "nebis: cannot deduce the parameters of this callable, because it is generic, overloaded or a member "
                   "of a class. Wrap it in a lambda that names them");
     using Result = void;
     using Args = Pack<>;
@@ -74,8 +74,7 @@ struct Signature<R (*)(A...) noexcept> : Signature<R (*)(A...)> {};
 template <class R, class... A>
 struct Signature<R(A...)> : Signature<R (*)(A...)> {};
 
-/// Split the parameters into those of the caller and those that Nebis fills: a trailing Execution&, before it a
-/// transaction.
+/// Separates the caller's parameters from those that Nebis passes: a transaction and a final Execution&.
 template <class Done, class Rest>
 struct CallerArgs;
 template <class... Done>
@@ -175,7 +174,7 @@ struct KeptArgument<T> {
     T view{};
 };
 
-/// What the callable returned. Its own caller gets this very object; only duplicates get a decoded one.
+/// The callable's return value. The first caller gets this object; duplicates get a decoded copy.
 template <class R>
 struct Returned {
     std::optional<R> value;
@@ -185,12 +184,11 @@ struct Returned<void> {};
 
 }  // namespace detail
 
-/// The exception a blocking caller gets for an answer without a value. Rethrows the handler's own for a fresh failure.
-/// Throws `Rejected` (replays), `RepeatSubmitException` (in progress, duplicate), `OutcomeUnknown`, or
-/// `IdempotentException`.
+/// Throws the exception for an answer that has no value: the handler's own for a fresh failure, `Rejected` for a
+/// replayed refusal, `RepeatSubmitException` for a refused duplicate, `OutcomeUnknown`, or `IdempotentException`.
 [[noreturn]] void throw_for(const Answer& answer);
 
-/// A value, or why there is none.
+/// The result of a call, if there is one, and the full answer.
 template <class R>
 struct Called {
     std::optional<R> value;
@@ -205,8 +203,7 @@ struct Called<void> {
 template <class Fn, class R, class ArgPack>
 class Idempotent;
 
-/// **Threads**: calls from many threads at once, if the wrapped callable allows it. **Lifetime**: keeps its engine
-/// alive.
+/// A wrapped callable. **Threads**: safe if the callable is. **Lifetime**: keeps its engine alive.
 template <class Fn, class R, class... A>
 class Idempotent<Fn, R, detail::Pack<A...>> {
     using Kept = std::tuple<detail::KeptArgument<std::decay_t<A>>...>;
@@ -218,22 +215,22 @@ public:
           names_(std::make_shared<const ArgNames>(std::move(names))),
           fn_(std::make_shared<Fn>(std::move(fn))) {}
 
-    /// The blocking shape. **Errors**: what the callable throws; for duplicates see `throw_for`.
+    /// Blocks until there is a result. Throws what the callable throws; for duplicates, see `throw_for`.
     R operator()(A... args) const {
         Own own;
         Answer answer = engine_.run(operation_, request(args...), handler(own, args...));
         return unwrap(called(std::move(answer), own, args...));
     }
 
-    /// The blocking shape without exceptions: the value if there is one, and the whole answer.
+    /// Like `operator()`, but reports failures in the returned answer instead of throwing.
     Called<R> call(A... args) const {
         Own own;
         Answer answer = engine_.run(operation_, request(args...), handler(own, args...));
         return called(std::move(answer), own, args...);
     }
 
-    /// The callback shape: returns at once; the callable and `done(Called<R>)` run on `executor`. Arguments are copied,
-    /// so what the callable writes to a parameter `T&` does not reach the caller.
+    /// Returns immediately; the callable and `done(Called<R>)` run on `executor`. Arguments are copied, so what the
+    /// callable writes to a parameter `T&` does not reach the caller.
     template <class Done>
     void async(Executor& executor, Done done, A... args) const {
         auto kept = std::make_shared<Kept>(args...);
@@ -246,8 +243,7 @@ public:
                           });
     }
 
-    /// The coroutine shape: `R result = co_await pay.awaitable(executor, …)` in any coroutine; it resumes on
-    /// `executor`.
+    /// For `R result = co_await pay.awaitable(executor, …)` in any coroutine, which resumes on `executor`.
     class Awaitable {
     public:
         bool await_ready() const noexcept { return false; }
@@ -277,7 +273,7 @@ public:
     };
     Awaitable awaitable(Executor& executor, A... args) const { return Awaitable(*this, executor, Kept(args...)); }
 
-    /// S49: many calls begun and finished together, an outcome for each, in order.
+    /// Begins and finishes many calls together, and returns their results in order.
     std::vector<Called<R>> batch(const std::vector<std::tuple<std::decay_t<A>...>>& calls) const {
         std::vector<BatchItem> items;
         items.reserve(calls.size());
@@ -295,7 +291,7 @@ public:
         return all;
     }
 
-    /// The value of a `Called`, or the exception that the blocking shape would throw.
+    /// Returns the value of a `Called`, or throws what `operator()` would throw.
     static R unwrap(Called<R> called) {
         if constexpr (std::is_void_v<R>) {
             if (!called.done) throw_for(called.answer);
@@ -306,7 +302,7 @@ public:
     }
 
     const Operation& operation() const noexcept { return operation_; }
-    /// The request that these arguments make, for `Engine::settle`, `inspect` and `purge`.
+    /// Returns the request for these arguments, for `Engine::settle`, `inspect` and `purge`.
     Request request(const std::decay_t<A>&... args) const {
         Request made;
         made.arguments = true;
@@ -346,9 +342,9 @@ private:
                answer.outcome == Outcome::outcome_unknown;
     }
 
-    /// What a codec throws, or a lack of memory, is an answer too: thrown on, it would leave a caller of the callback
-    /// and coroutine shapes without any. Texts this short need no memory.
-    /// `args`: the caller's own, to receive what the first call wrote to them; none if they were copied.
+    /// A codec's exception or a failed allocation becomes an answer, because an asynchronous caller would otherwise get
+    /// none. The messages are short enough to need no allocation. `args` are the caller's own arguments, which receive
+    /// stored outputs; there are none if the arguments were copied.
     template <class... Given>
     Called<R> called(Answer answer, Own& own, Given&... args) const {
         Called<R> result;
@@ -373,7 +369,7 @@ private:
         answer.error = std::move(error);
     }
     static Error not_stored() {
-        return Error(ErrorKind::unsupported, "done before, but the result could not be kept")
+        return Error(ErrorKind::unsupported, "the request is already done, but its result was not stored")
             .with_code("done-not-stored");
     }
 
@@ -407,7 +403,7 @@ private:
         }
     }
 
-    /// `args`: ours, and used once; so a parameter `T&&` gets them moved.
+    /// `args` are used only once, so they are moved into parameters `T&&`.
     template <class... Given>
     Response invoke(Execution& execution, void* transaction, Own& own, Given&... args) const {
         OutputStates before;
@@ -470,7 +466,7 @@ private:
             return *fn_;
     }
 
-    /// A handler of the callable's own kind; `run` gets the transaction, or null.
+    /// Makes a blocking or atomic handler, to match the callable. `run` gets the transaction, or null.
     template <class Run>
     Handler bound(Run run) const {
         if constexpr (Wrapped::atomic)
@@ -483,7 +479,7 @@ private:
                 [run = std::move(run)](const Request&, Execution& execution) { return run(nullptr, execution); });
     }
 
-    /// For the blocking shape: refers to the caller's arguments, which outlive the call.
+    /// For blocking calls. Refers to the caller's arguments, which outlive the call.
     template <class... Given>
     Handler handler(Own& own, Given&... args) const {
         return bound([this, &own, &args...](void* transaction, Execution& execution) {
@@ -504,11 +500,10 @@ private:
     std::shared_ptr<Fn> fn_;
 };
 
-/// `fn` may be `nebis::sqlite::atomic(db, body)`: then the mode is `atomic` unless the policy names another, which is
-/// an error.
-/// **Errors**: throws `IdempotentException` when the policy is contradictory or doesn't fit the callable, the names
-/// don't match the parameters, the key expression names no argument, or `duplicate-handler: return` has neither a
-/// ResponseProducer nor a default answer for the type.
+/// If `fn` is bound to a database, as by `nebis::sqlite::atomic(db, body)`, the mode is `atomic`.
+/// **Errors**: throws `IdempotentException` if the policy is contradictory or does not fit the callable, the names do
+/// not match the parameters, the key expression names an unknown argument, or `duplicate-handler: return` has neither a
+/// ResponseProducer nor a default answer for the result type.
 template <class Names, class Fn>
 auto Engine::idempotent(Policy policy, Names names, Fn fn) const {
     using Wrapped = detail::Wrapped<Fn>;

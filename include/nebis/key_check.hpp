@@ -5,21 +5,22 @@
 
 #include <cstddef>
 
-/// Whether a table's unique key still leads to every record: it alone decides what runs, so a request whose record it
-/// has lost runs again. Optional: a driver's Store is a KeyCheck too when it has an index that can be damaged.
+/// Checks that a table's unique index still finds every record. A request whose record is missing from the index would
+/// run again. A Store can optionally implement KeyCheck if its index can be damaged.
 namespace nebis {
 
 struct KeyReport {
     std::size_t records = 0;
-    std::size_t astray = 0;  ///< whoever looks for their key finds nothing, or another record
+    std::size_t astray = 0;  ///< records for which a lookup by key finds nothing, or another record
 };
 
-/// **Threads**, **errors**: as of the Store that it is a part of.
+/// Threads and errors are those of the Store that implements it.
 class KeyCheck {
 public:
     virtual ~KeyCheck() = default;
-    /// Looks for each record by its key, in batches beside a running fleet; changes nothing. **Time**: that of reading
-    /// the table; `unavailable` when the deadline comes first. **Errors**: `corrupt` when the index can't be read.
+    /// Looks up every record by its key, in batches. It changes nothing and is safe while instances run.
+    /// **Time**: reads the whole table.
+    /// **Errors**: `unavailable` at the deadline; `corrupt` if the index cannot be read.
     virtual Result<KeyReport> check_key(Deadline deadline) = 0;
 };
 

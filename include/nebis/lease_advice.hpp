@@ -11,29 +11,28 @@
 
 namespace nebis {
 
-/// What the lease of an operation should be, by the handlers that were measured (S65): three times their p99.
+/// The recommended lease for an operation: three times the 99th percentile of its handler's duration.
 struct LeaseAdvice {
     enum class Verdict : std::uint8_t {
-        too_few,    ///< attempts (fewer than 100) to say anything
-        too_short,  ///< slow attempts live on renewals, and one that stands still is taken for dead
+        too_few,    ///< fewer than 100 attempts were measured
+        too_short,  ///< slow attempts depend on renewals, so a paused one is taken for dead
         fits,
     };
-    /// `p99` when it lies above the highest bucket; `advised` is then the least that can be right.
+    /// The value of `p99` if it is above the highest histogram bucket. `advised` is then a lower bound.
     static constexpr std::chrono::milliseconds above_all = std::chrono::milliseconds::max();
 
     std::string operation;
     Verdict verdict = Verdict::too_few;
     std::uint64_t attempts = 0;
-    std::chrono::milliseconds lease{};    ///< as configured; the shortest, where instances differ
-    std::chrono::milliseconds p99{};      ///< within its bucket by interpolation, as Prometheus does it
-    std::chrono::milliseconds advised{};  ///< whole seconds, 5 at least; 0 when attempts are too few
+    std::chrono::milliseconds lease{};    ///< as configured; the shortest if instances differ
+    std::chrono::milliseconds p99{};      ///< interpolated within its bucket, as in Prometheus
+    std::chrono::milliseconds advised{};  ///< whole seconds, at least 5; 0 if there are too few attempts
 };
 
-/// Reads a scrape, such as `Engine::metrics()`; the scrapes of several instances one after the other are added up.
-///
-/// **Result**: one for each operation, by name; empty when none is in it. Lines about anything else are passed by.
-/// **Errors**: `misconfigured` with the number of a line that isn't Prometheus text. **Time**: linear in its length.
-/// **Threads**: any.
+/// Returns the advice for each operation in a metrics text such as `Engine::metrics()`, sorted by name. The texts of
+/// several instances may be concatenated. Other metrics are ignored.
+/// **Errors**: `misconfigured`, with the number of a line that is not in Prometheus text format.
+/// **Threads**: safe.
 Result<std::vector<LeaseAdvice>> lease_advice(std::string_view scrape);
 
 }  // namespace nebis

@@ -6,17 +6,17 @@
 #include <cstddef>
 #include <cstdint>
 
-/// How many attempts a record table says are going on: what must be none before a fleet goes back to a version that
-/// doesn't read the table (S40). Optional: a driver's session is a LeaseCensus too when it can count.
+/// Counts the attempts in progress in a record table. There must be none before a rollback to a version of the service
+/// that does not read the table. A store's session can optionally implement LeaseCensus.
 namespace nebis {
 
 struct Leases {
-    std::size_t live = 0;             ///< PROCESSING rows that scheduled recovery leaves alone: their lease lasts
-    std::size_t overdue = 0;          ///< PROCESSING rows that it moves to UNKNOWN
-    std::int64_t longest_millis = 0;  ///< rest of the last of the live leases, if it isn't renewed; ≥ 0
+    std::size_t live = 0;             ///< PROCESSING rows whose lease has not expired
+    std::size_t overdue = 0;          ///< PROCESSING rows that recovery would move to UNKNOWN
+    std::int64_t longest_millis = 0;  ///< the time until the last live lease expires, unless it is renewed
 };
 
-/// **Threads**, **time**, **errors**: as of the StoreSession that it is a part of.
+/// Threads, deadlines and errors are those of the StoreSession that implements it.
 class LeaseCensus {
 public:
     virtual ~LeaseCensus() = default;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-/// Everything a service needs; described structs (`nebis/describe.hpp`) and drivers are included by those who use them.
+/// The main header. Include `nebis/describe.hpp` for described structs, and the headers of the drivers that you use.
 #include "nebis/answer.hpp"     // IWYU pragma: export
 #include "nebis/codec.hpp"      // IWYU pragma: export
 #include "nebis/engine.hpp"     // IWYU pragma: export

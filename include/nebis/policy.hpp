@@ -22,50 +22,48 @@ class OutcomeResolver;
 class TransactionHooks;
 class Redactor;
 
-/// How business effect and record meet. Source: protocol, "Modes of effect".
+/// How the handler's effect and the record are committed.
 enum class Mode : std::uint8_t {
-    execute,  ///< record before, result after, separate commits
-    atomic,   ///< the finish statement runs inside the handler's own transaction on the same database
-    hooked,   ///< a transaction coordinator decides; hooks move the record
-    mark,     ///< duplicates inside the window are refused; nothing is replayed
+    execute,  ///< the record is committed before the handler runs, and the result after it
+    atomic,   ///< the result is committed in the handler's own transaction
+    hooked,   ///< a transaction coordinator decides; see TransactionHooks
+    mark,     ///< duplicates within the retention are refused; nothing is replayed
 };
 
 /// When an `atomic` operation inserts its record.
 enum class Claim : std::uint8_t {
-    before,  ///< committed first: duplicates see PROCESSING at once
-    inside,  ///< in the handler's own transaction, which begins by looking for the key: one commit in all
+    before,  ///< in a commit of its own, so that duplicates see PROCESSING immediately
+    inside,  ///< in the handler's transaction, so that there is only one commit
 };
 
-/// What a duplicate meets when the record is UNKNOWN.
+/// What happens to a duplicate whose record is UNKNOWN.
 enum class OnUnknown : std::uint8_t {
-    hold,   ///< "outcome unknown", until settled
-    ask,    ///< the OutcomeResolver looks in the business data
-    retry,  ///< run again: at-least-once
+    hold,   ///< it gets "outcome unknown" until the record is settled
+    ask,    ///< the OutcomeResolver looks up the real outcome
+    retry,  ///< it runs again, so the effect may happen twice
 };
 
-/// What a duplicate gets while the first attempt is in progress, its outcome unknown, or the record marked
-/// (`duplicate-handler`).
+/// What a duplicate gets if the record is PROCESSING, UNKNOWN or MARKED (`duplicate-handler`).
 enum class OnDuplicate : std::uint8_t {
     refuse,  ///< throw RepeatSubmitException ("throw" in the configuration)
     give,    ///< a value made by the ResponseProducer ("return")
-    wait,    ///< wait a bounded time for the answer, then as `refuse`
+    wait,    ///< the first attempt's result after a bounded wait, or else as `refuse`
 };
 
 enum class OnFinished : std::uint8_t { replay, refuse };
-enum class Unlisted : std::uint8_t { unknown, fail };  ///< status of a handler's exception that no list names
+enum class Unlisted : std::uint8_t { unknown, fail };  ///< the record's status after an exception that no list names
 enum class Profile : std::uint8_t { strict, article };
 enum class OnStoreFailure : std::uint8_t { deny, allow };
 enum class Scope : std::uint8_t {
-    caller,  ///< tenant and principal; a request without a principal is refused where one is required, else scope is
-             ///< the tenant
-    tenant,  ///< tenant alone
-    shared,  ///< one scope for everybody ("public" in the configuration)
+    caller,  ///< by tenant and principal; by tenant if there is no principal and none is required
+    tenant,  ///< by tenant only
+    shared,  ///< one scope for all callers ("public" in the configuration)
 };
 enum class Enforcement : std::uint8_t {
     enforce,
     observe,
     off
-};  ///< S50: observe counts what would have happened and touches nothing
+};  ///< `observe` counts what would have happened, but blocks and stores nothing
 
 /// What decides whether a request with a known key is a retry or a mismatch.
 enum class Compare : std::uint8_t {
@@ -79,7 +77,7 @@ enum class CorrectedRequests : std::uint8_t {
     refuse,     ///< the corrected request is a mismatch
 };
 
-/// Where the idempotency key comes from. Converts from text: a key expression in the article's spelling.
+/// Where the idempotency key comes from. A string converts to a key expression, such as "#order.id".
 class KeyRule {
 public:
     enum class Kind : std::uint8_t {
@@ -87,8 +85,8 @@ public:
         header,          ///< a header
         token,           ///< a one-time token from a header or a body path
         expression,      ///< a key expression
-        fields,          ///< fields marked as key parts, by JSON pointer
-        all_parameters,  ///< canonical hash of everything but noise
+        fields,          ///< fields of the body, by JSON pointer
+        all_parameters,  ///< a hash of the whole request except noise
         generator,       ///< a KeyGenerator by its registered name
     };
     KeyRule() = default;
@@ -99,12 +97,10 @@ public:
         : kind_(kind), text_(std::move(text)), fields_(std::move(fields)) {}
 
     Kind kind() const noexcept { return kind_; }
-    const std::string& text() const noexcept {
-        return text_;
-    }  ///< header name, expression, generator name, token header
+    const std::string& text() const noexcept { return text_; }  ///< the header name, expression or generator name
     const std::vector<std::string>& fields() const noexcept {
         return fields_;
-    }  ///< JSON pointers; for token: body path if any
+    }  ///< JSON pointers; for a token, its path in the body
 
     friend bool operator==(const KeyRule&, const KeyRule&) = default;
 
@@ -114,28 +110,27 @@ private:
     std::vector<std::string> fields_;
 };
 
-/// The key is the value of this header: a Structured Field String ("k") or, unless strict, bare text.
+/// The key is the value of this header: a quoted Structured Field string or, unless the setting is strict, plain text.
 inline KeyRule header(std::string name) { return {KeyRule::Kind::header, std::move(name)}; }
 /// The key is a one-time token taken from this header, else from this JSON pointer of the body.
 inline KeyRule one_time_token(std::string header = "X-Idempotent-Token", std::string body_path = {}) {
     return {KeyRule::Kind::token, std::move(header),
             body_path.empty() ? std::vector<std::string>{} : std::vector{std::move(body_path)}};
 }
-/// The key is made of these fields (JSON pointers, "/orderId"): the article's `@IdempotentKey`.
+/// The key is made of these fields, given as JSON pointers such as "/orderId".
 inline KeyRule fields(std::vector<std::string> pointers) { return {KeyRule::Kind::fields, {}, std::move(pointers)}; }
 /// The key is the canonical hash of the whole request without noise.
 inline KeyRule all_parameters() { return {KeyRule::Kind::all_parameters, {}}; }
-/// What each request brings decides, in this order: the header Idempotency-Key or, where token keys are set, a one-time
-/// token; else this key expression; else, without one, these fields; else, without both, all parameters. What a policy
-/// that names no rule has is `by_priority()`.
+/// The default rule. The key is the first of these that applies to the request: the Idempotency-Key header, a one-time
+/// token (if token keys are set), `expression`, the fields in `pointers`, all parameters.
 inline KeyRule by_priority(std::string expression = {}, std::vector<std::string> pointers = {}) {
     return {KeyRule::Kind::automatic, std::move(expression), std::move(pointers)};
 }
 /// The key comes from the KeyGenerator registered under this name.
 inline KeyRule generator(std::string name) { return {KeyRule::Kind::generator, std::move(name)}; }
 
-/// A field of a policy: a value, or left to the configuration. Used like `std::optional`, of which it is the part that
-/// a plain value needs: the whole one, made for thirteen types, costs whoever compiles this more than all of `<map>`.
+/// A policy field that has a value or is left to the configuration. It is a subset of `std::optional` that compiles
+/// much faster.
 template <class T>
 class Choice {
 public:
@@ -158,41 +153,40 @@ private:
     bool made_ = false;
 };
 
-/// How one operation is protected. Every field left unset takes the configuration's value; `operations.<name>.*` in the
-/// configuration overrides what is written here, so that an operator has the last word. A plain value.
+/// How one operation is protected. An unset field takes its value from the configuration. Settings under
+/// `operations.<name>` override the fields that are set here, so that operators can change them.
 struct Policy {
-    std::string operation = {};  ///< business operation; column `biz_type`; [A-Za-z0-9._:/{} -]{1,64}
+    std::string operation = {};  ///< the name, stored in the column `biz_type`; [A-Za-z0-9._:/{} -]{1,64}
     KeyRule key = {};
-    Choice<bool> key_required = {};  ///< false: a request without a key runs unprotected and is counted
-    std::vector<std::string> noise =
-        {};  ///< further exact JSON pointers left out of the request hash ("*" matches one level)
+    Choice<bool> key_required = {};       ///< false: a request without a key runs unprotected and is counted
+    std::vector<std::string> noise = {};  ///< JSON pointers left out of the request hash ("*" matches one level)
     Choice<Scope> scope = {};
-    Choice<Mode> mode = {};  ///< left unset, a handler that is bound to a database means `atomic`
+    Choice<Mode> mode = {};  ///< if unset, a handler that is bound to a database means `atomic`
     Choice<Claim> claim = {};
     Choice<Enforcement> enforcement = {};
     Choice<std::chrono::milliseconds> lease = {};      ///< `lock-expire-millis`
-    Choice<std::chrono::milliseconds> lease_max = {};  ///< `lock-renew.max-expire-millis`: renewals in all
+    Choice<std::chrono::milliseconds> lease_max = {};  ///< `lock-renew.max-expire-millis`: the limit with all renewals
     Choice<bool> renew = {};                           ///< `lock-renew.enabled`
     Choice<std::chrono::milliseconds> retention = {};  ///< `record-expire-hours` / `record-expire-millis`
     /// How late a client or broker may still repeat a request; the retention must be longer.
     Choice<std::chrono::milliseconds> longest_retry = {};
     Choice<std::chrono::milliseconds> unknown_retention = {};
     Choice<OnDuplicate> on_duplicate = {};        ///< `duplicate-handler`
-    Choice<std::chrono::milliseconds> wait = {};  ///< bound of `on_duplicate: wait`
+    Choice<std::chrono::milliseconds> wait = {};  ///< the longest wait for `OnDuplicate::wait`
     Choice<OnFinished> on_finished = {};
     Choice<OnUnknown> on_unknown = {};
     Choice<Unlisted> unlisted = {};
     Choice<OnStoreFailure> on_store_failure = {};
     Choice<bool> fail_open = {};
-    Choice<std::vector<std::string>> retryable_exceptions = {};  ///< demangled type names → FAIL
-    Choice<std::vector<std::string>> final_exceptions = {};      ///< → REJECTED
-    Choice<std::vector<std::string>> unknown_exceptions = {};    ///< → UNKNOWN
+    Choice<std::vector<std::string>> retryable_exceptions = {};  ///< type names that mean FAIL
+    Choice<std::vector<std::string>> final_exceptions = {};      ///< type names that mean REJECTED
+    Choice<std::vector<std::string>> unknown_exceptions = {};    ///< type names that mean UNKNOWN
     Choice<std::size_t> max_request_bytes = {};
-    Choice<std::size_t> max_response_bytes = {};  ///< larger answers leave a tombstone
+    Choice<std::size_t> max_response_bytes = {};  ///< a larger response leaves a tombstone
     Choice<std::chrono::milliseconds> budget =
-        {};  ///< time a call may spend in Nebis itself, handler and waiting not counted
+        {};  ///< time limit for Nebis' own work in a call, without handler and waiting
 
-    // Extension points in code (S34); by name in the configuration they are `key-generator`, `response-producer`, …
+    // Extensions. The configuration can name them instead, with `key-generator`, `response-producer` and so on.
     std::shared_ptr<const KeyGenerator> key_generator = {};
     std::shared_ptr<const ResponseProducer> response_producer = {};
     std::shared_ptr<const ExceptionClassifier> exception_classifier = {};

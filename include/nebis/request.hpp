@@ -9,52 +9,53 @@
 
 namespace nebis {
 
-/// One header line or form field, bytes as they came. Order and repeats are kept.
+/// One header or form field, with its bytes as received. Lists of them keep their order and repeats.
 struct Header {
     std::string name;
     std::string value;
     friend bool operator==(const Header&, const Header&) = default;
 };
 
-/// One business request as the identify step sees it, whatever brought it: a function call, an HTTP request, a message.
+/// One request, whether it came as a function call, an HTTP request or a message. Adapters fill it in.
 ///
-/// A plain value; adapters fill it. **Threads**: a const Request may be read from many threads.
-/// For a function call `body` is a JSON object with one member for each argument, named as `nebis::args(…)` names them,
-/// and `arguments` is true: then the key expression's `#name` is the argument of that name. Otherwise `#request` and
-/// `#body` are the body's JSON, `#headers['name']`, `#query['name']`, `#parameters['name']`, `#path`, `#method`,
-/// `#principal` and `#tenant` the rest.
+/// For a function call, `arguments` is true and `body` is a JSON object with one member for each name in
+/// `nebis::args(…)`. In a key expression, `#name` is then the argument of that name. For other requests, `#request` and
+/// `#body` are the body, and `#headers['name']`, `#query['name']`, `#parameters['name']`, `#path`, `#method`,
+/// `#principal` and `#tenant` are the other fields.
+///
+/// **Threads**: a const Request may be read from many threads.
 struct Request {
-    std::string method = {};              ///< "POST"; empty for calls and messages
-    std::string path = {};                ///< normalised route path; empty for calls
-    std::string query = {};               ///< raw query text without '?', part of the request hash
+    std::string method = {};              ///< such as "POST"; empty for function calls and messages
+    std::string path = {};                ///< the normalised path; empty for function calls
+    std::string query = {};               ///< the raw query without '?'; part of the request hash
     std::string content_type = {};        ///< as received; decides how the body is canonicalised
     std::string body = {};                ///< bytes
-    std::vector<Header> headers = {};     ///< names compared without case
-    std::string principal = {};           ///< the *verified* caller; empty when there is none
-    std::string tenant = {};              ///< the verified tenant; empty when there is none
-    std::string request_id = {};          ///< X-Request-Id: passed through, for tracing, never identity
-    bool arguments = false;               ///< body is the JSON object of a function call's arguments
-    std::vector<Header> parameters = {};  ///< of the route's template, decoded: "id" of /orders/{id}; the path says the
-                                          ///< same to the request hash
+    std::vector<Header> headers = {};     ///< names are case-insensitive
+    std::string principal = {};           ///< the *authenticated* caller; empty if there is none
+    std::string tenant = {};              ///< the authenticated tenant; empty if there is none
+    std::string request_id = {};          ///< X-Request-Id, for tracing only; never part of the key
+    bool arguments = false;               ///< `body` is the JSON object of a function call's arguments
+    std::vector<Header> parameters = {};  ///< decoded route parameters, such as "id" of /orders/{id}
     /// Set by the function wrapper: `body` as release 0.1.0 wrote it, if that differs. It finds that release's records.
     std::string previous_body = {};
     /// Set by the function wrapper: an argument is a derived object whose own members are missing from `body`.
     bool partial_arguments = false;
 
-    /// The route parameter of that name; empty when the route has none such.
+    /// Returns the route parameter of that name; empty if the route has none.
     std::string_view parameter(std::string_view name) const noexcept {
         for (const auto& one : parameters)
             if (one.name == name) return one.value;
         return {};
     }
 
-    /// The single header of that name (no case). Empty pointer when absent.
-    /// **Errors**: `rejected_input` when the header is there more than once.
+    /// Returns the value of a header, or null if it is absent. The name is case-insensitive.
+    /// **Errors**: `rejected_input` if the header occurs more than once.
     Result<const std::string*> header(std::string_view name) const;
 
-    /// The scalar at a JSON pointer ("/bizSeqNo") of the body as text: strings unescaped, numbers as their canonical
-    /// decimal text, true and false as such. **Errors**: `rejected_input` naming the pointer when absent, null, object,
-    /// array, or the body is not JSON, XML, a form or multipart.
+    /// Returns the scalar at a JSON pointer of the body, such as "/orderId", as text. Strings are unescaped, and
+    /// numbers are in canonical decimal form.
+    /// **Errors**: `rejected_input` if the value is absent, null, an object or an array, or the body is not JSON, XML,
+    /// a form or multipart.
     Result<std::string> text(std::string_view json_pointer) const;
 };
 

@@ -10,34 +10,35 @@
 #include <string>
 #include <vector>
 
-/// Re-sealing (S52): what a rotation of keys ends with. The program `nebis reseal` is made of this.
+/// Encrypts stored bodies with the current key, as the last step of a key rotation. This is what `nebis reseal` runs.
 namespace nebis {
 
 struct Drivers;      // extend.hpp
 struct OpenOptions;  // engine.hpp
 
 struct ResealOptions {
-    std::size_t batch = 100;  ///< rows of one page, and of one commit at most
+    std::size_t batch = 100;  ///< rows in one page and one commit
     /// Called after each page, on the calling thread.
     std::function<void(std::size_t looked_at)> progress = {};
 };
 
-/// What became of the rows of one table.
+/// The result for one table.
 struct Resealed {
     std::string table;
     std::size_t looked_at = 0;
-    std::size_t sealed = 0;      ///< written anew, under the current key
-    std::size_t in_use = 0;      ///< changed meanwhile, or within the last second: run it again
-    std::size_t unopened = 0;    ///< sealed with a key that isn't here, or damaged: left as they are
-    std::size_t unreadable = 0;  ///< damaged in other columns: left as they are
+    std::size_t sealed = 0;      ///< rewritten with the current key
+    std::size_t in_use = 0;      ///< skipped because they were just written; run it again
+    std::size_t unopened = 0;    ///< skipped because their key is missing or their body is damaged
+    std::size_t unreadable = 0;  ///< skipped because another column is damaged
 };
 
-/// Every record of the tables that a configuration file names for one data source (or of `table` alone) comes under
-/// `seal.current`, unsealed ones too; bodies only, nothing else of a row changes. Beside a running fleet: a row that
-/// anybody writes is left to them. A crash half-way leaves some rows under the old key; run it again. Instances that
-/// still seal with another key make more of those rows, so change `seal.current` everywhere first.
-/// **Time**: ends at the deadline; what was done stays. **Errors**: `misconfigured` (no keys, no such data source),
-/// `unsupported` (the store can't go through its rows), else what the store says.
+/// Seals the bodies of all records, including unsealed ones, with `seal.current`. No other column changes. It covers
+/// the tables that the configuration file names for one data source, or only `table` if that is not empty. It is safe
+/// while instances run, and can be run again after a crash. Change `seal.current` on every instance first, or they will
+/// keep writing rows with the old key.
+/// **Time**: returns at the deadline; completed changes remain.
+/// **Errors**: `misconfigured` (no keys, no such data source), `unsupported` (the store cannot list its rows), or the
+/// store's error.
 Result<std::vector<Resealed>> reseal(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                      const std::string& data_source, const std::string& table, const ResealOptions& how,
                                      Deadline deadline);

@@ -9,37 +9,37 @@
 #include <string_view>
 #include <vector>
 
-/// Going through all rows of a table and writing their bodies anew, each byte of meaning the same: that is how old
-/// snapshots come under a new key (S52). Optional: a driver's session is a RowRewriter too when it can do this.
+/// Lists all rows of a table and rewrites their bodies, so that they can be sealed with a new key. A store's session
+/// can optionally implement RowRewriter.
 namespace nebis {
 
-/// Rows in the order of their keys' bytes.
+/// Rows in the byte order of their trace ids.
 struct RowPage {
-    std::vector<Record> rows;    ///< as they are stored
-    std::size_t unreadable = 0;  ///< damaged rows, passed over
-    std::string last;            ///< where the next page goes on; empty: this was the last page
+    std::vector<Record> rows;    ///< as stored, not unsealed
+    std::size_t unreadable = 0;  ///< damaged rows that were skipped
+    std::string last;            ///< the cursor for the next page; empty on the last page
 };
 
-/// Compare-and-set on (trace_id, version, owner, status, update_time) of `seen`: write both bodies, leave every other
-/// column as it is, update_time too. A row that was written in the same millisecond as it was read could be taken for
-/// unchanged: rewrite only rows that rested for a second.
+/// Writes both bodies if trace_id, version, owner, status and update_time are still those of `seen`. No other column
+/// changes, not even update_time. A write in the same millisecond as the read could go unnoticed, so rewrite only rows
+/// that have been unchanged for a second.
 struct RewriteRequest {
     const Record* seen = nullptr;
     std::string_view request_body;
-    const Response* response = nullptr;  ///< null: none; as in `seen`
+    const Response* response = nullptr;  ///< null if `seen` has no response
 };
 
-/// **Threads**, **time**, **errors**: as of the StoreSession that it is a part of.
+/// Threads, deadlines and errors are those of the StoreSession that implements it.
 class RowRewriter {
 public:
     virtual ~RowRewriter() = default;
-    /// At most `limit` rows; `after` is `last` of the page before, empty for the first.
+    /// Returns at most `limit` rows. `after` is `last` of the previous page, or empty for the first page.
     virtual Result<RowPage> page(std::string_view after, std::size_t limit, Deadline deadline) = 0;
-    /// True: written, durably. False: the row has changed, is gone, or is held by somebody; it is as they left it.
-    /// Requests as a page gave them: unique, in order.
+    /// The result is true if the row was durably written, and false if it has changed, is deleted or is locked. The
+    /// requests are unique and in the order of the page.
     virtual void rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline) = 0;
-    /// The same for the rows that clean-up moved away (S22), in whose order a key may come several times, with growing
-    /// versions. Null: there are none. It may outlive this session, and is as little for several threads.
+    /// Returns a rewriter for the archive table, or null if there is none. There a key can occur several times, with
+    /// growing versions. The rewriter may outlive this session, and is for one thread at a time.
     virtual Result<std::unique_ptr<RowRewriter>> archive(Deadline) { return std::unique_ptr<RowRewriter>(); }
 };
 

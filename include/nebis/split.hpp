@@ -14,13 +14,12 @@
 #include <string_view>
 #include <vector>
 
-/// Shards of one operation (S42), and the way from n of them to 2n while the fleet goes on. The program `nebis split`
-/// is made of this.
+/// Doubles the shards of an operation while its instances keep running. This is what `nebis split` runs.
 ///
-/// An operation with the setting `shards: [a, b, …]` keeps the record of a key in the table that a hash of its trace id
-/// names: number `hash % n`. With the list doubled, `[a, b, …, A, B, …]`, a key of `a` belongs to `a` or to `A`, and to
-/// no other: each old table gives about half of its keys to one new table. Which share a table holds is kept in the
-/// database beside it, and an instance whose list says otherwise isn't served.
+/// An operation with n `shards` stores each record in the table number `shard_hash(trace_id) % n`. When the list `[a,
+/// b]` is doubled to `[a, b, A, B]`, each key of `a` belongs to `a` or to `A`, so each old table gives about half of
+/// its keys to one new table. The database records which share each table holds, and an instance with a conflicting
+/// list is refused.
 namespace nebis {
 
 struct Drivers;      // extend.hpp
@@ -34,18 +33,18 @@ struct Share {
 };
 std::string to_string(const Share& share);  ///< "2 of 8", counted from 0
 
-/// The first four bytes of SHA-256 as a big-endian number: what databases can compute, too.
+/// The first four bytes of SHA-256 as a big-endian number, which databases can compute too.
 std::uint32_t shard_hash(std::string_view trace_id);
 inline bool holds(const Share& share, std::string_view trace_id) {
     return share.of == 1 || shard_hash(trace_id) % share.of == share.number;
 }
 
-/// Code of the error (`overloaded`: surely not applied) of a write whose key has left this table.
+/// The error code (kind `overloaded`, not applied) of a write whose key has moved out of this table.
 inline constexpr const char* shard_moved = "shard-moved";
-/// And of one whose key comes into this table, but isn't there yet.
+/// The error code of a write whose key has not yet moved into this table.
 inline constexpr const char* shard_closed = "shard-closed";
 
-/// What tells whether two copies of a row are the same.
+/// The columns that show whether two copies of a row are equal.
 struct RowMark {
     std::string trace_id;
     std::uint64_t version = 0;
@@ -56,75 +55,76 @@ struct RowMark {
     friend bool operator==(const RowMark&, const RowMark&) = default;
 };
 
-/// That the row of a key was written or deleted.
+/// Notes that the row of a key was written or deleted.
 struct ChangeNote {
     std::int64_t id = 0;
     std::string trace_id;
 };
 
-/// A record table as a split sees it, on a connection of its own whose role may make triggers. Optional: a driver
-/// offers it through `Drivers::shard_tables`. **Threads**: one at a time. **Time**: every call ends at its deadline.
+/// The operations that a split needs on one record table. It has its own connection, whose role must be allowed to
+/// create triggers. A driver can optionally provide it through `Drivers::shard_tables`.
+/// **Threads**: one at a time. **Time**: every call returns by its deadline.
 class ShardTable {
 public:
     virtual ~ShardTable() = default;
 
-    /// Every write is refused (`shard_closed`), but for those of this object, until `open`.
+    /// Refuses all writes except this object's with `shard_closed`, until `open` is called.
     virtual Result<void> close(Deadline deadline) = 0;
     virtual Result<void> open(Deadline deadline) = 0;
     virtual Result<bool> closed(Deadline deadline) = 0;
-    /// From the moment this returns no key of that share is begun or taken over here (`shard_moved`); attempts that are
-    /// under way may finish. A transaction that had begun before is over.
+    /// Refuses new attempts and take-overs for this share with `shard_moved`. Running attempts may finish. Returns when
+    /// all earlier transactions have ended.
     virtual Result<void> move_out(const Share& share, Deadline deadline) = 0;
-    /// As if that had not been said.
+    /// Undoes `move_out`.
     virtual Result<void> take_back(const Share& share, Deadline deadline) = 0;
 
-    /// From the moment this returns every change of a row of that share is noted, until `forget_changes`; a transaction
-    /// that had begun before is over. One split at a time does that. **Errors**: `overloaded` "split-elsewhere".
+    /// Notes every change to a row of this share until `forget_changes`. Returns when all earlier transactions have
+    /// ended. **Errors**: `overloaded` "split-elsewhere" if another split is running.
     virtual Result<void> note_changes(const Share& share, Deadline deadline) = 0;
-    /// Notes that may be forgotten, and the next split may come.
+    /// Stops noting changes, and allows the next split.
     virtual Result<void> forget_changes(Deadline deadline) = 0;
-    /// At most `limit` notes of what is committed. A key that changed twice has two.
+    /// Returns at most `limit` notes of committed changes. A key that changed twice has two notes.
     virtual Result<std::vector<ChangeNote>> changes(std::size_t limit, Deadline deadline) = 0;
     virtual Result<void> drop_changes(std::span<const ChangeNote> notes, Deadline deadline) = 0;
-    /// How many keys of that share are in progress.
+    /// Counts the attempts in progress in this share.
     virtual Result<std::size_t> attempts(const Share& share, Deadline deadline) = 0;
 
-    /// At most `limit` rows whose trace id is greater than `after`, in the order of its bytes.
+    /// Returns at most `limit` rows whose trace id is greater than `after`, in byte order.
     virtual Result<std::vector<RowMark>> marks(std::string_view after, std::size_t limit, Deadline deadline) = 0;
-    /// Of these keys, in order, those that are there.
+    /// Returns the rows that exist for these keys, in order.
     virtual Result<std::vector<RowMark>> marks_of(std::span<const std::string> keys, Deadline deadline) = 0;
-    /// Writes these rows, whatever is there, in one commit.
+    /// Inserts or replaces these rows in one commit.
     virtual Result<void> put(std::span<const Record> rows, Deadline deadline) = 0;
     virtual Result<void> drop(std::span<const std::string> keys, Deadline deadline) = 0;
-    /// The greatest version among deleted rows. Raising it never lowers it.
+    /// The highest version of any deleted row. `raise_version_floor` never lowers it.
     virtual Result<std::uint64_t> version_floor(Deadline deadline) = 0;
     virtual Result<void> raise_version_floor(std::uint64_t floor, Deadline deadline) = 0;
 };
 
-/// What became of one pair of tables.
+/// The result for one pair of tables.
 struct SplitPair {
     std::string from;  ///< "primary/idempotent_record"
     std::string to;
-    std::size_t rows = 0;                      ///< that changed tables
-    std::size_t behind_fence = 0;              ///< of them, copied while their keys could not be begun
-    std::chrono::milliseconds unavailable{0};  ///< how long that was
-    bool before = false;                       ///< an earlier run had moved it
+    std::size_t rows = 0;                      ///< rows that were moved
+    std::size_t behind_fence = 0;              ///< those of them that were copied while their keys were blocked
+    std::chrono::milliseconds unavailable{0};  ///< how long the keys were blocked
+    bool before = false;                       ///< an earlier run had already moved this pair
 };
 
 struct SplitOptions {
     std::size_t batch = 200;
-    /// The longest that keys of one pair can't be begun. When attempts under way take longer, their table goes back to
-    /// what it was, and the split ends with `overloaded` "split-busy": nothing is lost, run it again.
+    /// The longest time for which the keys of one pair are blocked. If running attempts take longer, the split restores
+    /// that table and fails with `overloaded` "split-busy". Nothing is lost; run it again.
     std::chrono::milliseconds longest_fence{30'000};
-    /// A sentence now and then, on the calling thread.
+    /// Receives progress messages on the calling thread.
     std::function<void(const std::string&)> progress = {};
 };
 
-/// Brings an operation from the first half of its `shards` to all of them, one pair after the other. Every instance
-/// must already have the whole list: it serves from the first half, and follows key by key when they have moved. Killed
-/// or ended half-way it has lost nothing; run it again. Rows that aren't theirs any more are deleted from the old
-/// tables at the end; the triggers that keep old instances out of them stay (see docs/operate/shards.md).
-/// **Errors**: `misconfigured` where it refuses; "split-busy"; else what the databases say.
+/// Spreads an operation's records from the first half of its `shards` over all of them, one pair at a time. Every
+/// instance must already have the whole list; it uses the first half until a key has moved. An interrupted split loses
+/// nothing and can be run again. At the end, moved rows are deleted from the old tables. The triggers that keep
+/// outdated instances out remain; see docs/operate/shards.md.
+/// **Errors**: `misconfigured` for a refusal, `overloaded` "split-busy", or the database's error.
 Result<std::vector<SplitPair>> split(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                      const std::string& operation, const SplitOptions& how, Deadline deadline);
 

@@ -15,13 +15,12 @@
 #include <string_view>
 #include <vector>
 
-/// The store: where records live, and the only arbiter. This header is the contract that a driver implements and that
-/// the conformance suite (nebis::conformance) checks. Source of every rule: the protocol's "Principle", "States" and
-/// "The five steps".
+/// The contract for store drivers. The store holds the records, and it alone decides which attempt may run. The suite
+/// in nebis/conformance.hpp checks a driver against these rules.
 namespace nebis {
 
-/// Monotonic deadline of a call into a driver. A driver that can't keep it answers `unavailable` (surely not applied)
-/// or `maybe_applied`, never blocks for ever.
+/// The deadline of a call into a driver. A driver that cannot finish in time returns `unavailable` (certainly not
+/// applied) or `maybe_applied`. It never blocks indefinitely.
 using Deadline = std::chrono::steady_clock::time_point;
 
 /// Milliseconds since the Unix epoch, UTC, by the *store's* clock. Only this clock decides leases and retention.
@@ -45,14 +44,14 @@ struct Owner {
     friend auto operator<=>(const Owner&, const Owner&) = default;
 };
 
-/// Hash of the canonical request and the scheme that made it. Hashes of different schemes never compare equal.
+/// The hash of the canonical request, and the scheme that made it. Hashes of different schemes are never equal.
 struct RequestHash {
     std::uint8_t scheme = 0;
     std::array<unsigned char, 32> digest{};
     friend auto operator<=>(const RequestHash&, const RequestHash&) = default;
 };
 
-/// One row.
+/// One row of the record table.
 struct Record {
     std::string trace_id;
     std::string operation;  ///< column `biz_type`
@@ -62,27 +61,28 @@ struct Record {
     std::uint32_t attempts = 1;
     RequestHash request_hash;
     StoreMillis lease_expire_time = 0;
-    StoreMillis expire_time = 0;  ///< end of retention; renewals keep it ≥ lease_expire_time
+    StoreMillis expire_time = 0;  ///< the end of the retention; renewals keep it ≥ lease_expire_time
     StoreMillis create_time = 0;
     StoreMillis update_time = 0;
     std::string instance;
-    std::string request_body;          ///< snapshot, may be empty
+    std::string request_body;          ///< a copy of the request; may be empty
     std::optional<Response> response;  ///< for SUCCESS and REJECTED
     std::string outcome_ref;           ///< `hooked`: the coordinator's transaction id
-    StoreMillis now = 0;               ///< store clock when it was read; not a column
+    StoreMillis now = 0;               ///< the store's clock when the row was read; not a column
 };
 
 // ---- begin
 
-/// Win the right to execute: insert PROCESSING (or MARKED); on a conflict with *our* index take over when the row
-///  · is FAIL, or
-///  · is final and past `expire_time`, or
-///  · is PROCESSING with its lease over and `take_over_lease`, or
-///  · is UNKNOWN and `take_over_unknown`, or UNKNOWN and past `expire_time` + `unknown_retention_millis` (when > 0),
-/// and — unless it is final and past `expire_time`, when it counts as new — its request hash equals `request_hash`.
-/// A take-over writes version = max(version + 1, store clock in µs), the new owner, attempts + 1 (1 when it counts as
-/// new), the new lease, clears the response. An insert writes version = store clock in µs. Both set expire_time = now +
-/// retention.
+/// Claims a key by inserting a PROCESSING or MARKED row. If the key already has a row:
+///
+/// - A final row past `expire_time` is replaced, whatever its request hash. The request counts as new.
+/// - A row with the same request hash is taken over if it is FAIL; PROCESSING with an expired lease and
+/// `take_over_lease` is set; or UNKNOWN and either `take_over_unknown` is set or `unknown_retention_millis` is positive
+/// and has passed since `expire_time`.
+///
+/// An insert sets the version to the store's clock in µs. A take-over sets it to the greater of that and version + 1.
+/// It also writes the new owner and lease, clears the response, and increments `attempts` (or resets it to 1 if the
+/// request counts as new). Both set expire_time = now + retention.
 struct BeginRequest {
     std::string_view trace_id;
     std::string_view operation;
@@ -91,44 +91,45 @@ struct BeginRequest {
     RecordStatus status = RecordStatus::processing;  ///< or `marked`; a MARKED row has no lease
     std::int64_t lease_millis = 0;
     std::int64_t retention_millis = 0;
-    std::int64_t unknown_retention_millis = 0;  ///< 0: an UNKNOWN row stays until settled
+    std::int64_t unknown_retention_millis = 0;  ///< 0: an UNKNOWN row stays until it is settled
     bool take_over_lease = false;
     bool take_over_unknown = false;
-    bool lapse = false;         ///< a PROCESSING row with its lease over that isn't taken over becomes UNKNOWN here
-                                ///< (the lazy path of recovery, same compare-and-set): outcome `unknown`
-    StoreMillis not_after = 0;  ///< arriving later, by the store's clock, it changes nothing; 0 = no bound (tests only)
+    /// If the row is PROCESSING with an expired lease and is not taken over, move it to UNKNOWN as recovery would, and
+    /// report `unknown`.
+    bool lapse = false;
+    /// A request that arrives after this store time changes nothing; 0: no limit (tests only).
+    StoreMillis not_after = 0;
     std::string_view instance;
     std::string_view request_snapshot;
 };
 
 struct BeginOutcome {
     enum class Kind : std::uint8_t {
-        acquired,      ///< the row is now ours: `version`, `attempts`
-        in_progress,   ///< PROCESSING of somebody (perhaps of ours: compare `owner`); or the row is locked by somebody
-                       ///< alive
-        finished,      ///< SUCCESS, REJECTED or MARKED inside its retention, hash fits: `record`
-        mismatch,      ///< a row that counts, written for another request
-        unknown,       ///< UNKNOWN, hash fits, not taken over: `record`
-        other_scheme,  ///< the row's hash was made by scheme `record->request_hash.scheme`: hash again with that and
-                       ///< begin again
+        acquired,      ///< this owner now has the row; see `version` and `attempts`
+        in_progress,   ///< the row is PROCESSING (compare `owner`; it may be ours) or locked
+        finished,      ///< an unexpired SUCCESS, REJECTED or MARKED row with the same hash; see `record`
+        mismatch,      ///< a valid row exists for a different request
+        unknown,       ///< an UNKNOWN row with the same hash, not taken over; see `record`
+        other_scheme,  ///< the row has another hash scheme; hash with that of `record` and begin again
         late,          ///< `not_after` had passed; nothing changed
     };
     Kind kind = Kind::late;
-    std::uint64_t version = 0;  ///< acquired: the new one; else the found row's (a holder that is us goes on with it)
+    std::uint64_t version = 0;  ///< the new version if acquired, otherwise that of the existing row
     std::uint32_t attempts = 0;
-    Owner owner;                        ///< in_progress: the holder
-    std::int64_t remaining_millis = 0;  ///< in_progress: rest of the holder's lease, ≥ 0; 0 when over or not known
-    std::optional<Record> record;       ///< finished, unknown, other_scheme
-    bool took_over = false;      ///< acquired by taking over a row whose owner had not finished (metric `recoveries`)
-    bool counts_as_new = false;  ///< acquired over a final row past its retention (metric `conflicts`)
-    StoreMillis now = 0;         ///< store clock of the decision
+    Owner owner;                        ///< for `in_progress`: the holder
+    std::int64_t remaining_millis = 0;  ///< for `in_progress`: the rest of the lease; 0 if expired or unknown
+    std::optional<Record> record;       ///< for `finished`, `unknown` and `other_scheme`
+    bool took_over = false;             ///< acquired from an owner that had not finished (metric `recoveries`)
+    bool counts_as_new = false;         ///< acquired by replacing an expired final row (metric `conflicts`)
+    StoreMillis now = 0;                ///< the store's clock at the decision
 };
 
 // ---- finish
 
-/// Compare-and-set on (trace_id, version, owner, status ∈ from): write `status`, the response, expire_time = store
-/// clock + retention. Give-back (to FAIL) and settling an UNKNOWN row are finishes too. `hooked` writes PROCESSING over
-/// PROCESSING to keep `outcome_ref` and the response before the coordinator commits; the lease stays as it is.
+/// Writes `status`, the response and expire_time = now + retention, if trace_id, version and owner match and the row's
+/// status is one of those allowed by the `from_…` fields. Releasing a key (as FAIL) and settling an UNKNOWN row are
+/// finishes too. `hooked` mode finishes from PROCESSING to PROCESSING to store `outcome_ref` and the response before
+/// the coordinator commits; that leaves the lease unchanged.
 struct FinishRequest {
     std::string_view trace_id;
     std::uint64_t version = 0;
@@ -136,24 +137,24 @@ struct FinishRequest {
     RecordStatus status = RecordStatus::success;
     bool from_processing = true;
     bool from_unknown = true;
-    bool from_marked = false;            ///< `mark`: a handler that never started
-    const Response* response = nullptr;  ///< null: none kept
+    bool from_marked = false;            ///< for a `mark` handler that never started
+    const Response* response = nullptr;  ///< null: store no response
     std::int64_t retention_millis = 0;
-    std::string_view outcome_ref;    ///< `hooked`; empty leaves the column alone
-    std::optional<Owner> new_owner;  ///< an operator's or asker's write replaces the owner
+    std::string_view outcome_ref;    ///< for `hooked`; empty leaves the column unchanged
+    std::optional<Owner> new_owner;  ///< set when an operator or a resolver writes the outcome
 };
 
 struct FinishOutcome {
     bool applied = false;
-    std::optional<Record> current;  ///< not applied: the row as a fresh read shows it; empty when there is none
+    std::optional<Record> current;  ///< if not applied: the row as it is now, if there is one
     StoreMillis now = 0;
 };
 
-// ---- renew, find, upkeep
+// ---- renew, find, maintenance
 
-/// Prolong a lease: compare-and-set on (trace_id, version, owner, PROCESSING), lease = store clock + lease_millis,
-/// expire_time = max(expire_time, new lease). A late renewal of a row that is still the same succeeds: nobody took it
-/// over. With `ask`, on (…, UNKNOWN, lease over): the asker reserves the row, so that one asks.
+/// Extends a lease if trace_id, version and owner match and the row is PROCESSING. Sets the lease's end to now +
+/// `lease_millis`, and raises expire_time to at least that. An expired lease is renewed too, unless the row was taken
+/// over. With `ask`, the row must be UNKNOWN with an expired lease; this reserves it for one outcome resolver.
 struct RenewRequest {
     std::string_view trace_id;
     std::uint64_t version = 0;
@@ -163,7 +164,8 @@ struct RenewRequest {
 };
 
 struct RenewOutcome {
-    enum class Kind : std::uint8_t { renewed, lost, locked };  ///< locked: a transaction holds the row, so it is alive
+    /// Locked: a transaction holds the row, so its attempt is active.
+    enum class Kind : std::uint8_t { renewed, lost, locked };
     Kind kind = Kind::lost;
     StoreMillis now = 0;
 };
@@ -176,27 +178,27 @@ struct FindOutcome {
     StoreMillis now = 0;
 };
 
-/// Scheduled recovery: PROCESSING with the lease over and untouched for `min_age_millis` → UNKNOWN. A driver whose
-/// statement may be held up on its way spares the leases that end meanwhile: their renewals were held up, too.
+/// Recovery moves PROCESSING rows to UNKNOWN if their lease has expired and they are unchanged for `min_age_millis`. If
+/// the statement can be delayed, the driver must skip leases that expire during the delay, because their renewals were
+/// delayed too.
 struct RecoverRequest {
     std::size_t limit = 100;
     std::int64_t min_age_millis = 0;
-    std::string_view own_instance = {};  ///< not empty: only rows of this instance
+    std::string_view own_instance = {};  ///< if not empty, only the rows of this instance
 };
 
-/// Clean-up: delete final rows past expire_time, at most `limit`, or move them where the store keeps an archive.
-/// UNKNOWN rows are never touched by it.
+/// Clean-up deletes or archives at most `limit` final rows past expire_time. It never touches UNKNOWN rows.
 struct CleanRequest {
     std::size_t limit = 500;
 };
 
 struct StoreTraits {
-    std::size_t max_sessions = 2;  ///< more than this only starve each other
+    std::size_t max_sessions = 2;  ///< the most sessions that are useful at the same time
     std::size_t batch_max = 64;
-    bool one_commit_for_begin_and_finish = false;  ///< `write` commits once, and can't deadlock with another one
+    bool one_commit_for_begin_and_finish = false;  ///< `write` commits once and cannot deadlock with another `write`
     bool durable = true;                           ///< survives the process
     bool shared = true;                            ///< other processes see it
-    bool in_process = false;                       ///< answers at once from memory: called directly, without a queue
+    bool in_process = false;  ///< works in memory, so it is called directly and not through a queue
 };
 
 /// A server's limit on the size of a stored response. Larger responses leave a tombstone.
@@ -205,19 +207,22 @@ struct ResponseLimit {
     std::string server_setting;  ///< the setting that raises the limit, such as "max_allowed_packet"
 };
 
-/// One connection. **Threads**: one thread at a time, not always the same.
+/// One connection to a store. **Threads**: one at a time, not always the same one.
 ///
-/// Core promises: keys unique and sorted by bytes in each span, `out.size() == in.size()`, batches ≤ batch_max.
-/// A driver promises: every element of `out` is set when the call returns; one bad row harms no other; what is reported
-/// as done is durable; a method that can't tell says `maybe_applied` for each row concerned; nothing is thrown; the
-/// deadline is kept. Batches never wait for a row lock: such a row is `in_progress` / `locked` / skipped.
+/// The engine guarantees that the keys in each span are unique and in byte order, that `out.size() == in.size()`, and
+/// that a batch has at most `batch_max` elements. A driver must:
+///
+/// - set every element of `out`, and never let one bad row fail the others;
+/// - report only durable writes as done, and `maybe_applied` for each row whose result it does not know;
+/// - never throw, and return by the deadline;
+/// - never wait for a row lock in a batch: such a row is `in_progress` or `locked`, or is skipped.
 class StoreSession {
 public:
     virtual ~StoreSession() = default;
 
     virtual void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) = 0;
     virtual void finish(std::span<const FinishRequest> in, std::span<Result<FinishOutcome>> out, Deadline deadline) = 0;
-    /// Finishes and begins together; by default two commits, one where the trait says so. Finishes count as first.
+    /// Runs finishes and then begins. The default uses two commits; see `StoreTraits::one_commit_for_begin_and_finish`.
     virtual void write(std::span<const FinishRequest> finishes, std::span<Result<FinishOutcome>> finished,
                        std::span<const BeginRequest> begins, std::span<Result<BeginOutcome>> begun, Deadline deadline) {
         if (!finishes.empty()) finish(finishes, finished, deadline);
@@ -225,44 +230,42 @@ public:
     }
     virtual void renew(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline) = 0;
     virtual void find(std::span<const FindRequest> in, std::span<Result<FindOutcome>> out, Deadline deadline) = 0;
-    // Upkeep. A shared store lets one session at a time do a table's: while another does, `recover` moves nothing, and
-    // `clean` answers `overloaded` "upkeep-elsewhere".
-    /// The rows moved to UNKNOWN, as they are after the move.
+    // Returns the rows that were moved to UNKNOWN, in their new state. In a shared store, one session at a time
+    // maintains a table. While another does, `recover` moves nothing and `clean` fails with `overloaded`
+    // "upkeep-elsewhere".
     virtual Result<std::vector<Record>> recover(const RecoverRequest& request, Deadline deadline) = 0;
-    /// How many rows went.
+    /// Returns the number of rows removed.
     virtual Result<std::size_t> clean(const CleanRequest& request, Deadline deadline) = 0;
-    /// Delete one row by (trace_id, version), whatever its status; true when it was there. For operators only.
+    /// Deletes the row with this trace id and version, whatever its status. Returns true if it existed.
     virtual Result<bool> purge(std::string_view trace_id, std::uint64_t version, Deadline deadline) = 0;
     /// The store's clock.
     virtual Result<StoreMillis> now(Deadline deadline) = 0;
-    /// S64: remember the digest of an operation's key rule if none is there (or `accept`); answer the digest that now
-    /// stands.
+    /// Stores the digest of an operation's key rule if none is stored or `accept` is true. Returns the stored digest.
     virtual Result<std::string> key_rule(std::string_view operation, std::string_view digest, bool accept,
                                          Deadline deadline) = 0;
 };
 
-/// A record table (one operation's or everybody's). **Threads**: safe.
+/// One record table, used by one or more operations. **Threads**: safe.
 class Store {
 public:
     virtual ~Store() = default;
-    /// Driver name ("sqlite"), for messages and metrics.
+    /// The driver's name, such as "sqlite", for messages and metrics.
     virtual std::string_view name() const noexcept = 0;
     virtual StoreTraits traits() const noexcept = 0;
-    /// Check what a start needs: reachable, table and index there and as they must be. **Errors**: `misconfigured` with
-    /// the step that mends it.
+    /// Checks at start-up that the server is reachable and that the table and its index are correct.
+    /// **Errors**: `misconfigured`, with the remedy in the hint.
     virtual Result<void> verify(Deadline deadline) = 0;
-    /// What an operator should know about a store that `verify` accepted, a sentence each: shown by
-    /// `Engine::warnings()` and logged once. Asked after `verify`; never waits.
+    /// Returns warnings for the operator, one sentence each. They are logged once and returned by `Engine::warnings()`.
+    /// Called after `verify`; never waits.
     virtual std::vector<std::string> cautions() const { return {}; }
-    /// Make the table if it is missing (only when asked by the settings).
+    /// Creates the table if it is missing. Called only if the settings ask for it.
     virtual Result<void> create_schema(Deadline deadline) = 0;
     virtual Result<std::unique_ptr<StoreSession>> open(Deadline deadline) = 0;
-    /// Wait until another process may have changed something, or the deadline. Spurious returns are fine. True: maybe
-    /// changed. The default can't tell: it sleeps a short step. Called by one thread at a time.
+    /// Waits until another process may have changed a record (true) or the deadline passes. It may return early. The
+    /// default sleeps briefly. Called by one thread at a time.
     virtual bool wait_for_change(Deadline deadline);
-    /// True inside an `atomic` body when every other write to this store would wait for that very transaction (SQLite
-    /// has one writer): a protected call made there is refused at once instead of waiting for itself. Asked on the
-    /// calling thread before it queues.
+    /// True inside an `atomic` body if every other write to this store would wait for that transaction, as on SQLite. A
+    /// protected call made there is refused, because it would deadlock. Called on the caller's thread.
     virtual bool waits_for_this_thread() const noexcept { return false; }
     /// The largest response that the server accepts, if it has such a limit. Called after `verify`; never waits.
     virtual std::optional<ResponseLimit> response_limit() const { return std::nullopt; }

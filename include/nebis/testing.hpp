@@ -22,11 +22,11 @@
 #include <utility>
 #include <vector>
 
-/// Fakes for tests of what is built on Nebis: a clock that stands still, a store that fails on command, a gate in the
-/// test's hand.
+/// Fakes for testing code that uses Nebis: a manual clock, a store that fails on command, and a gate that the test
+/// controls.
 namespace nebis::fakes {
 
-/// A store clock that moves when it is told to. Copies are the same clock. **Threads**: safe.
+/// A store clock that moves only when the test moves it. Copies share their time. **Threads**: safe.
 class VirtualClock {
 public:
     explicit VirtualClock(StoreMillis start = 1'700'000'000'000)
@@ -35,22 +35,22 @@ public:
     StoreMillis now() const noexcept { return now_->load(); }
     void advance(std::chrono::milliseconds by) const noexcept { now_->fetch_add(by.count()); }
     void set(StoreMillis to) const noexcept { now_->store(to); }
-    StoreMillis operator()() const noexcept { return now(); }  ///< so that it is an option `clock` itself
+    StoreMillis operator()() const noexcept { return now(); }  ///< so that it can be passed as a `clock` option
 
 private:
     std::shared_ptr<std::atomic<StoreMillis>> now_;
 };
 
-/// The calls that a FaultPlan counts and a FaultyStore spoils.
+/// The store calls that a FaultPlan counts and can make fail.
 enum class StoreCall : std::uint8_t { verify, open, begin, finish, renew, find, recover, clean, purge, now, key_rule };
 
-/// What happens to the n-th call of a kind from now on, once or for ever.
+/// A fault for the n-th next call of one kind, either once or for all calls from then on.
 struct StoreFault {
     enum class Kind : std::uint8_t {
-        refuse,      ///< nothing reaches the store; `error` comes back
-        lose_reply,  ///< the store does it; `maybe_applied` comes back
-        lose_call,   ///< nothing reaches the store; `maybe_applied` comes back
-        hold,        ///< the call waits for `release()` or its own deadline, then goes on
+        refuse,      ///< not applied; returns `error`
+        lose_reply,  ///< applied; returns `maybe_applied`
+        lose_call,   ///< not applied; returns `maybe_applied`
+        hold,        ///< the call waits for `release()` or its deadline, then continues
     };
     StoreCall call = StoreCall::begin;
     Kind kind = Kind::refuse;
@@ -67,7 +67,7 @@ public:
         fault.nth += counts_[index(fault.call)];
         faults_.push_back(fault);
     }
-    /// From here on all is well; held calls go on.
+    /// Removes all faults and releases held calls.
     void clear() {
         {
             const std::lock_guard lock(mutex_);
@@ -89,13 +89,13 @@ public:
         const std::lock_guard lock(mutex_);
         return holding_;
     }
-    /// True: as many calls are held. False: the deadline came first.
+    /// Waits until at least `calls` calls are held. Returns false at the deadline.
     bool wait_until_holding(int calls, Deadline deadline) {
         std::unique_lock lock(mutex_);
         return arrived_.wait_until(lock, deadline, [&] { return holding_ >= calls; });
     }
 
-    /// Counts the call, waits if it is held, and says what shall happen to it.
+    /// Counts a call, waits if it is held, and returns its fault, if any.
     std::optional<StoreFault> enter(StoreCall call, Deadline deadline) {
         std::unique_lock lock(mutex_);
         const std::uint64_t number = ++counts_[index(call)];
@@ -122,7 +122,7 @@ private:
     int holding_ = 0;
 };
 
-/// A real store behind a FaultPlan.
+/// Wraps a store and applies a FaultPlan to it.
 class FaultyStore final : public Store {
 public:
     FaultyStore(std::shared_ptr<Store> inner, std::shared_ptr<FaultPlan> plan)
@@ -171,7 +171,7 @@ private:
         void find(std::span<const FindRequest> in, std::span<Result<FindOutcome>> out, Deadline deadline) override {
             batch(StoreCall::find, out, deadline, [&] { inner_->find(in, out, deadline); });
         }
-        // `write` stays what it is by default: a finish and a begin, each spoiled on its own.
+        // `write` is not overridden, so that its finish and its begin can fail separately.
         Result<std::vector<Record>> recover(const RecoverRequest& request, Deadline deadline) override {
             return one(StoreCall::recover, deadline, [&] { return inner_->recover(request, deadline); });
         }
@@ -213,7 +213,7 @@ private:
     std::shared_ptr<FaultPlan> plan_;
 };
 
-/// A gate whose every lock and result the test can see and change. Nothing in it expires by itself. **Threads**: safe.
+/// A gate whose locks and results the test can read and change. Nothing in it expires. **Threads**: safe.
 class ManualGate final : public Gate {
 public:
     std::string_view name() const noexcept override { return "manual"; }
@@ -223,7 +223,7 @@ public:
         return std::unique_ptr<GateSession>(std::make_unique<Session>(state_));
     }
 
-    /// Every call fails with `unavailable` until told otherwise.
+    /// Makes every call fail with `unavailable` until `go_down(false)`.
     void go_down(bool down = true) {
         const std::lock_guard lock(state_->mutex);
         state_->down = down;
@@ -232,7 +232,7 @@ public:
         const std::lock_guard lock(state_->mutex);
         return state_->down;
     }
-    /// Locks and results are gone, as after a restart without persistence.
+    /// Drops all locks and results, like a restart without persistence.
     void forget_everything() {
         const std::lock_guard lock(state_->mutex);
         state_->locks.clear();
@@ -246,7 +246,7 @@ public:
         const std::lock_guard lock(state_->mutex);
         state_->locks.erase(trace_id);
     }
-    /// Also one that no honest gate would hold: stale, or somebody else's.
+    /// Caches any result, including a stale or foreign one.
     void put(CachedResult result) {
         const std::lock_guard lock(state_->mutex);
         std::string key = result.trace_id;

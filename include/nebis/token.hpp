@@ -12,26 +12,26 @@
 
 namespace nebis {
 
-/// One secret that signs tokens, and the short name that tokens carry to find it again.
+/// A secret that signs tokens, and the id by which tokens refer to it.
 struct TokenKey {
-    std::string id;      ///< [A-Za-z0-9_-]{1,16}; never used again for another secret
+    std::string id;      ///< [A-Za-z0-9_-]{1,16}; never reuse an id for another secret
     std::string secret;  ///< at least 32 random bytes
 };
 
-/// The secrets in use. To rotate: add the new key everywhere, then make it `current`, and drop the old one a lifetime
-/// later.
+/// The keys in use. To rotate, add the new key on every instance, make it `current`, and remove the old key one token
+/// lifetime later.
 struct TokenKeys {
     std::string current;         ///< id of the key that signs
     std::vector<TokenKey> keys;  ///< all keys that verify
 };
 
-/// Hands out one-time tokens and tells them apart from forgeries (S5, the article's `IdempotentTokenService`).
+/// Creates and verifies one-time tokens.
 ///
-/// A token is bound to an operation and a caller, expires, and carries a random id; HMAC-SHA-256 over all of it keeps
-/// it from being made up. The service stores nothing: the id becomes the idempotency key, so `begin` itself spends the
-/// token, and a spent token replays. Its text is URL-safe base64 without padding, about 110 characters. Never log it.
+/// A token holds an operation, a caller, an expiry time and a random id, signed with HMAC-SHA-256. The service stores
+/// nothing: the id becomes the idempotency key, so the first request spends the token and its repeats are replayed. A
+/// token is about 110 characters of URL-safe base64. Never log it. Expiry follows this machine's wall clock.
 ///
-/// **Threads**: safe. **Time**: a few microseconds, never waits. The wall clock of the machine decides about expiry.
+/// **Threads**: safe. Never waits.
 class TokenService {
 public:
     using Clock = std::chrono::system_clock;
@@ -40,26 +40,26 @@ public:
         std::chrono::milliseconds lifetime{std::chrono::minutes(30)};
         std::function<Clock::time_point()> now = {};  ///< default: the system clock
         std::function<bool(std::span<unsigned char>)> fill_random =
-            {};  ///< default: OpenSSL's generator; false: no randomness now
+            {};  ///< default: OpenSSL's generator; returns false on failure
     };
 
-    /// **Errors**: `misconfigured` for no key, an unknown current id, a bad or repeated id, a secret under 32 bytes, a
-    /// lifetime under one second.
+    /// **Errors**: `misconfigured` if there is no key, the current id is unknown, an id is invalid or repeated, a
+    /// secret is shorter than 32 bytes, or the lifetime is under one second.
     static Result<std::shared_ptr<const TokenService>> make(TokenKeys keys, Options options);
     static Result<std::shared_ptr<const TokenService>> make(TokenKeys keys) { return make(std::move(keys), Options{}); }
 
-    /// A new token for this operation and caller. **Errors**: `unavailable` when there is no randomness.
+    /// Creates a token for this operation and caller. **Errors**: `unavailable` if the random generator fails.
     Result<std::string> create(std::string_view operation, std::string_view principal = {},
                                std::string_view tenant = {}) const;
 
-    /// The idempotency key of a good token: its random id, 22 characters.
-    /// **Errors**: `rejected_input`, told apart by `code()`:
-    /// "token-unknown" (no token of ours, or its key is gone), "token-forged" (the signature doesn't fit),
-    /// "token-foreign" (another operation's or caller's), "token-expired". None of them holds any part of the token.
+    /// Returns the idempotency key of a valid token: its random id, 22 characters long.
+    /// **Errors**: `rejected_input` with the code "token-unknown" (not a token, or its key was removed), "token-forged"
+    /// (wrong signature), "token-foreign" (another operation or caller) or "token-expired". No error contains any part
+    /// of the token.
     Result<std::string> verify(std::string_view token, std::string_view operation, std::string_view principal = {},
                                std::string_view tenant = {}) const;
 
-    /// A token must die before its record does, else it would run a second time.
+    /// A token must expire before its record does, or its request could run twice.
     /// **Errors**: `misconfigured` unless the lifetime is shorter than `retention`.
     Result<void> check_retention(std::chrono::milliseconds retention) const;
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-/// Which Nebis a program was linked with.
-
 namespace nebis {
 
-/// The version of the linked library, `"major.minor.patch"`; lives as long as the program. Any thread.
+/// Returns the version of the linked library as "major.minor.patch". The string is static.
 const char* version() noexcept;
 
 }  // namespace nebis

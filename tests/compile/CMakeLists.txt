@@ -9,14 +9,14 @@ foreach(kind GENERIC MEMBER)
                       TIMEOUT 120)
     if(NEBIS_BUILD_TESTS)
         set_tests_properties(compile.a_${word}_callable_is_told_in_a_sentence PROPERTIES PASS_REGULAR_EXPRESSION
-                             "error: [^\n]*nebis: the parameters of this callable can't be told")
+                             "error: [^\n]*nebis: cannot deduce the parameters of this callable")
     endif()
 endforeach()
 if(NEBIS_BUILD_TESTS)
     set_tests_properties(compile.no_codec_is_told_in_a_sentence PROPERTIES PASS_REGULAR_EXPRESSION
                          "error: [^\n]*nebis: no Codec for the return type of this function")
     set_tests_properties(compile.no_json_is_told_in_a_sentence PROPERTIES PASS_REGULAR_EXPRESSION
-                         "error: [^\n]*nebis: an argument of this wrapped function can't be written as JSON")
+                         "error: [^\n]*nebis: an argument of this wrapped function cannot be written as JSON")
 endif()
 
 list(POP_BACK compile)

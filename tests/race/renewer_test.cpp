@@ -10,7 +10,7 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
 /// The figures of a bad day. Half a minute, nearly all of it asleep.
-TEST(LeaseRenewer, I8_C15_C51_lease_2_s_200_handlers_of_20_s_a_transaction_of_15_s_and_the_store_stopped_for_5_s) {
+TEST(Renewer, I8_C15_C51_lease_2_s_200_handlers_of_20_s_a_transaction_of_15_s_and_the_store_stopped_for_5_s) {
     using namespace std::chrono_literals;
     renew_through_everything({.lease = 2s, .handler = 20s, .transaction = 15s, .stopped = 5s});
 }

@@ -15,14 +15,14 @@
 #include <memory>
 #include <utility>
 
-/// Wrapped callables in Asio programs: any completion token, and coroutines.
+/// Calls wrapped functions from Asio programs, with any completion token or from coroutines.
 ///
-/// With g++ 12 never write an aggregate in the same expression as `co_await` (`co_await call(pay, on, Pay{7, 3})`): the
-/// compiler destroys it twice. Name it first.
+/// With g++ 12, never construct an aggregate in the same expression as `co_await`, as in `co_await call(pay, on, Pay{7,
+/// 3})`: the compiler destroys it twice. Store it in a variable first.
 namespace nebis {
 
-/// Runs handlers on an Asio executor: a `thread_pool` for handlers that block, the `io_context` for those that don't.
-/// **Lifetime**: longer than the calls that use it.
+/// Runs handlers on an Asio executor. Use a `thread_pool` for handlers that block. It must outlive the calls that use
+/// it.
 class AsioExecutor : public Executor {
 public:
     explicit AsioExecutor(boost::asio::any_io_executor executor) : executor_(std::move(executor)) {}
@@ -42,7 +42,7 @@ struct CalledOf<Idempotent<Fn, R, Args>> {
     using type = Called<R>;
 };
 
-/// Hands `value` to a completion handler on its own executor, never inside the function that started it.
+/// Passes a value to a completion handler on that handler's executor, never inside the initiating function.
 template <class Completion, class Value>
 auto resumer(Completion completion) {
     auto executor = boost::asio::get_associated_executor(completion);

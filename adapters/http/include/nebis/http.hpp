@@ -21,67 +21,64 @@
 #include <utility>
 #include <vector>
 
-/// HTTP/1.1 in front of an Engine: a server whose routes are idempotent, and the pieces it is made of for programs that
-/// have a server already (`nebis/http_beast.hpp` joins them to Boost.Beast).
+/// An HTTP/1.1 server with idempotent routes, and its building blocks for programs that have their own server.
+/// `nebis/http_beast.hpp` connects them to Boost.Beast.
 ///
-/// What callers see is the table of docs/reference/problems.md. Source: draft-ietf-httpapi-idempotency-key-header, RFC
-/// 9457, RFC 9110, RFC 9112.
+/// docs/reference/problems.md lists the error responses. They follow draft-ietf-httpapi-idempotency-key-header, RFC
+/// 9457, RFC 9110 and RFC 9112.
 namespace nebis::http {
 
 using nebis::Request;
 
-/// What a handler answers. The first caller gets all of it; duplicates get status, body, and those headers that may be
-/// replayed.
+/// A handler's response. The first caller gets all of it; duplicates get the status, the body and the replayable
+/// headers.
 struct Reply {
     int status = 200;
     std::string body = {};
     std::vector<Header> headers = {};
 };
 
-/// The verified caller: enters the scope of the key, so that nobody meets another's record.
+/// The authenticated caller. It is part of the key's scope, so that one caller never gets another's response.
 struct Principal {
     std::string name;
     std::string tenant = {};
 };
 
-/// What a status says about the effect, when a handler *returns* it. 401, 407, 408, 425, 429 and 503 with `Retry-After`
-/// are `not_executed`: the key may run again, after a new login say. 502, 504 and 503 without it are `unknown`;
-/// everything else is `done` and kept.
+/// Classifies a response that a handler *returns*. The statuses 401, 407, 408, 425, 429, and 503 with `Retry-After`,
+/// are `not_executed`, so the key may run again. 502, 504, and 503 without that header, are `unknown`. All others are
+/// `done` and are stored.
 Certainty certainty_of(const Reply& reply) noexcept;
 
-/// How answers look on the wire. A plain value.
+/// How answers are turned into HTTP responses.
 struct Presentation {
-    /// Where people read about the problems; `Link: <…#word>; rel="describedby"`. Empty: no link.
+    /// The page that explains the problem types, sent as `Link: <…#type>; rel="describedby"`. Empty: no link.
     std::string documentation_url = {};
-    /// What `type` begins with; clients program against it, so choose it once. The word of docs/reference/problems.md
-    /// follows.
+    /// The prefix of a problem's `type`. Clients depend on it, so do not change it later.
     std::string problem_type_base = "urn:nebis:problem:";
     /// The header that marks a replay; its value is "true".
     std::string replayed_header = "Idempotency-Replayed";
-    /// Headers that are kept beyond those without which the answer can't be read; docs/guide/http.md lists them.
-    /// Set-Cookie, authentication challenges, framing and hop-by-hop headers are never kept, whatever stands here.
+    /// Headers to store and replay in addition to the standard ones that docs/guide/http.md lists. Set-Cookie,
+    /// authentication challenges, framing and hop-by-hop headers are never stored.
     std::vector<std::string> replay_headers = {};
-    int in_progress_status = 409;  ///< the IETF draft's; others say 425 or 202
-    int mismatch_status = 422;     ///< the IETF draft's; others say 409 or 400
+    int in_progress_status = 409;  ///< as in the IETF draft; some APIs use 425 or 202
+    int mismatch_status = 422;     ///< as in the IETF draft; some APIs use 409 or 400
     std::function<Certainty(const Reply&)> certainty = certainty_of;
-    /// Between −1 and 1, spreads `Retry-After` by 20 %. Empty: random.
+    /// Returns a number between −1 and 1, which varies `Retry-After` by up to 20 %. Empty: random.
     std::function<double()> jitter = {};
 };
 
-/// One protected request between a transport and the engine: keeps what only the first caller may see, and turns the
-/// engine's Answer into the response. A cheap handle.
+/// A cheap handle to one protected request between a server and the engine. It holds the headers that only the first
+/// caller may see, and turns the engine's Answer into the response.
 ///
-/// **Threads**: `wrap`'s handler and `respond` in the order in which the engine calls them. **Lifetime**:
-/// self-contained.
+/// **Threads**: the wrapped handler and `respond` must run one after the other, as the engine calls them.
 class Exchange {
 public:
     explicit Exchange(std::shared_ptr<const Presentation> presentation);
 
-    /// The handler to give to the engine. **Errors**: `misconfigured` (thrown) for `Handler::later`, whose reply can't
-    /// be looked at.
+    /// Returns the handler to pass to the engine. Throws `misconfigured` for `Handler::later`, which is not supported.
     Handler wrap(std::shared_ptr<const Handler> handler) const;
 
-    /// The response: status, headers in order, body. Framing (Content-Length, Connection, Date) is the transport's.
+    /// Returns the HTTP response. The server must add Content-Length, Connection and Date.
     Response respond(Answer answer) const;
 
 private:
@@ -89,15 +86,14 @@ private:
     std::shared_ptr<State> state_;
 };
 
-/// A request from the parts that any HTTP parser has, held to the same rules as the server's own: one Host, one
-/// unambiguous path, framing that nobody reads in two ways. `version` is 10 or 11. `request_id` is taken from
-/// X-Request-Id if it is harmless.
-/// **Errors**: `rejected_input`; its code is the word of the problem type. Nothing is known of the caller: set
+/// Builds a Request from the output of any HTTP parser, and applies the rules of `Server`: one Host header, an
+/// unambiguous path and unambiguous framing. `version` is 10 or 11. A valid X-Request-Id becomes `request_id`. Set
 /// `principal` yourself.
+/// **Errors**: `rejected_input`, whose code is the problem type.
 Result<Request> request_from(std::string_view method, std::string_view target, unsigned version,
                              std::vector<Header> headers, std::string body);
 
-/// The problem response for an error, of `request_from` say.
+/// Returns the problem response for an error, such as one from `request_from`.
 Response problem_for(const Error& error, const Presentation& presentation, std::string_view request_id = {});
 
 /// Cross-origin requests from browsers, as `http.cors.*` allows them. `Server` and `beast::Protected` use it by
@@ -129,33 +125,31 @@ private:
     std::string max_age_;
 };
 
-/// How a server listens and what it bounds. What is left unset is the configuration's (`http.*`), then the default of
-/// the table of settings.
+/// The address and limits of a server. An unset field takes its value from the `http.*` settings.
 struct ServerOptions {
-    std::string listen = {};                  ///< "127.0.0.1:8080"; port 0 takes a free one; "[::1]:8080"
+    std::string listen = {};                  ///< "127.0.0.1:8080" or "[::1]:8080"; port 0 picks a free port
     std::optional<std::size_t> threads = {};  ///< I/O threads
-    std::size_t handler_threads = 64;         ///< handlers at once; threads are made as they are needed
+    std::size_t handler_threads = 64;         ///< the most handlers at once; threads start on demand
     std::optional<std::size_t> max_connections = {};
-    std::optional<std::size_t> max_header_bytes = {};  ///< start line and headers → 431
-    std::size_t max_headers = 100;                     ///< lines → 431
-    std::size_t max_target_bytes = 8 * 1024;           ///< → 414
-    std::size_t max_body_bytes = 1024 * 1024;  ///< unprotected routes; protected ones: the operation's own → 413
-    std::optional<std::chrono::milliseconds> read_timeout = {};  ///< header, then body, from its first byte on → 408
+    std::optional<std::size_t> max_header_bytes = {};            ///< request line and headers; above it: 431
+    std::size_t max_headers = 100;                               ///< above it: 431
+    std::size_t max_target_bytes = 8 * 1024;                     ///< above it: 414
+    std::size_t max_body_bytes = 1024 * 1024;                    ///< for unprotected routes; above it: 413
+    std::optional<std::chrono::milliseconds> read_timeout = {};  ///< for the headers, then again for the body; then 408
     std::optional<std::chrono::milliseconds> idle_timeout = {};  ///< between requests
     std::chrono::milliseconds write_timeout{30'000};
     /// The longest that `stop` waits for running requests. Negative: `limits.drain-timeout-millis`.
     std::chrono::milliseconds drain{-1};
-    /// After SIGTERM `run` goes on serving for so long, while `health` says 503, so that load balancers send nobody any
-    /// more when the port closes. A second signal ends it.
+    /// How long `run` keeps serving after SIGTERM while `health` returns 503, so that load balancers stop sending
+    /// requests before the port closes. A second signal ends this period.
     std::chrono::milliseconds notice{0};
-    /// Where the server tells its callers the rules it keeps: its operations, their keys and retention, the problem
-    /// types. Empty: nowhere.
+    /// The path of a page for clients that lists the operations, their keys and retention, and the problem types.
+    /// Empty: no page.
     std::string documentation_path = "/idempotency";
-    /// Who is asking. Runs on an I/O thread, before anything is looked up: authorization comes before replay. It must
-    /// not block.
-    /// **Errors**: code "forbidden" → 403, `unavailable` → 503, everything else → 401.
+    /// Authenticates the caller. It runs on an I/O thread before any record is read, and must not block.
+    /// **Errors**: the code "forbidden" becomes 403, the kind `unavailable` becomes 503, and all others become 401.
     std::function<Result<std::optional<Principal>>(const Request&)> principal = {};
-    std::optional<Presentation> presentation = {};  ///< unset: made of the configuration's `http.*`
+    std::optional<Presentation> presentation = {};  ///< if unset, made from the `http.*` settings
     /// Gets a line for each connection that fails without a response. Unset: they go to the engine's log.
     std::function<void(const std::string& line)> log = {};
 };
@@ -202,18 +196,19 @@ Handler handler_of(Fn fn) {
 
 }  // namespace detail
 
-/// An HTTP/1.1 server. Routes are added first, then it runs.
+/// An HTTP/1.1 server. Add its routes, then start it.
 ///
-/// A route is a path whose segments may be parameters: "/orders/{id}/lines"; `request.parameter("id")`. Its operation,
-/// unless the policy names one, is "POST /orders/{id}/lines". Spellings of a path that mean the same (`//`, `/./`,
-/// `%6F`, a last `/`) are one route; what is ambiguous (`;x=1`, `%2F`, `%00`, `..`) is refused. HEAD is answered by
-/// GET's route; OPTIONS says what is allowed.
+/// A route may have parameters, as in "/orders/{id}/lines"; read them with `request.parameter("id")`. Unless the policy
+/// names an operation, it is named after the route: "POST /orders/{id}/lines". Equivalent spellings of a path (`//`,
+/// `/./`, `%6F`, a trailing `/`) match the same route, and ambiguous ones (`;x=1`, `%2F`, `%00`, `..`) are refused.
+/// HEAD uses the GET route, and OPTIONS lists the allowed methods.
 ///
-/// **Errors**: adding a route throws `IdempotentException` (`misconfigured`) for a policy that the engine refuses, or a
-/// route that is there.
-/// **Threads**: add routes from one thread, before `start`; `port` and `stop` from any. Handlers run on threads of the
-/// server and may block; a duplicate that waits holds no thread. A client that hangs up cancels no handler.
-/// **Lifetime**: the destructor stops. Handlers that still run after `drain` go on: what they use must outlive them.
+/// **Errors**: adding a route throws `IdempotentException` (`misconfigured`) if the engine refuses the policy or the
+/// route exists.
+/// **Threads**: add routes from one thread before `start`; `port` and `stop` are safe. Handlers run on the server's
+/// threads and may block. A waiting duplicate holds no thread. A disconnect does not cancel a handler.
+/// **Lifetime**: the destructor stops the server. Handlers that are still running after `drain` continue, so what they
+/// use must outlive them.
 class Server {
 public:
     explicit Server(Engine engine, ServerOptions options = {});
@@ -261,27 +256,27 @@ public:
     requires std::is_invocable_r_v<Reply, Fn&, const Request&>
     void del(std::string_view route, Fn fn) { pass("DELETE", route, std::move(fn)); }
 
-    /// Any method, for what the five above don't name.
+    /// Adds a protected (`protect`) or unprotected (`pass`) route for any method.
     Operation protect(std::string_view method, std::string_view route, Policy policy, Handler handler);
     void pass(std::string_view method, std::string_view route, std::function<Reply(const Request&)> handler);
 
-    /// GET answers the engine's Prometheus text.
+    /// Adds a GET route that returns the engine's metrics in Prometheus format.
     void metrics(std::string_view route = "/metrics");
-    /// For load balancers, and readiness probes: GET answers 200 while this instance can serve protected requests, 503
-    /// once it was asked to stop, or when nothing could be served for want of a store (`nebis/health.hpp`). The first
-    /// line says which, a line for each store or lock service that is away follows.
+    /// Adds a readiness probe. It returns 200 while this instance can serve protected requests, and 503 while it is
+    /// stopping or has no usable store (see `nebis/health.hpp`). The body gives the state, then one line for each
+    /// unavailable store or lock service.
     void health(std::string_view route = "/healthz");
-    /// For whoever restarts what hangs: GET answers 200 as long as the process answers at all.
+    /// Adds a liveness probe, which always returns 200.
     void alive(std::string_view route = "/livez");
 
-    /// Listen and serve in the background. **Errors**: `misconfigured` for an address that doesn't parse, `unavailable`
-    /// when it can't be had.
+    /// Starts serving in the background. **Errors**: `misconfigured` for an invalid address, `unavailable` if the
+    /// server cannot listen on it.
     Result<void> start();
-    /// The port that is listened on; 0 before `start`.
+    /// The listening port; 0 before `start`.
     std::uint16_t port() const noexcept;
-    /// `start`, then serve until `stop`, SIGINT or SIGTERM, and `notice`. **Errors**: throws what `start` returns.
+    /// Calls `start`, then blocks until `stop`, SIGINT or SIGTERM. **Errors**: throws the error of `start`.
     void run();
-    /// Take no more connections, let requests in hand end. **Time**: `drain` at most.
+    /// Stops accepting connections, and waits up to `drain` for running requests.
     void stop();
 
 private:

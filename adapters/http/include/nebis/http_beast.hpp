@@ -15,8 +15,8 @@
 #include <string>
 #include <utility>
 
-/// For programs that have a Boost.Beast server already: from Beast's request to ours, from our response to Beast's, and
-/// the call between them as an Asio operation. `examples/04_asio_coroutine` is a whole server.
+/// Adds Nebis to an existing Boost.Beast server: conversions of requests and responses, and protected routes as Asio
+/// operations. `examples/04_asio_coroutine` is a complete server.
 namespace nebis::http::beast {
 
 /// The buffer to read a connection's requests with. Beast limits the head and the body, but it keeps a chunk line or a
@@ -24,7 +24,7 @@ namespace nebis::http::beast {
 /// read fails with `error::buffer_overflow`.
 inline boost::beast::flat_buffer read_buffer(std::size_t limit = 64 * 1024) { return boost::beast::flat_buffer(limit); }
 
-/// The strings of this message as a Request; the body moves. **Errors**: as `request_from`.
+/// Converts a Beast request, moving its body. **Errors**: as for `request_from`.
 template <class Fields>
 Result<Request> to_request(boost::beast::http::request<boost::beast::http::string_body, Fields>&& message) {
     std::vector<Header> headers;
@@ -35,8 +35,7 @@ Result<Request> to_request(boost::beast::http::request<boost::beast::http::strin
     return request_from(method, target, message.version(), std::move(headers), std::move(message.body()));
 }
 
-/// The message to write; framing and `Connection` are set. `to_head`: the request was a HEAD, so that the body stays
-/// here.
+/// Converts a response to a Beast message, with framing and `Connection` set. With `to_head`, the body is left out.
 inline boost::beast::http::response<boost::beast::http::string_body> to_message(Response response, unsigned version,
                                                                                 bool keep_alive, bool to_head = false) {
     boost::beast::http::response<boost::beast::http::string_body> message;
@@ -50,10 +49,10 @@ inline boost::beast::http::response<boost::beast::http::string_body> to_message(
     return message;
 }
 
-/// A protected route of such a program: operation, handler and presentation, set up once.
+/// One protected route: its operation, handler and presentation. Create it once.
 class Protected {
 public:
-    /// `handler` as for `Server::post`. **Errors**: throws what `Engine::operation` answers.
+    /// `handler` is as for `Server::post`. **Errors**: throws the error of `Engine::operation`.
     template <class Fn>
     Protected(Engine engine, const Policy& policy, Fn handler, Presentation presentation = {})
         : engine_(std::move(engine)),
@@ -62,9 +61,10 @@ public:
           presentation_(std::make_shared<const Presentation>(std::move(presentation))),
           cors_(std::make_shared<const Cors>(engine_, *presentation_)) {}
 
-    /// Runs the request through the engine; the completion handler gets the Response on its own executor. The handler
-    /// runs on `handlers`. `gone` fires when the client has left: a duplicate that waits then stops waiting. With
-    /// `http.cors` set, the response has its CORS headers, and a preflight request is answered without the handler.
+    /// Runs the request through the engine. The route's handler runs on `handlers`, and the completion handler gets the
+    /// Response on its own executor. Signal `gone` when the client disconnects, so that a waiting duplicate stops
+    /// waiting. If `http.cors` is set, the response has CORS headers, and a preflight request is answered without the
+    /// handler.
     template <class Token>
     auto async_answer(Request request, Executor& handlers, Token&& token, std::stop_token gone = {}) const {
         return boost::asio::async_initiate<Token, void(Response)>(

@@ -8,17 +8,17 @@
 
 namespace nebis {
 
-/// The drivers that come along: stores "memory", "mysql", "postgres", "redis" and "sqlite", locks "etcd", "local",
-/// "redis" and "zookeeper"; but for those that Nebis was built without. Add your own key generators, resolvers and
-/// further drivers to it, and give it to `Engine::open(file, drivers)`.
+/// Returns the drivers that Nebis was built with: the stores "memory", "mysql", "postgres", "redis" and "sqlite", and
+/// the locks "etcd", "local", "redis" and "zookeeper". Add your own extensions and drivers, then pass the result to
+/// `Engine::open(file, drivers)`.
 Drivers standard_drivers();
 
-/// The lock service that a configuration file names, for programs that look into it themselves.
+/// The lock service that a configuration file names, for programs that connect to it themselves.
 struct LockService {
-    std::string driver;       ///< "redis", "local", "none"
+    std::string driver;       ///< such as "redis", "local" or "none"
     DriverSettings settings;  ///< as the driver's factory gets them
 };
-/// Reads the configuration as `Engine::open` does; connects to nothing. **Errors**: `misconfigured`.
+/// Reads the configuration as `Engine::open` does, but opens no connection. **Errors**: `misconfigured`.
 Result<LockService> lock_service(const std::string& file, const OpenOptions& options = {});
 
 }  // namespace nebis

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "base/fork.hpp"
-#include "connect_options.hpp"
 #include "codec.hpp"
+#include "connect_options.hpp"
 #include "nebis/mysql.hpp"
 #include "script.hpp"
 #include "statement_monitor.hpp"

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "connect_options.hpp"
 #include "codec.hpp"
+#include "connect_options.hpp"
 #include "nebis/postgres.hpp"
 #include "statements.hpp"
 

@@ -6,48 +6,47 @@
 #include <string>
 #include <vector>
 
-/// How to reach Redis, for the gate (redis.hpp) and for the store (redis_store.hpp).
+/// Connection options for the Redis gate (redis.hpp) and the Redis store (redis_store.hpp).
 namespace nebis::redis {
 
 enum class Topology : std::uint8_t {
-    single,    ///< one server; the lock uses the first of several addresses that answers, the store refuses them
-    sentinel,  ///< the addresses are Sentinels; they are asked for the master of `master_name`
-    cluster,   ///< the addresses are some nodes of a Redis Cluster; the others are learnt from them
+    single,  ///< one server; of several addresses the lock uses the first that responds, and the store allows only one
+    sentinel,  ///< the addresses are Sentinels, which report the master of `master_name`
+    cluster,   ///< the addresses are some nodes of a Redis Cluster; the others are discovered
 };
 
-/// Name and password of one ACL user. **Errors**: a file that can't be read, is empty, or may be read by others is
-/// `misconfigured` when a connection is opened. Never logged, never part of an error.
+/// An ACL user. The password never appears in logs or errors. Connecting fails with `misconfigured` if the password
+/// file is unreadable, empty, or readable by other users.
 struct Credentials {
     std::string username = {};       ///< empty: the user `default`
-    std::string password = {};       ///< empty, and no file: no AUTH is sent
-    std::string password_file = {};  ///< read anew for each connection, so a changed password needs no restart
+    std::string password = {};       ///< if empty and there is no file, AUTH is not sent
+    std::string password_file = {};  ///< read for each connection, so a new password needs no restart
 };
 
 struct Tls {
-    bool enabled = false;        ///< certificates are always verified, and the name in them
-    std::string ca_file = {};    ///< PEM; empty: the authorities of the system
-    std::string cert_file = {};  ///< PEM with our own certificate, where the server asks for one
-    std::string key_file = {};   ///< PEM with its key
-    std::string server_name =
-        {};  ///< the name to ask for (SNI) and to find in the certificate; empty: that of the address
+    bool enabled = false;          ///< the certificate and its name are always verified
+    std::string ca_file = {};      ///< PEM; empty: the system's authorities
+    std::string cert_file = {};    ///< the client certificate (PEM), if the server requires one
+    std::string key_file = {};     ///< its private key (PEM)
+    std::string server_name = {};  ///< for SNI and the certificate check; empty: the address's host
 };
 
 struct Options {
     /// "host:port", "[v6]:port" or "unix:/path".
     std::vector<std::string> addresses = {"127.0.0.1:6379"};
     Topology topology = Topology::single;
-    std::string master_name = "mymaster";  ///< `sentinel`
+    std::string master_name = "mymaster";  ///< for `sentinel`
     Credentials credentials = {};
-    Credentials sentinel_credentials = {};  ///< Sentinels have users of their own
+    Credentials sentinel_credentials = {};  ///< for the Sentinels themselves
     Tls tls = {};
-    int database = 0;             ///< SELECT; a Cluster has 0 only
-    std::string key_prefix = {};  ///< before every name (S38); letters, digits and . _ : - / only
-    bool results = true;          ///< gate: keep finished results, so that most duplicates never reach the store (S29)
-    bool wake = true;             ///< gate: tell waiting duplicates of other processes when a key is left (S54)
-    /// Gate: take `idempotent:<key>` too, as version 1 of the article's component does, so that its instances and ours
-    /// keep each other out during a rolling upgrade (S40). Operations then need `fail-open: false`.
+    int database = 0;             ///< the database number; must be 0 in a Cluster
+    std::string key_prefix = {};  ///< the prefix of every key; only letters, digits and . _ : - /
+    bool results = true;          ///< gate: cache finished results, so that most duplicates do not reach the store
+    bool wake = true;             ///< gate: notify waiting duplicates in other processes when a lock is released
+    /// Gate: also take the lock `idempotent:<key>` that version 1 (the original Java component) uses, so that old and
+    /// new instances exclude each other during a rolling upgrade. Requires `fail-open: false`.
     bool v1_compat = false;
-    /// The longest wait for one connection, name look-up, TLS and AUTH included; a call's deadline may end it earlier.
+    /// The time limit for connecting, including name lookup, TLS and AUTH. A call's deadline may be earlier.
     std::chrono::milliseconds connect_timeout{500};
 };
 

@@ -10,51 +10,49 @@
 #include <string>
 #include <vector>
 
-/// Locks in etcd (3.4 or newer), over its JSON gateway. `nebis::compose` makes a gate of the lock, with somebody else's
-/// result cache if wanted. The store stays the truth: an etcd that is restored, slow or gone never lets two attempts
-/// both count.
+/// Locks in etcd 3.4 or newer, through its JSON gateway. `nebis::compose` makes a gate from the lock. The store
+/// decides, so a restored, slow or unavailable etcd cannot make two attempts count.
 namespace nebis::etcd {
 
-/// Name and password of one user. **Errors**: a file that can't be read, is empty, or may be read by others is
-/// `misconfigured` when logging in. Never logged, never part of an error.
+/// An etcd user. The password never appears in logs or errors. Logging in fails with `misconfigured` if the password
+/// file is unreadable, empty, or readable by other users.
 struct Credentials {
-    std::string username = {};       ///< empty: nobody logs in
+    std::string username = {};       ///< empty: no authentication
     std::string password = {};       ///< sent to etcd once for each token
-    std::string password_file = {};  ///< read anew for each log-in, so a changed password needs no restart
+    std::string password_file = {};  ///< read for each login, so a new password needs no restart
 };
 
 struct Tls {
-    bool enabled = false;        ///< certificates are always verified, and the name in them
-    std::string ca_file = {};    ///< PEM; empty: the authorities of the system
-    std::string cert_file = {};  ///< PEM with our own certificate, where etcd asks for one
-    std::string key_file = {};   ///< PEM with its key
-    std::string server_name =
-        {};  ///< the name to ask for (SNI) and to find in the certificate; empty: that of the address
+    bool enabled = false;          ///< the certificate and its name are always verified
+    std::string ca_file = {};      ///< PEM; empty: the system's authorities
+    std::string cert_file = {};    ///< the client certificate (PEM), if etcd requires one
+    std::string key_file = {};     ///< its private key (PEM)
+    std::string server_name = {};  ///< for SNI and the certificate check; empty: the address's host
 };
 
 struct Options {
-    /// Members of one cluster, "host:port" or "[v6]:port". One that fails is left for the next.
+    /// Members of one cluster, as "host:port" or "[v6]:port". If one fails, the next is used.
     std::vector<std::string> addresses = {"127.0.0.1:2379"};
     Credentials credentials = {};
     Tls tls = {};
-    std::string key_prefix = {};  ///< before every name (S38); letters, digits and . _ : - / only
-    /// The longest wait for one connection, name look-up and TLS included; a call's deadline may end it earlier.
+    std::string key_prefix = {};  ///< the prefix of every key; only letters, digits and . _ : - /
+    /// The time limit for connecting, including name lookup and TLS. A call's deadline may be earlier.
     std::chrono::milliseconds connect_timeout{500};
-    std::function<std::chrono::system_clock::time_point()> clock = {};  ///< for tests; empty: the system's
+    std::function<std::chrono::system_clock::time_point()> clock = {};  ///< for tests; empty: the system clock
 };
 
-/// Opens no connection until it is used. A lock is an etcd key with a lease of its own; the key's value says to the
-/// millisecond, by the instances' wall clocks, when the lock is over, and the lease, which counts in whole seconds,
-/// removes it at the latest a few seconds after that.
+/// Returns the lock, which connects on first use. Each held lock is an etcd key with its own lease. The key's value
+/// holds the expiry in milliseconds, by the instances' wall clocks. The etcd lease counts whole seconds and removes the
+/// key a few seconds later.
 ///
-/// **Errors**: `misconfigured` from here when the options can't be right. From its calls: `unavailable` when surely
-/// nothing was applied (no member reachable, no leader); `overloaded` for a full etcd or too many requests;
-/// `misconfigured` for a refused password, a missing right or a certificate that doesn't fit; `maybe_applied` when a
-/// reply was lost or can't be understood. **Time**: every call keeps its deadline. **Threads**: safe; each call under
-/// way has a connection of its own, at most eight idle ones are kept.
+/// **Errors**: `misconfigured` for invalid options. The lock's calls return `unavailable` if nothing was applied (no
+/// member or no leader), `overloaded` if etcd is full or throttling, `misconfigured` for a wrong password, a missing
+/// permission or a wrong certificate, and `maybe_applied` for a lost or unreadable reply.
+/// **Time**: every call returns by its deadline.
+/// **Threads**: safe. Each running call has its own connection; up to eight idle ones are kept.
 Result<std::shared_ptr<Lock>> lock(Options options = {});
 
-/// Registers the gate driver "etcd", the lock without a result cache, and its settings.
+/// Registers the gate driver "etcd", which has no result cache, and its settings.
 void add_to(Drivers& drivers);
 
 }  // namespace nebis::etcd

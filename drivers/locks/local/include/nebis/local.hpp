@@ -9,14 +9,13 @@
 #include <functional>
 #include <memory>
 
-/// The gate and lock inside one process: nothing to install, nothing to fail. Several processes that share a store are
-/// kept apart by the store alone, which is what it is for.
+/// A gate and a lock inside one process, with no server. Processes that share a store are coordinated by the store.
 namespace nebis::local {
 
 struct Options {
-    std::size_t results = 0;  ///< how many finished results are kept; 0: none
+    std::size_t results = 0;  ///< the number of finished results to cache; 0: none
     std::chrono::milliseconds result_life{
-        2000};  ///< none is given longer than this: an operator's purge elsewhere takes full effect after it
+        2000};  ///< the longest caching time, and so the longest delay of a purge by another process
     std::function<std::chrono::steady_clock::time_point()> clock = {};  ///< for tests; empty: the monotonic clock
 };
 

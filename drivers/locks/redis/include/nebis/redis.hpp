@@ -7,26 +7,26 @@
 
 #include <memory>
 
-/// Locks and finished results in Redis, in front of any store; tested with Redis 7.0. Redis makes it fast, the store
-/// makes it true: a Redis that is flushed, fails over to a replica that lags, or is gone never lets two attempts both
-/// count.
+/// Locks and cached results in Redis, in front of any store. The store decides, so a Redis that is flushed, fails over
+/// or is unavailable cannot make two attempts count.
 namespace nebis::redis {
 
-/// A gate of one script, one round trip, for each enter and each leave. Opens no connection until it is used.
+/// Returns the gate, which connects on first use. Taking a lock and releasing it each cost one round trip.
 ///
-/// **Errors**: `misconfigured` from here when the options can't be right. From its sessions: `unavailable` when surely
-/// nothing was applied (not reachable, LOADING, READONLY, failing over); `overloaded` for a full memory or too many
-/// clients; `misconfigured` for a refused password, a missing right or a certificate that doesn't fit; `maybe_applied`
-/// when a reply was lost. **Time**: every call keeps its deadline. While an address doesn't answer, further connections
-/// to it are refused at once for a growing pause of at most half a second. **Threads**: the gate is safe.
+/// **Errors**: `misconfigured` for invalid options. Its sessions return `unavailable` if nothing was applied
+/// (unreachable, LOADING, READONLY, failover), `overloaded` for full memory or too many clients, `misconfigured` for a
+/// wrong password, a missing permission or a wrong certificate, and `maybe_applied` for a lost reply.
+/// **Time**: every call returns by its deadline. After a failed connection, further ones to that address fail
+/// immediately for a growing pause of at most half a second.
+/// **Threads**: safe.
 Result<std::shared_ptr<Gate>> gate(Options options = {});
 
-/// The lock alone, and the results alone, to `compose` with somebody else's. Errors and time as above. **Threads**:
-/// safe; each call under way has a connection of its own, at most eight idle ones are kept.
+/// The lock and the result cache separately, for use with `compose`. Errors and deadlines are as above.
+/// **Threads**: safe. Each running call has its own connection; up to eight idle ones are kept.
 Result<std::shared_ptr<Lock>> lock(Options options = {});
 Result<std::shared_ptr<ResultCache>> result_cache(Options options = {});
 
-/// What the settings of a configuration's `lock` mean. **Errors**: `misconfigured`, code "redis-setting".
+/// Converts the `lock` settings of a configuration. **Errors**: `misconfigured` with the code "redis-setting".
 Result<Options> options_of(const DriverSettings& settings);
 
 /// Registers the gate driver "redis" and its settings.

@@ -7,18 +7,18 @@
 #include <functional>
 #include <memory>
 
-/// The store that lives and dies with the process: for tests, for trying things out, and for operations whose retention
-/// is shorter than a restart. It promises all that store.hpp does but durability.
+/// A store in the memory of one process, for tests and experiments. It meets the contract of store.hpp, except that its
+/// records are lost when the process ends.
 namespace nebis::memory {
 
 struct Options {
     std::function<StoreMillis()> clock = {};  ///< for tests; empty: the system clock
 };
 
-/// A new, empty store. **Threads**: safe; sessions are free to use from as many threads as there are sessions.
+/// Returns a new, empty store. **Threads**: safe.
 std::shared_ptr<Store> store(Options options = {});
 
-/// Registers the store driver "memory". Stores of one data source and table name are one store.
+/// Registers the store driver "memory". Operations with the same data source and table name share a store.
 void add_to(Drivers& drivers);
 
 }  // namespace nebis::memory

@@ -19,7 +19,7 @@
 
 struct st_mysql;  // the client library's MYSQL
 
-/// Records in MariaDB (10.6 or newer) or MySQL (8.0 or newer), shared by every instance that reaches the server.
+/// A store in MariaDB 10.6 or newer, or MySQL 8.0 or newer.
 namespace nebis::mysql {
 
 /// The values of MySQL's `--ssl-mode`, from the weakest to the strictest.
@@ -34,32 +34,32 @@ enum class SslMode : std::uint8_t {
 struct Tls {
     bool enabled = false;        ///< without `mode`: true means `verify_identity`, false means `disabled`
     std::string ca_file = {};    ///< PEM of the authorities to trust; required to verify a certificate
-    std::string cert_file = {};  ///< PEM with our own certificate, where the server asks for one
-    std::string key_file = {};   ///< PEM with its key
+    std::string cert_file = {};  ///< the client certificate (PEM), if the server requires one
+    std::string key_file = {};   ///< its private key (PEM)
     std::optional<SslMode> mode = {};
     std::string server_name = {};  ///< the name that `verify_identity` expects; empty: the host of the address
 };
 
 struct Options {
-    /// "host:port", "[v6]:port" or "unix:/path"; of several the first that can be written to.
+    /// "host:port", "[v6]:port" or "unix:/path". Of several, the first writable server is used.
     std::vector<std::string> addresses = {"127.0.0.1:3306"};
     std::string database = {};  ///< required
     std::string username = {};
     std::string password = {};
-    std::string password_file = {};  ///< read anew for each connection, so a changed password needs no restart
+    std::string password_file = {};  ///< read for each connection, so a new password needs no restart
     Tls tls = {};
-    /// The longest wait for one connection, TLS and login included; a call's deadline may end it earlier.
+    /// The time limit for connecting, including TLS and login. A call's deadline may be earlier.
     std::chrono::milliseconds connect_timeout{2000};
-    /// MariaDB's own bound on one statement. Keep it below the lease. MySQL has none for writes.
+    /// MariaDB's time limit for one statement. Keep it below the lease. MySQL has no such limit for writes.
     std::chrono::milliseconds statement_timeout{5000};
-    /// A server that answers a commit before it is on disk (`innodb_flush_log_at_trx_commit` other than 1, with a
-    /// binary log also `sync_binlog`) is refused.
+    /// Refuse a server that acknowledges commits before they are on disk: `innodb_flush_log_at_trx_commit`, or
+    /// `sync_binlog` with a binary log, is not 1.
     bool require_durable_commits = true;
-    std::size_t connections = 8;  ///< most connections for `atomic` at a time
-    /// The longest wait for a free one of these; a call's deadline may be shorter.
+    std::size_t connections = 8;  ///< the pool size for `atomic` handlers
+    /// The longest wait for a free connection of that pool. A call's deadline may be earlier.
     std::chrono::milliseconds connection_wait{800};
     ArchiveOptions archive = {};
-    bool create_schema = false;  ///< make the tables when they are missing, whenever a store is verified or opened
+    bool create_schema = false;  ///< create missing tables when the store is verified or opened
     /// Accept a server that replicates from another one, if it is not read-only.
     bool allow_writable_replica = false;
 };
@@ -68,8 +68,8 @@ namespace detail {
 class Pool;
 }
 
-/// One database of a server with a pool of connections for `atomic`. Opens none until it is used.
-/// **Threads**: safe. **Lifetime**: a copyable handle; the connections live as long as any copy or runner made from it.
+/// One database, with a connection pool for `atomic` handlers that connects on first use.
+/// **Threads**: safe. **Lifetime**: a copyable handle; the pool lives as long as any copy or runner.
 class Database {
 public:
     explicit Database(Options options);
@@ -80,20 +80,19 @@ public:
     static Result<Database> open(const Engine& engine, std::string_view data_source = {});
 
     const Options& options() const noexcept;
-    const std::shared_ptr<detail::Pool>& pool() const noexcept { return pool_; }  ///< for this driver
+    const std::shared_ptr<detail::Pool>& pool() const noexcept { return pool_; }  ///< internal
 
 private:
     std::shared_ptr<detail::Pool> pool_;
 };
 
-/// The record table of that name in `Options::database`. Opens no connection until it is used.
+/// Returns the store for this table in `Options::database`. It connects on first use.
 ///
-/// **Errors**: `misconfigured` from `verify` and `open` for a name other than [a-z0-9_]{1,55} or one that ends in
-/// "_archive", a refused login, a
-/// missing table or right, a server that is read-only or a replica, forgets commits or replicates statements. From its
-/// sessions: `unavailable` or `overloaded` when surely nothing was applied, `maybe_applied` when the answer to a commit
-/// was lost. Passwords and raw keys are in none of them. **Time**: every call keeps its deadline, except that the
-/// client library may wait for the resolver when an address is a host name: write numbers where that counts.
+/// **Errors**: `verify` and `open` return `misconfigured` for a name that is not [a-z0-9_]{1,55} or ends in "_archive",
+/// a failed login, a missing table or privilege, or a server that is read-only, is a replica, does not commit durably
+/// or uses statement-based replication. Sessions return `unavailable` or `overloaded` if nothing was applied, and
+/// `maybe_applied` if the reply to a commit was lost. No error contains a password or a raw key.
+/// **Time**: every call returns by its deadline, except during a DNS lookup. Use IP addresses if that matters.
 /// **Threads**: safe.
 std::shared_ptr<Store> store(Options options, std::string table = "idempotent_record");
 
@@ -104,40 +103,39 @@ inline std::shared_ptr<Store> store(const Database& database, std::string table 
 /// Registers the store driver "mysql" and its settings.
 void add_to(Drivers& drivers);
 
-/// Runs bodies inside transactions of this database that also carry the record. Serves the stores with the same
-/// addresses and database.
+/// Returns the transaction runner of this database. It serves the stores with the same addresses and database.
 ///
-/// **Errors**, all with nothing applied unless said otherwise: `overloaded` "mysql-pool" when no connection came free
-/// within `connection_wait`; `misconfigured` "transaction-ended" when the body asked for a COMMIT, a ROLLBACK, a BEGIN
-/// or a statement that commits by itself, all of which the server refuses, "transaction-aborted" when it returned
-/// although a deadlock had rolled everything back. Only a COMMIT whose answer was lost is `maybe_applied`, and
-/// "mysql-incomplete-rollback": the body wrote a table without transactions and failed. The caller then gets
-/// `OutcomeUnknown`, and the record stays UNKNOWN until it is settled.
-/// **Time**: with `claim: inside` a duplicate waits for the transaction that holds its key, at most for the claim's
-/// `lock_wait` and `statement_timeout`; then it is told what is committed, or that the key is in progress.
+/// **Errors** with nothing applied: `overloaded` "mysql-pool" if no connection was free within `connection_wait`;
+/// `misconfigured` "transaction-ended" if the body tried COMMIT, ROLLBACK, BEGIN or a statement with an implicit
+/// commit; "transaction-aborted" if the body returned after a deadlock had rolled it back.
+/// The kind is `maybe_applied` only if the reply to COMMIT was lost, or for "mysql-incomplete-rollback": the body wrote
+/// to a non-transactional table and failed. The caller then gets `OutcomeUnknown`, and the record stays UNKNOWN until
+/// it is settled.
+/// **Time**: with `claim: inside`, a duplicate waits for the transaction that holds its key, up to the claim's
+/// `lock_wait` and `statement_timeout`. It then gets the committed result or "in progress".
 std::shared_ptr<TransactionRunner> runner(const Database& database);
 
-/// A body that writes its whole effect through the `st_mysql*` (the client library's MYSQL*) it is given: effect and
-/// record commit together or not at all. READ COMMITTED. The connection is the body's until it returns, with every
-/// answer read.
+/// Binds a body to this database. It is called as `body(request or arguments…, st_mysql*, Execution&)` and must write
+/// its whole effect through that connection (a `MYSQL*`), so that the effect and the record commit together. The
+/// isolation level is READ COMMITTED. The body must read all results before it returns.
 ///
-/// The transaction is an XA transaction with one phase: no COMMIT, ROLLBACK, BEGIN, SET autocommit, DDL or LOCK TABLES
-/// can end it, and a body that tried one of them is rolled back and told. A statement that fails is undone alone; a
-/// deadlock undoes everything. The body must neither reset the connection nor change its user. Session settings that it
-/// changes stay, except its current database and its role. **Time**: MariaDB ends statements at the deadline of the
-/// attempt (MySQL only its lock waits), and a transaction that lies idle for 10 s. `body(request or arguments …,
-/// st_mysql*, Execution&)`, as engine.hpp and the HTTP server describe it.
+/// The transaction is a one-phase XA transaction, so COMMIT, ROLLBACK, BEGIN, SET autocommit, DDL and LOCK TABLES fail,
+/// and a body that tries one is rolled back with an error. A failed statement undoes only itself; a deadlock undoes
+/// everything. The body must not reset the connection or change its user. Changed session settings persist, except for
+/// the current database and the role.
+/// **Time**: MariaDB stops statements at the attempt's deadline (MySQL stops only lock waits), and ends a transaction
+/// that is idle for 10 s.
 template <class Body>
 Atomic<st_mysql*, std::decay_t<Body>> atomic(const Database& database, Body&& body) {
     return {runner(database), std::forward<Body>(body)};
 }
 
-/// The bare piece for code that must own its transaction: writes the record's end through `transaction`, which must be
-/// open, READ COMMITTED, and have every answer read. Commit it, and effect and record are there together; roll back,
-/// and neither is. **Time**: waits a second at most for a row that somebody holds. **Errors**: code "fenced-off" when
-/// the record isn't this attempt's any more, `overloaded` when its row was held: roll back. `misconfigured`
-/// "no-transaction" when none is open, "isolation-level" when the session isn't READ COMMITTED. It writes the session's
-/// user variables @us and @ms.
+/// For code that manages its own transaction: finishes the record through `transaction`, so that it commits or rolls
+/// back with the effect. The transaction must be open and READ COMMITTED, with all results read. Overwrites the user
+/// variables @us and @ms.
+/// **Time**: waits at most one second for a locked row.
+/// **Errors**: roll back after the code "fenced-off" (another attempt owns the record) or `overloaded` (the row was
+/// locked). `misconfigured` has the code "no-transaction" or "isolation-level".
 Result<void> finish_in(const Execution& execution, st_mysql* transaction, const Response& response,
                        const FinishIn& how = {});
 

@@ -10,32 +10,31 @@
 #include <memory>
 #include <string>
 
-/// Records in Redis, for teams without an SQL database; tested with Redis 7.0. The same outcomes, a weaker promise:
-/// what Redis forgets (a failover to a replica that lags, a crash between two fsyncs, FLUSHALL, an eviction) is as if
-/// it had never been recorded, and its key runs again.
+/// A store in Redis, for teams without an SQL database. Its guarantee is weaker: if Redis loses a record, its request
+/// can run again. That can follow a failover to a lagging replica, a crash between two fsyncs, FLUSHALL or an eviction.
 namespace nebis::redis {
 
 struct StoreOptions {
-    Options servers = {};                     ///< `results` and `wake` are the gate's and mean nothing here
-    std::string table = "idempotent_record";  ///< [a-z0-9_], at most 55; stores with different ones share nothing
-    /// How many replicas must have a record before it is told as done or found (WAIT). 0: the master alone, so that a
-    /// failover may forget the last moments. With fewer than that within `wait_timeout`: `maybe_applied`, and
-    /// `unavailable` for what only reads.
+    Options servers = {};                     ///< `results` and `wake` apply only to the gate
+    std::string table = "idempotent_record";  ///< [a-z0-9_]{1,55}; stores with different names share nothing
+    /// The number of replicas that must confirm a record (WAIT) before it is reported as written or found. With 0, a
+    /// failover may lose the latest writes. If too few confirm within `wait_timeout`, a write returns `maybe_applied`
+    /// and a read returns `unavailable`.
     int wait_replicas = 0;
     std::chrono::milliseconds wait_timeout{200};
-    /// Over how many slots of a Cluster the records are spread, up to 256. A batch takes a script for each that it
-    /// meets, so one is fastest. 0: 256 in a Cluster, else 1. A table keeps the number that it was begun with: `verify`
-    /// refuses another.
+    /// The number of Cluster slots that hold the records, up to 256. A batch runs one script for each slot, so 1 is
+    /// fastest. 0 means 256 in a Cluster and 1 otherwise. It cannot be changed for an existing table: `verify` refuses.
     std::size_t buckets = 0;
 };
 
-/// A record table in Redis. Opens no connection until it is used.
+/// Returns the store, which connects on first use. In a Cluster each record follows its node's clock, so keep the
+/// clocks synchronised.
 ///
-/// **Errors**: `misconfigured` from here when the options can't be right, and from `verify` when that Redis may evict
-/// (maxmemory with a policy other than noeviction). From its sessions: `unavailable` or `overloaded` (a full memory:
-/// nothing new begins, what runs can be finished) when surely nothing was applied, `maybe_applied` when a reply was
-/// lost, `corrupt` for a row that can't be trusted. **Time**: every call keeps its deadline. In a Cluster each row goes
-/// by the clock of its node: keep them together (NTP). **Threads**: safe.
+/// **Errors**: `misconfigured` for invalid options, and from `verify` if Redis may evict keys (maxmemory with a policy
+/// other than noeviction). Sessions return `unavailable` or `overloaded` if nothing was applied, `maybe_applied` for a
+/// lost reply, and `corrupt` for a damaged record. When memory is full, new attempts are refused and running ones can
+/// finish.
+/// **Time**: every call returns by its deadline. **Threads**: safe.
 Result<std::shared_ptr<Store>> store(StoreOptions options = {});
 
 /// Registers the store driver "redis" and its settings.
