@@ -24,9 +24,9 @@ bool is_redis_6_0() {
     return found;
 }
 
-/// Appends the rights on the README's line that starts with `start`.
-void add_rights(std::vector<std::string>& user, const std::string& readme, const std::string& start) {
-    std::ifstream file(NEBIS_SOURCE_DIR "/" + readme);
+/// Appends the rights on the page's line that starts with `start`.
+void add_rights(std::vector<std::string>& user, const std::string& page, const std::string& start) {
+    std::ifstream file(NEBIS_SOURCE_DIR "/" + page);
     for (std::string line; std::getline(file, line);) {
         if (!line.starts_with("    " + start)) continue;
         constexpr std::string_view prefix = "<key-prefix>";
@@ -38,12 +38,12 @@ void add_rights(std::vector<std::string>& user, const std::string& readme, const
         }
         return;
     }
-    throw std::runtime_error(readme + " has no line that starts with '" + start + "'");
+    throw std::runtime_error(page + " has no line that starts with '" + start + "'");
 }
 
-std::vector<std::string> user_with(const redis::Credentials& who, const std::string& readme, const std::string& start) {
+std::vector<std::string> user_with(const redis::Credentials& who, const std::string& page, const std::string& start) {
     std::vector<std::string> user{who.username, "on", ">" + who.password};
-    add_rights(user, readme, start);
+    add_rights(user, page, start);
     return user;
 }
 
@@ -54,15 +54,15 @@ redis::Credentials redis_sentinel_user() {
 }
 
 std::vector<std::vector<std::string>> documented_redis_users(const std::vector<std::string>& options, bool sentinel) {
-    const std::string client = "drivers/common/redis_client/README.md";
+    const std::string locks = "docs/guide/locks.md";
     if (sentinel) {
         if (is_redis_6_0()) return {};
-        return {user_with(redis_sentinel_user(), client, "user nebis ")};
+        return {user_with(redis_sentinel_user(), locks, "user nebis-sentinel ")};
     }
-    std::vector users{user_with(redis_store_user(), "drivers/stores/redis/README.md", "user nebis "),
-                      user_with(redis_lock_user(), "drivers/locks/redis/README.md", "user nebis ")};
+    std::vector users{user_with(redis_store_user(), "docs/guide/stores.md", "user nebis-store "),
+                      user_with(redis_lock_user(), locks, "user nebis-lock ")};
     if (std::ranges::find(options, "--cluster-enabled") != options.end())
-        for (auto& user : users) add_rights(user, client, "+cluster");
+        for (auto& user : users) add_rights(user, locks, "+cluster");
     return users;
 }
 

@@ -103,7 +103,7 @@ TEST(Metrics, alerts_in_the_documents_name_metrics_that_exist) {
         if (row.type != "histogram") continue;
         for (const char* const part : {"_bucket", "_count", "_sum"}) names.insert(std::string(row.name) + part);
     }
-    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/docs/operate/deploy.md");
+    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/docs/operate/monitor.md");
     const std::string page{std::istreambuf_iterator<char>(file), {}};
     const std::regex name("nebis_[a-z_]+");
     int found = 0;
