@@ -120,7 +120,7 @@ TEST(SeveralMachinesReadme, shows_this_very_configuration) {
     const std::string file = text_of("examples/several_machines.yaml");
     const auto start = file.find("nebis:");
     ASSERT_NE(start, std::string::npos);
-    EXPECT_NE(text_of("README.md").find("```yaml\n" + file.substr(start) + "```\n"), std::string::npos);
+    EXPECT_NE(text_of("docs/operate/deploy.md").find("```yaml\n" + file.substr(start) + "```\n"), std::string::npos);
 }
 
 }  // namespace
