@@ -86,13 +86,13 @@ proctype instance(byte me) {
         held[key_at(me, place[me])] = me;
         place[me]++ }
     // code: drivers/stores/postgres/session.cpp Session::write
-    // code: src/runtime/backend/store_client.cpp StoreClient::carry
+    // code: src/runtime/backend/store_client.cpp StoreClient::send
     :: d_step { place[me] == KEYS ->
         if :: held[0] == me -> serve(0); hear(0); held[0] = NOBODY :: else -> skip fi;
         if :: held[1] == me -> serve(1); hear(1); held[1] = NOBODY :: else -> skip fi;
         place[me]++ }
     // fault: the reply is lost: the whole batch is ambiguous, and sent again
-    // code: src/runtime/backend/store_client.cpp StoreClient::carry
+    // code: src/runtime/backend/store_client.cpp StoreClient::send
     :: d_step { place[me] == KEYS && faults ->
         faults--;
         if :: held[0] == me -> serve(0); held[0] = NOBODY :: else -> skip fi;

@@ -59,20 +59,20 @@ Result<Target> target_of(const Core& core, const Operation& operation, const Req
 }
 
 void audit(Core& core, const Target& target, const char* what, const Record& record, std::string_view reason) {
-    core.services()->telemetry->log->write({.level = telemetry::Level::warn,
-                                            .message = what,
-                                            .operation = *target.operation.name,
-                                            .outcome = to_string(record.status),
-                                            .key_hash = telemetry::key_hash(target.trace_id),
-                                            .attempt = record.attempts,
-                                            .version = record.version,
-                                            .store = target.store().data_source(),
-                                            .detail = reason});
+    core.context()->telemetry->log->write({.level = telemetry::Level::warn,
+                                           .message = what,
+                                           .operation = *target.operation.name,
+                                           .outcome = to_string(record.status),
+                                           .key_hash = telemetry::key_hash(target.trace_id),
+                                           .attempt = record.attempts,
+                                           .version = record.version,
+                                           .store = target.store().data_source(),
+                                           .detail = reason});
 }
 
 /// Steps A and C of an operator's change of a final row: no cached answer may survive it.
 Result<void> evict(Core& core, const Target& target, const Owner* take) {
-    core.services()->cache.drop(std::string_view(target.trace_id));
+    core.context()->cache.drop(std::string_view(target.trace_id));
     if (!target.operation.gate) return {};
     return target.operation.gate->evict(target.trace_id, take, target.operation.settings.lease.count(), soon());
 }
@@ -83,7 +83,7 @@ Result<void> lock_out(Core& core, const Target& target) {
     auto taken = evict(core, target, &operators);
     // Its lock may stand all the same, and would keep the key from everybody for a lease.
     if (!taken && taken.error().kind() == ErrorKind::maybe_applied)
-        (void)core.caretaker().evict_later(target.operation.gate, target.trace_id);
+        (void)core.scheduler().evict_later(target.operation.gate, target.trace_id);
     return taken;
 }
 
@@ -91,7 +91,7 @@ Result<void> lock_out(Core& core, const Target& target) {
 Result<void> let_in(Core& core, const Target& target) {
     const auto dropped = evict(core, target, nullptr);
     if (dropped) return {};
-    const bool repeated = core.caretaker().evict_later(target.operation.gate, target.trace_id);
+    const bool repeated = core.scheduler().evict_later(target.operation.gate, target.trace_id);
     return Error(ErrorKind::unavailable, "the record is gone, but the lock service still holds its lock",
                  dropped.error().text(),
                  repeated ? "nothing is left to do: upkeep drops it as soon as the lock service answers"
@@ -121,7 +121,7 @@ Result<bool> remove(Core& core, const Target& target, std::string_view reason,
         if (now && (!*now || (*now)->version != (*seen)->version)) removed = true;
     }
     if (!removed || !*removed) return removed;
-    if ((*seen)->response) core.services()->answer_files.drop(*(*seen)->response);
+    if ((*seen)->response) core.context()->answer_files.drop(*(*seen)->response);
     audit(core, target,
           may_still_happen(target, **seen) ? "an operator purged a record whose effect may still happen: at-least-once"
                                            : "an operator purged a record",
@@ -170,7 +170,7 @@ Result<bool> Engine::settle(const Operation& operation, const Request& request, 
     const auto& outcome = std::get<Result<FinishOutcome>>(job->out);
     if (!outcome) return outcome.error();
     if (!outcome->applied) return false;
-    core_->services()->cache.drop(std::string_view(target->trace_id));
+    core_->context()->cache.drop(std::string_view(target->trace_id));
     Record after = kept->record;
     after.status = finish.status;
     audit(*core_, *target, "an operator settled a record", after, reason);

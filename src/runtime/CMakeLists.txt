@@ -9,6 +9,7 @@ nebis_core_part(runtime
             context/handler_checks.cpp context/operation_state.cpp context/shard_map.cpp
             duplicates/local_cache.cpp duplicates/remote_waiters.cpp duplicates/single_flight.cpp
             engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp engine/gauges.cpp
+            engine/backends.cpp engine/operation_registry.cpp
             engine/health.cpp engine/run_batch.cpp engine/startup_advice.cpp
             maintenance/eviction_retries.cpp maintenance/scheduler.cpp
     LINK bloom)

@@ -32,7 +32,7 @@ struct Listener final : JobSink {
 
 /// The driver of a store: it trusts that a batch is sorted, each key once.
 struct Driver final : BatchRunner {
-    void carry(std::span<Job* const> batch) noexcept override {
+    void run(std::span<Job* const> batch) noexcept override {
         for (std::size_t i = 0; i < batch.size(); ++i) {
             ++static_cast<Told*>(batch[i])->carried;
             if (i > 0 && batch[i - 1]->key() >= batch[i]->key()) ++disorders;

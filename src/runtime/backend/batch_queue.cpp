@@ -19,20 +19,20 @@ using std::chrono::steady_clock;
 
 namespace {
 
-/// A driver that once kept a blocking caller beyond its deadline isn't lent callers' threads for this long.
-constexpr auto distrust_for = std::chrono::seconds(10);
+/// After a driver has kept a caller's thread beyond its deadline, only workers call it for this long.
+constexpr auto inline_ban = std::chrono::seconds(10);
 constexpr auto stop_wait = std::chrono::seconds(5);
 
-/// A batch is waited for no longer than this part of what the last one took.
+/// A worker waits for more jobs at most this fraction of the time that the last batch took.
 constexpr int patience_divisor = 16;
 
-/// From so many callbacks on a second thread is woken to help with them.
+/// With this many callbacks, a second thread is woken to help.
 constexpr std::size_t worth_sharing = 16;
-/// Unless the last ones took less than this each: then moving their memory to another processor costs what it saves.
+/// Callbacks faster than this are not shared: moving their memory to another CPU costs as much as it saves.
 constexpr auto quick_callback = std::chrono::microseconds(10);
 
-/// Until memory is looked for again.
-constexpr auto without_memory = std::chrono::milliseconds(1);
+/// The pause after a failed allocation.
+constexpr auto memory_retry = std::chrono::milliseconds(1);
 
 /// Set while this thread delivers results for a queue: a blocking call made from there must not wait for that same
 /// thread.
@@ -49,17 +49,17 @@ private:
     const void* const outer_;
 };
 
-/// Some jobs have nobody who waits: a lock that is left, say.
-void tell_lost(const JobPtr& job, Error error) {
+/// Some jobs have no sink, for example the release of a lock.
+void notify_lost(const JobPtr& job, Error error) {
     if (const auto sink = std::exchange(job->sink, nullptr)) sink->job_done(job, std::move(error));
 }
 
-void tell(const JobPtr& job) {
+void notify(const JobPtr& job) {
     if (job->finish()) std::exchange(job->sink, nullptr)->job_done(job, std::nullopt);
 }
 
-/// Waking a thread takes microseconds, and often the waker's processor: for 64 of them half as long as their batch.
-/// So one is woken, and each who wakes up wakes two more.
+/// Waking a thread takes microseconds and often preempts the waker; waking 64 takes half as long as their batch. So the
+/// worker wakes one caller, and each caller wakes two more.
 void wake_all(std::span<const JobPtr> jobs) {
     for (std::size_t at = jobs.size(); at-- > 0;) {
         Job& job = *jobs[at];
@@ -71,15 +71,15 @@ void wake_all(std::span<const JobPtr> jobs) {
     if (!jobs.empty()) jobs.front()->wake();
 }
 
-/// The jobs of one batch whose askers wait for a callback, each told by whichever thread comes first.
+/// The jobs of one batch that have a sink. Each is delivered by the first thread that reaches it.
 class Callbacks {
 public:
     void take(std::vector<JobPtr>& jobs) noexcept { jobs_.swap(jobs); }
     std::size_t size() const noexcept { return jobs_.size(); }
-    void tell_all(const void* queue) {
+    void notify_all(const void* queue) {
         const Delivering here(queue);
         for (std::size_t at = 0; (at = next_.fetch_add(1, std::memory_order_relaxed)) < jobs_.size();)
-            tell(std::exchange(jobs_[at], nullptr));
+            notify(std::exchange(jobs_[at], nullptr));
     }
 
 private:
@@ -87,20 +87,19 @@ private:
     std::atomic<std::size_t> next_{0};
 };
 
-/// What a worker carries at once. All its memory is had before anything leaves the queue: a request in nobody's hands
-/// would never be answered.
+/// The buffers for one batch. They are allocated before any job leaves the queue, so that bad_alloc cannot lose a job.
 struct Round {
     std::vector<JobPtr> batch;
     std::vector<JobPtr> expired;
-    std::vector<JobPtr> blocked;  ///< those of the batch whose askers sleep
+    std::vector<JobPtr> blocked;  ///< jobs of the batch whose callers block
     std::vector<Job*> sorted;
-    std::vector<Job*> jobs;     ///< as the driver wants them
-    std::vector<Job*> seconds;  ///< for a key that is among `jobs` already
+    std::vector<Job*> jobs;        ///< what the driver gets
+    std::vector<Job*> duplicates;  ///< their key is already in `jobs`
 
     bool prepare(std::size_t most) noexcept {
         try {
             for (auto* list : {&batch, &expired, &blocked}) list->reserve(most);
-            for (auto* list : {&sorted, &jobs, &seconds}) list->reserve(most);
+            for (auto* list : {&sorted, &jobs, &duplicates}) list->reserve(most);
             return true;
         } catch (const std::bad_alloc&) {
             return false;
@@ -111,11 +110,11 @@ struct Round {
 }  // namespace
 
 struct BatchQueue::State {
-    State(std::shared_ptr<BatchRunner> to, Options with) : carrier(std::move(to)), options(std::move(with)) {
+    State(std::shared_ptr<BatchRunner> target, Options limits) : runner(std::move(target)), options(std::move(limits)) {
         in_flight.reserve(options.slots);
     }
 
-    const std::shared_ptr<BatchRunner> carrier;
+    const std::shared_ptr<BatchRunner> runner;
     const Options options;
 
     mutable std::mutex mutex;
@@ -128,16 +127,16 @@ struct BatchQueue::State {
     unsigned idle_workers = 0;
     unsigned workers = 0;
     bool stopping = false;
-    Deadline trust_again{};
+    Deadline inline_banned_until{};
     Deadline next_sweep = Deadline::max();
     std::vector<std::vector<JobPtr>*> in_flight;
     std::shared_ptr<Callbacks> to_share;  ///< a delivery that an idle worker may help with
-    std::atomic<bool> quick{false};       ///< the callbacks of the last large batch were
+    std::atomic<bool> quick{false};       ///< the callbacks of the last large batch were fast
     std::vector<std::thread> threads;
 
     Error refusal() const {
         if (stopping) return {ErrorKind::unavailable, options.what + " queue is closed"};
-        carrier->refused();
+        runner->refused();
         return {ErrorKind::overloaded,
                 "too many requests wait for the " + options.what,
                 {},
@@ -148,7 +147,8 @@ struct BatchQueue::State {
         return stopping || (depth >= options.queue_max && (options.always_taken >> job.kind() & 1U) == 0);
     }
 
-    /// A lone caller's last lock may still wait to be left. That is no reason to queue up, unless the key is the same.
+    /// The queue counts as idle even if it holds one job that no caller waits for, such as the release of the caller's
+    /// previous lock, unless that job has the same key.
     bool idle_for(const Job& job) {
         if (depth > 1 || busy + depth >= options.slots) return false;
         if (depth == 0) return true;
@@ -163,23 +163,23 @@ struct BatchQueue::State {
         ++depth;
     }
 
-    void call_worker(const std::shared_ptr<State>& self) {
+    void wake_worker(const std::shared_ptr<State>& self) {
         if (busy >= options.slots) return;
         if (idle_workers > 0) return work_ready.notify_one();
         try {
             add_worker(self);
-        } catch (const std::exception&) {  // no thread to be had: whoever comes next tries again
+        } catch (const std::exception&) {  // no thread is available; the next job tries again
         }
     }
 
-    /// One more than there are slots: it helps to deliver while the others carry.
+    /// There may be one more worker than slots; it helps to deliver results.
     void add_worker(const std::shared_ptr<State>& self) {
         if (workers > options.slots) return;
         threads.emplace_back([self] { work(self); });
         ++workers;
     }
 
-    /// Somebody please help; nobody must.
+    /// Offers the callbacks to an idle worker. Delivery does not depend on one taking them.
     void share(const std::shared_ptr<Callbacks>& callbacks, const std::shared_ptr<State>& self) {
         const auto lock = base::lock_with_spin(mutex);
         if (stopping) return;
@@ -187,7 +187,7 @@ struct BatchQueue::State {
         if (idle_workers > 0) return work_ready.notify_one();
         try {
             add_worker(self);
-        } catch (...) {  // no thread to be had
+        } catch (...) {  // no thread is available
             to_share = nullptr;
         }
     }
@@ -200,9 +200,9 @@ struct BatchQueue::State {
         return oldest;
     }
 
-    /// Those who were just told get their turn to add to the next batch: until `expected` wait, or
-    /// `patience` is over. It costs a little time, while each batch less saves a whole one.
-    void let_followers_in(std::unique_lock<std::mutex>& lock, std::size_t expected, steady_clock::duration patience) {
+    /// Lets the callers that were just answered add to the next batch, until `expected` jobs are queued or `patience`
+    /// has passed. The short wait is cheaper than an additional batch.
+    void wait_for_more_jobs(std::unique_lock<std::mutex>& lock, std::size_t expected, steady_clock::duration patience) {
         if (depth >= options.batch_max) return;
         const Deadline end = steady_clock::now() + patience;
         do {
@@ -212,9 +212,9 @@ struct BatchQueue::State {
         } while (depth < expected && !stopping && steady_clock::now() < end);
     }
 
-    /// Whatever waits, up to batch_max.
+    /// Takes up to `batch_max` jobs from the next group.
     void gather(Round& round) {
-        auto& [batch, expired, blocked, sorted, jobs, seconds] = round;
+        auto& [batch, expired, blocked, sorted, jobs, duplicates] = round;
         batch.clear();
         auto* group = next_group();
         if (!group) return;
@@ -231,11 +231,11 @@ struct BatchQueue::State {
         if (!batch.empty()) in_flight.push_back(&batch);
     }
 
-    /// The batch as drivers want it: sorted, unique keys within a kind; a second request for a key waits for the next
-    /// batch. Not under the mutex: those who come meanwhile would have to sleep.
+    /// Sorts the batch and makes the keys unique within each kind; a second job for a key goes back to the queue. Runs
+    /// without the mutex, so that callers do not block on it.
     void arrange(Round& round) {
-        auto& [batch, expired, blocked, sorted, jobs, seconds] = round;
-        for (auto* list : {&sorted, &jobs, &seconds}) list->clear();
+        auto& [batch, expired, blocked, sorted, jobs, duplicates] = round;
+        for (auto* list : {&sorted, &jobs, &duplicates}) list->clear();
         for (const JobPtr& job : batch) sorted.push_back(job.get());
         std::sort(sorted.begin(), sorted.end(), [](const Job* a, const Job* b) {
             if (a->kind() != b->kind()) return a->kind() < b->kind();
@@ -243,25 +243,26 @@ struct BatchQueue::State {
             return a->order < b->order;
         });
         for (Job* job : sorted) {
-            const bool second = !jobs.empty() && jobs.back()->kind() == job->kind() && jobs.back()->key() == job->key();
-            (second ? seconds : jobs).push_back(job);
+            const bool duplicate =
+                !jobs.empty() && jobs.back()->kind() == job->kind() && jobs.back()->key() == job->key();
+            (duplicate ? duplicates : jobs).push_back(job);
         }
-        if (!seconds.empty()) put_back(seconds, batch);
-        std::erase_if(jobs, [](Job* job) { return !job->take(); });  // its asker has given up
+        if (!duplicates.empty()) put_back(duplicates, batch);
+        std::erase_if(jobs, [](Job* job) { return !job->take(); });  // the caller has given up
     }
 
-    /// Leaves in `seconds`, and in the batch, what the queue has no memory for.
-    void put_back(std::vector<Job*>& seconds, std::vector<JobPtr>& batch) {
+    /// Jobs that cannot be queued for lack of memory stay in `duplicates` and in the batch.
+    void put_back(std::vector<Job*>& duplicates, std::vector<JobPtr>& batch) {
         const auto lock = base::lock_with_spin(mutex);
-        auto& group = waiting[options.group[seconds.front()->kind()]];
+        auto& group = waiting[options.group[duplicates.front()->kind()]];
         const std::size_t before = group.size();
         try {
             for (JobPtr& job : batch) {
-                const auto second = std::find(seconds.begin(), seconds.end(), job.get());
-                if (second == seconds.end()) continue;
+                const auto duplicate = std::find(duplicates.begin(), duplicates.end(), job.get());
+                if (duplicate == duplicates.end()) continue;
                 group.push_front(job);
                 ++depth;
-                seconds.erase(second);
+                duplicates.erase(duplicate);
                 job = nullptr;
             }
         } catch (const std::bad_alloc&) {}
@@ -270,17 +271,16 @@ struct BatchQueue::State {
                   [](const JobPtr& a, const JobPtr& b) { return a->order < b->order; });
     }
 
-    void carry(const Round& round) {
-        if (!round.jobs.empty()) carrier->carry(round.jobs);
-        for (Job* const left : round.seconds)
-            if (left->take()) carrier->carry({&left, 1});
+    void run_round(const Round& round) {
+        if (!round.jobs.empty()) runner->run(round.jobs);
+        for (Job* const left : round.duplicates)
+            if (left->take()) runner->run({&left, 1});
     }
 
-    /// Those who block first, so that they run while the callbacks of this batch are called. These take time: they end
-    /// one request and often begin the next. While one thread called them all, the store would wait for it.
-    /// Returns how many were woken.
+    /// Wakes blocked callers first, so that they run in parallel with the callbacks. A callback ends one request and
+    /// often begins the next, so the store would idle if one thread ran them all. Returns how many callers were woken.
     std::size_t deliver(Round& round, const std::shared_ptr<State>& self) {
-        auto& [batch, expired, blocked, sorted, jobs, seconds] = round;
+        auto& [batch, expired, blocked, sorted, jobs, duplicates] = round;
         for (const JobPtr& job : batch) {
             if (job->blocks && !Job::pass_on(job)) blocked.push_back(job);
             if (!job->blocks && !job->sink) job->finish();
@@ -299,14 +299,14 @@ struct BatchQueue::State {
             callbacks = std::make_shared<Callbacks>();
         } catch (const std::bad_alloc&) {
             const Delivering here(this);
-            std::for_each(batch.begin(), batch.end(), tell);
+            std::for_each(batch.begin(), batch.end(), notify);
             return;
         }
         callbacks->take(batch);
         const bool shared = callbacks->size() >= worth_sharing && !quick.load(std::memory_order_relaxed);
         if (shared) share(callbacks, self);
         const auto start = steady_clock::now();
-        callbacks->tell_all(this);
+        callbacks->notify_all(this);
         if (callbacks->size() >= worth_sharing)
             quick.store(steady_clock::now() - start < quick_callback * static_cast<std::int64_t>(callbacks->size()),
                         std::memory_order_relaxed);
@@ -319,7 +319,7 @@ struct BatchQueue::State {
     void help(std::unique_lock<std::mutex>& lock) {
         const auto callbacks = std::exchange(to_share, nullptr);
         lock.unlock();
-        callbacks->tell_all(this);
+        callbacks->notify_all(this);
         lock.lock();
     }
 
@@ -327,15 +327,14 @@ struct BatchQueue::State {
         const Delivering here(this);
         for (const JobPtr& job : expired)
             if (job->sink)
-                if (auto lost = job->abandon()) tell_lost(job, *std::move(lost));
-        expired.clear();  // a blocking asker sees its own deadline
+                if (auto lost = job->abandon()) notify_lost(job, *std::move(lost));
+        expired.clear();  // a blocked caller times out by itself
     }
 
-    /// What no worker came for, because there was no memory for one. A job that stays here holds its asker, who holds
-    /// us.
+    /// Drops the jobs that are left because no worker could be started. Each holds its call, which holds this queue.
     void drop_waiting() {
         for (;;) {
-            JobPtr job;  // let go without the mutex
+            JobPtr job;  // destroyed after the mutex is released
             {
                 const auto lock = base::lock_with_spin(mutex);
                 auto* const group = next_group();
@@ -345,19 +344,19 @@ struct BatchQueue::State {
                 --depth;
             }
             if (job->sink)
-                if (auto lost = job->abandon()) tell_lost(job, *std::move(lost));
+                if (auto lost = job->abandon()) notify_lost(job, *std::move(lost));
         }
     }
 
-    /// Its time is up: whoever has it may go on, its asker doesn't.
+    /// Times a job out. A worker that is running it continues.
     void give_up(const JobPtr& job) {
         auto lost = job->abandon();
         if (!lost) return;
-        if (job->lost()) carrier->overdue(job->deadline());
-        if (job->sink) job->sink->job_done(job, std::move(lost));  // it stays: whoever carries the job looks at it
+        if (job->lost()) runner->overdue(job->deadline());
+        if (job->sink) job->sink->job_done(job, std::move(lost));  // the sink stays set: the worker reads it
     }
 
-    /// False: there is nobody to look at deadlines.
+    /// Returns false if the sweep could not be scheduled.
     bool arm(Deadline when) const noexcept {
         try {
             if (options.arm) options.arm(when);
@@ -367,14 +366,14 @@ struct BatchQueue::State {
         }
     }
 
-    void watch(Deadline deadline) {
+    void check_overrun(Deadline deadline) {
         const Deadline now = steady_clock::now();
-        if (base::process_was_paused(now, deadline)) trust_again = now + distrust_for;
+        if (base::process_was_paused(now, deadline)) inline_banned_until = now + inline_ban;
     }
 };
 
-BatchQueue::BatchQueue(std::shared_ptr<BatchRunner> carrier, Options options)
-    : state_(std::make_shared<State>(std::move(carrier), std::move(options))) {}
+BatchQueue::BatchQueue(std::shared_ptr<BatchRunner> runner, Options options)
+    : state_(std::make_shared<State>(std::move(runner), std::move(options))) {}
 
 BatchQueue::~BatchQueue() { stop(); }
 
@@ -389,7 +388,7 @@ void BatchQueue::stop() {
         if (gone && thread.get_id() != std::this_thread::get_id())
             thread.join();
         else
-            thread.detach();  // stuck in a driver: it holds all it needs
+            thread.detach();  // stuck in the driver; it shares ownership of all that it uses
     }
     state_->drop_waiting();
 }
@@ -400,24 +399,25 @@ std::optional<Error> BatchQueue::run(const JobPtr& job) {
     const bool nested = delivering == &state;
     const bool idle = state.idle_for(*job);
     if (state.stopping) return state.refusal();
-    if (nested || (idle && (state.trust_again == Deadline{} || steady_clock::now() >= state.trust_again))) {
-        state.trust_again = {};
+    if (nested ||
+        (idle && (state.inline_banned_until == Deadline{} || steady_clock::now() >= state.inline_banned_until))) {
+        state.inline_banned_until = {};
         if (!nested) ++state.busy;
         lock.unlock();
         Job* const alone = job.get();
         job->take();
-        state.carrier->carry({&alone, 1});
+        state.runner->run({&alone, 1});
         job->finish();
         lock.lock();
-        state.watch(job->deadline());
+        state.check_overrun(job->deadline());
         if (!nested) --state.busy;
-        if (state.depth > 0) state.call_worker(state_);
+        if (state.depth > 0) state.wake_worker(state_);
         return std::nullopt;
     }
     if (state.full(*job)) return state.refusal();
     job->blocks = true;
     state.push(job);
-    state.call_worker(state_);
+    state.wake_worker(state_);
     lock.unlock();
     return await(*job);
 }
@@ -425,19 +425,19 @@ std::optional<Error> BatchQueue::run(const JobPtr& job) {
 bool BatchQueue::queue_after(const JobPtr& before, const JobPtr& job) {
     State& state = *state_;
     const auto lock = base::lock_with_spin(state.mutex);
-    if (job->deadline() < before->deadline()) return false;  // he would sleep beyond it
+    if (job->deadline() < before->deadline()) return false;  // the caller would sleep past it
     if (state.stopping || state.depth >= state.options.queue_max) return false;
     job->blocks = true;
     state.push(job);
-    state.call_worker(state_);
-    job->follow(before);  // last: its asker may go on now, and no worker sees it before the mutex is free
+    state.wake_worker(state_);
+    job->follow(before);  // last: the caller may continue now, and workers see the job only after the unlock
     return true;
 }
 
 std::optional<Error> BatchQueue::await(Job& job) {
     auto lost = job.wait();
     if (!lost) job.wake_next();
-    if (job.lost()) state_->carrier->overdue(job.deadline());
+    if (job.lost()) state_->runner->overdue(job.deadline());
     return lost;
 }
 
@@ -447,12 +447,12 @@ void BatchQueue::submit(JobPtr job) {
     if (state.full(*job)) {
         Error refusal = state.refusal();
         lock.unlock();
-        return tell_lost(job, std::move(refusal));
+        return notify_lost(job, std::move(refusal));
     }
     const Deadline deadline = job->deadline();
     const JobPtr first = job->sink && deadline < state.next_sweep ? job : nullptr;
     state.push(std::move(job));
-    state.call_worker(state_);
+    state.wake_worker(state_);
     if (!first) return;
     state.next_sweep = deadline;
     lock.unlock();
@@ -481,16 +481,16 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
         if (state.depth == 0 || state.busy >= state.options.slots) break;  // stopping
         ++state.busy;
         std::size_t expected = 1;
-        bool awaited = false;  // several were woken, and none has had the time to come back
+        bool awaited = false;  // several callers were woken and have not yet queued their next jobs
         steady_clock::duration took{};
         while (std::exchange(awaited, false) || state.depth > 0) {
             if (!round.prepare(state.options.batch_max)) {
                 lock.unlock();
-                std::this_thread::sleep_for(without_memory);
+                std::this_thread::sleep_for(memory_retry);
                 lock.lock();
                 continue;
             }
-            if (expected > 1 || state.depth > 1) state.let_followers_in(lock, expected, took / patience_divisor);
+            if (expected > 1 || state.depth > 1) state.wait_for_more_jobs(lock, expected, took / patience_divisor);
             state.gather(round);
             expected = round.batch.size();
             lock.unlock();
@@ -498,7 +498,7 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
             if (!round.batch.empty()) {
                 const auto start = steady_clock::now();
                 state.arrange(round);
-                state.carry(round);
+                state.run_round(round);
                 took = steady_clock::now() - start;
                 lock.lock();
                 std::erase(state.in_flight, &round.batch);
@@ -506,7 +506,8 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
                 lock.unlock();
                 const std::size_t woken = state.deliver(round, shared);
                 awaited = woken > 1;
-                // Else they and those who wait would take turns for ever, each half with a commit of its own.
+                // Otherwise the woken and the queued callers would alternate indefinitely, with one commit for each
+                // half.
                 if (awaited) expected = std::clamp(waiting + woken, expected, state.options.batch_max);
                 round.batch.clear();
             }
@@ -520,28 +521,28 @@ void BatchQueue::work(const std::shared_ptr<State>& shared) {
 
 void BatchQueue::sweep(Deadline now) {
     State& state = *state_;
-    std::array<JobPtr, 64> late;  // so many at a time, without asking for memory
+    std::array<JobPtr, 64> late;  // a fixed size, so that no allocation is needed
     for (bool again = true; again; now = steady_clock::now()) {
         Deadline next = Deadline::max();
         std::size_t found = 0;
         {
             const std::lock_guard lock(state.mutex);
-            auto look = [&](const JobPtr& job) {
+            auto check = [&](const JobPtr& job) {
                 if (!job->sink || !job->open()) return;
                 if (job->deadline() > now)
                     next = std::min(next, job->deadline());
                 else if (found < late.size())
                     late[found++] = job;
             };
-            for (const auto& group : state.waiting) std::for_each(group.begin(), group.end(), look);
-            for (const auto* batch : state.in_flight) std::for_each(batch->begin(), batch->end(), look);
+            for (const auto& group : state.waiting) std::for_each(group.begin(), group.end(), check);
+            for (const auto* batch : state.in_flight) std::for_each(batch->begin(), batch->end(), check);
             state.next_sweep = next;
         }
         const bool armed = next == Deadline::max() || state.arm(next);
         for (std::size_t i = 0; i < found; ++i) state.give_up(std::exchange(late[i], nullptr));
         again = found == late.size() || !armed;
-        // Nobody can be asked to look again, so this thread goes on looking.
-        if (!armed) std::this_thread::sleep_until(std::min(next, now + without_memory));
+        // No further sweep could be scheduled, so this thread keeps polling.
+        if (!armed) std::this_thread::sleep_until(std::min(next, now + memory_retry));
     }
 }
 

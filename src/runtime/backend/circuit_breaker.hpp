@@ -12,14 +12,14 @@
 
 namespace nebis::runtime {
 
-/// Such an error counts as a failure of the server. Any other is an answer: "not now", "you may not", "it is damaged".
+/// Whether an error counts as a failure of the server. Other errors are valid replies, such as "busy" or "denied".
 inline bool is_outage(const Error& error) noexcept {
     return error.kind() == ErrorKind::unavailable || error.kind() == ErrorKind::maybe_applied;
 }
 
-/// Keeps an outage from costing each request its time-out: after `failures` in a row it opens, and answers for the
-/// broken part at once; after `open` one request may try again (half-open); its success closes, its failure opens once
-/// more. **Threads**: safe.
+/// Keeps requests from each waiting for a time-out during an outage. After `failures` failures in a row it opens and
+/// refuses calls at once. After `open` it lets one trial call through (half-open), whose success closes it and whose
+/// failure opens it again. **Threads**: safe.
 class CircuitBreaker {
 public:
     using Clock = std::chrono::steady_clock;
@@ -27,15 +27,15 @@ public:
 
     CircuitBreaker(std::size_t failures, std::chrono::milliseconds open) : threshold_(failures), open_for_(open) {}
 
-    /// May a request go through? In half-open only one may; should that one get lost, another may after `open` again.
+    /// Whether a call may go through. If the half-open trial never reports, another is allowed after `open`.
     bool allow(Clock::time_point now) {
         if (closed_.load(std::memory_order_acquire)) return true;
         const std::lock_guard lock(mutex_);
         if (state_ == State::closed) return true;
         if (now < next_probe_) return false;
         state_ = State::half_open;
-        // Nobody has asked for that long, in a pause of this process perhaps: what was believed then keeps nobody from
-        // asking now, until the first of them has an answer.
+        // If no call has come for a whole further period, for example because the process was paused, the state is
+        // stale. All calls then go through until the first has a result.
         if (now < next_probe_ + open_for_) next_probe_ = now + open_for_;
         return true;
     }
@@ -46,14 +46,14 @@ public:
             return false;
         const std::lock_guard lock(mutex_);
         failed_in_a_row_.store(0, std::memory_order_relaxed);
-        const bool was_away = state_ != State::closed;
+        const bool was_open = state_ != State::closed;
         state_ = State::closed;
         closed_.store(true, std::memory_order_release);
-        return was_away;
+        return was_open;
     }
 
-    /// True when this failure opened it. `deadline`: by when an answer had to be there. After a pause of its own an
-    /// instance finds all its calls overdue at once; they open nothing.
+    /// True when this failure opened the breaker. `deadline` is that of the failed call. Calls that are overdue because
+    /// this process was paused are not counted.
     bool failed(Clock::time_point now, Clock::time_point deadline) {
         if (base::process_was_paused(now, deadline)) return false;
         const std::lock_guard lock(mutex_);
@@ -75,7 +75,7 @@ public:
 private:
     const std::size_t threshold_;
     const std::chrono::milliseconds open_for_;
-    std::atomic<bool> closed_{true};  // what the healthy path reads
+    std::atomic<bool> closed_{true};  // read without the mutex while the server is healthy
     std::atomic<std::size_t> failed_in_a_row_{0};
     mutable std::mutex mutex_;
     State state_ = State::closed;

@@ -14,15 +14,15 @@
 
 namespace nebis::runtime {
 
-/// How the way to a store or lock service stands at this moment: for gauges, which nobody keeps while nobody looks.
+/// The current state of a client. Computed on demand, for gauges and health checks.
 struct ClientStats {
     std::size_t waiting = 0;
-    std::size_t busy = 0;  ///< connections that carry a batch
+    std::size_t busy = 0;  ///< sessions that are running a batch
     std::size_t idle = 0;
     telemetry::BreakerState breaker = telemetry::BreakerState::closed;
 };
 
-/// The part of it that belongs to one store or lock service.
+/// Writes the metrics and log lines of one store or lock service.
 class ClientMetrics {
 public:
     ClientMetrics(std::shared_ptr<telemetry::Telemetry> telemetry, std::string name)
@@ -37,26 +37,27 @@ public:
         metrics_.ops[op][result_of(worst)].observe(duration);
         metrics_.batched[op].add(rows);
     }
-    /// A connection has come for these jobs.
-    void carries(std::span<Job* const> batch, Deadline now) noexcept {
+    /// Records how long these jobs waited for a session.
+    void record_pool_wait(std::span<Job* const> batch, Deadline now) noexcept {
         for (const Job* job : batch)
             metrics_.pool_wait.observe(job->queued == Deadline{} ? Deadline::duration{} : now - job->queued);
     }
-    /// The lock service has answered these jobs, or has not in time.
-    void locked(std::span<Job* const> batch, Deadline sent, Deadline now) noexcept {
+    /// Records how long these jobs waited for the lock service's reply or time-out.
+    void record_lock_wait(std::span<Job* const> batch, Deadline sent, Deadline now) noexcept {
         auto& waits = telemetry_->metrics.instance().lock_wait;
         for (const Job* job : batch) waits.observe(now - (job->queued == Deadline{} ? sent : job->queued));
     }
-    void away(const Error* why) noexcept {
+    void outage_began(const Error* cause) noexcept {
         telemetry::Event event{
             .level = telemetry::Level::error, .message = "store or lock service is away", .store = name_};
-        if (why) event.error_kind = to_string(why->kind()), event.detail = why->detail(), event.hint = why->hint();
+        if (cause)
+            event.error_kind = to_string(cause->kind()), event.detail = cause->detail(), event.hint = cause->hint();
         telemetry_->log->write(event);
     }
-    /// An error of work that no request waits for. `trace_id` is empty if it is not about one record.
+    /// Logs an error of background work. `trace_id` is empty unless the error concerns one record.
     void failed(std::string_view message, const Error& error, std::string_view trace_id = {}) {
         telemetry::Event event{.level = telemetry::Level::warn, .message = message, .store = name_};
-        if (!failure_lines_->admit(event)) return;
+        if (!failure_limit_->admit(event)) return;
         const std::string key_hash = trace_id.empty() ? std::string() : telemetry::key_hash(trace_id);
         const std::string detail = error.text();
         event.key_hash = key_hash;
@@ -64,7 +65,7 @@ public:
         event.detail = detail;
         telemetry_->log->write(event);
     }
-    void back() noexcept {
+    void outage_ended() noexcept {
         telemetry_->log->write(
             {.level = telemetry::Level::warn, .message = "store or lock service is back", .store = name_});
     }
@@ -80,7 +81,7 @@ private:
     std::shared_ptr<telemetry::Telemetry> telemetry_;
     std::string name_;
     telemetry::StoreMetrics& metrics_;
-    std::shared_ptr<telemetry::LogLimit> failure_lines_ = std::make_shared<telemetry::LogLimit>();
+    std::shared_ptr<telemetry::LogLimit> failure_limit_ = std::make_shared<telemetry::LogLimit>();
 };
 
 }  // namespace nebis::runtime

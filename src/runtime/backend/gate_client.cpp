@@ -9,12 +9,12 @@
 namespace nebis::runtime {
 namespace {
 
-/// By the driver. Short, because it is made for every row.
+/// The result of a row that the driver leaves unset. The text is short, because one is created for every row.
 Error unset() { return {ErrorKind::internal, "no result set"}; }
 
-/// Carries the jobs of one kind; returns how many failed for the gate's sake.
+/// Sends the jobs of one kind. Returns how many failed because of an outage.
 template <class Request, class Outcome, class Call>
-std::size_t carry_kind(std::span<Job* const> jobs, Call call) {
+std::size_t send_kind(std::span<Job* const> jobs, Call call) {
     std::vector<Request> in;
     std::vector<Result<Outcome>> out;
     in.reserve(jobs.size());
@@ -51,81 +51,21 @@ bool GateJob::leads_on() const noexcept {
     return entered && *entered && (*entered)->kind == EnterOutcome::Kind::granted;
 }
 
-class GateClient::BatchCarrier final : public BatchRunner {
-public:
-    explicit BatchCarrier(std::weak_ptr<GateClient> line) : line_(std::move(line)) {}
-    void carry(std::span<Job* const> batch) noexcept override {
-        if (const auto line = line_.lock()) return line->carry(batch);
-        for (Job* job : batch) job->fail(base::error_of(ErrorKind::unavailable, "the engine is closed"));
-    }
-    void overdue(Deadline deadline) noexcept override {
-        if (const auto line = line_.lock()) {
-            const Error why = base::error_of(ErrorKind::unavailable, "the driver keeps no deadline");
-            line->judge(false, &why, deadline);
-        }
-    }
-    void refused() noexcept override {
-        if (const auto line = line_.lock()) line->watch_.metrics().overloaded.add();
-    }
-
-private:
-    const std::weak_ptr<GateClient> line_;
-};
-
-std::shared_ptr<GateClient> GateClient::make(std::shared_ptr<Gate> gate, Options options, base::TimerQueue& timers,
-                                             ClientMetrics watch) {
-    std::shared_ptr<GateClient> line(new GateClient(std::move(gate), std::move(options), std::move(watch)));
-    if (line->direct()) return line;
-    BatchQueue::Options queue;
-    queue.what = "lock service";
-    queue.slots = static_cast<unsigned>(line->traits_.max_sessions);
-    queue.batch_max = line->traits_.batch_max;
-    queue.queue_max = line->options_.queue_max;
-    queue.arm = [&timers, weak = std::weak_ptr<GateClient>(line)](Deadline when) {
-        timers.at(when, [weak] {
-            if (const auto alive = weak.lock()) alive->queue_->sweep(Clock::now());
-        });
-    };
-    line->queue_ = std::make_unique<BatchQueue>(std::make_shared<BatchCarrier>(line), std::move(queue));
-    return line;
+std::shared_ptr<GateClient> GateClient::make(std::shared_ptr<Gate> gate, const ClientOptions& options,
+                                             base::TimerQueue& timers, ClientMetrics reporter) {
+    std::shared_ptr<GateClient> client(new GateClient(std::move(gate), options, std::move(reporter)));
+    if (!client->direct()) client->create_queue(client, {.what = "lock service"}, timers);
+    return client;
 }
 
-GateClient::GateClient(std::shared_ptr<Gate> gate, Options options, ClientMetrics watch)
-    : gate_(std::move(gate)),
-      options_(std::move(options)),
-      traits_([this] {
-          GateTraits traits = gate_->traits();
-          if (options_.max_sessions) traits.max_sessions = *options_.max_sessions;
-          traits.max_sessions = std::clamp<std::size_t>(traits.max_sessions, 1, 64);
-          traits.batch_max = std::clamp<std::size_t>(std::min(traits.batch_max, options_.batch_max), 1, 4096);
-          return traits;
-      }()),
-      watch_(std::move(watch)),
-      sessions_(gate_),
-      breaker_(options_.breaker_failures, options_.breaker_open) {}
-
-GateClient::~GateClient() { stop(); }
-
-void GateClient::stop() {
-    if (queue_) queue_->stop();
-}
-
-ClientStats GateClient::state() const {
-    ClientStats state;
-    if (queue_) state.waiting = queue_->depth(), state.busy = queue_->busy();
-    state.idle = sessions_.idle();
-    state.breaker = breaker_.state();
-    return state;
-}
-
-void GateClient::knock(Deadline deadline) {
+void GateClient::probe(Deadline deadline) {
     if (direct()) return;
-    GateJob::Other ask([](GateSession* session, const Error*, Deadline until) {
+    GateJob::Other work([](GateSession* session, const Error*, Deadline until) {
         if (!session) return false;
-        const auto gone = session->evict(HealthProbe::key, nullptr, 0, until);
-        return gone.has_value() || !is_outage(gone.error());
+        const auto evicted = session->evict(HealthProbe::key, nullptr, 0, until);
+        return evicted.has_value() || !is_outage(evicted.error());
     });
-    knock_.send(*this, std::make_shared<GateJob>(std::move(ask), deadline, nullptr));
+    probe_.send(*this, std::make_shared<GateJob>(std::move(work), deadline, nullptr));
 }
 
 std::optional<Error> GateClient::admit() {
@@ -134,12 +74,8 @@ std::optional<Error> GateClient::admit() {
                  "calls are let through again as soon as it answers (breaker.open-millis)");
 }
 
-void GateClient::judge(bool ok, const Error* why, Deadline deadline) {
-    if (!ok) {
-        if (breaker_.failed(Clock::now(), deadline)) watch_.away(why);
-    } else if (breaker_.succeeded()) {
-        watch_.back();
-    }
+void GateClient::count_failure(const Error* cause, Clock::time_point now, Deadline deadline) {
+    if (breaker_.failed(now, deadline)) reporter_.outage_began(cause);
 }
 
 template <class Outcome, class Request, class Call>
@@ -150,7 +86,7 @@ Result<Outcome> GateClient::directly(telemetry::StoreOp op, const Request& reque
     call(**session, std::span<const Request>(&request, 1), std::span<Result<Outcome>>(&out, 1), deadline);
     const bool bad = !out && is_outage(out.error());
     if (bad)
-        watch_.called(op, 1, {}, &out.error());
+        reporter_.called(op, 1, {}, &out.error());
     else
         sessions_.give_back(*std::move(session));
     return out;
@@ -172,10 +108,7 @@ Result<bool> GateClient::renew(const LockRenewRequest& request, Deadline deadlin
 std::optional<Error> GateClient::run(const std::shared_ptr<GateJob>& job) {
     if (auto refused = admit()) return refused;
     if (queue_) return queue_->run(job);
-    Job* const alone = job.get();
-    job->take();
-    carry({&alone, 1});
-    job->finish();
+    run_unqueued(job.get());
     return std::nullopt;
 }
 
@@ -185,71 +118,68 @@ void GateClient::submit(const std::shared_ptr<GateJob>& job) {
         return;
     }
     if (queue_) return queue_->submit(job);
-    Job* const alone = job.get();
-    job->take();
-    carry({&alone, 1});
-    job->finish();
+    run_unqueued(job.get());
     if (job->sink) std::exchange(job->sink, nullptr)->job_done(job, std::nullopt);
 }
 
 Result<void> GateClient::evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis,
                                Deadline deadline) {
-    struct Kept {
+    struct Shared {
         std::string trace_id;
         std::optional<Owner> owner;
         Result<void> result;
     };
-    auto kept = std::make_shared<Kept>();
-    kept->trace_id = trace_id;
-    if (take) kept->owner = *take;
+    auto shared = std::make_shared<Shared>();
+    shared->trace_id = trace_id;
+    if (take) shared->owner = *take;
     auto job = std::make_shared<GateJob>(
-        GateJob::Other([kept, lease_millis](GateSession* session, const Error* error, Deadline until) {
-            if (!session) return kept->result = *error, false;
-            kept->result = session->evict(kept->trace_id, kept->owner ? &*kept->owner : nullptr, lease_millis, until);
-            return kept->result.has_value() || !is_outage(kept->result.error());
+        GateJob::Other([shared, lease_millis](GateSession* session, const Error* error, Deadline until) {
+            if (!session) return shared->result = *error, false;
+            shared->result =
+                session->evict(shared->trace_id, shared->owner ? &*shared->owner : nullptr, lease_millis, until);
+            return shared->result.has_value() || !is_outage(shared->result.error());
         }),
-        deadline, kept);
+        deadline, shared);
     if (auto lost = run(job)) return *lost;
-    return kept->result;
+    return shared->result;
 }
 
-void GateClient::carry(std::span<Job* const> batch) noexcept {
+void GateClient::run_batch(std::span<Job* const> batch) noexcept {
     try {
-        carry_all(batch);
+        send(batch);
     } catch (const std::exception& fault) {
-        const Error why = base::resource_error(fault, ErrorKind::maybe_applied);
+        const Error cause = base::resource_error(fault, ErrorKind::maybe_applied);
         for (Job* job : batch)
-            if (static_cast<GateJob*>(job)->unanswered()) job->fail(why);
+            if (static_cast<GateJob*>(job)->unanswered()) job->fail(cause);
     }
 }
 
-void GateClient::carry_all(std::span<Job* const> batch) {
-    Deadline deadline = batch.front()->deadline();
-    for (const Job* job : batch) deadline = std::max(deadline, job->deadline());
+void GateClient::send(std::span<Job* const> batch) {
+    const Deadline deadline = latest_deadline(batch);
     auto session = sessions_.take(std::min(deadline, Clock::now() + options_.session_wait));
     if (!session) {
-        judge(false, &session.error(), deadline);
+        count_failure(&session.error(), Clock::now(), deadline);
         for (Job* job : batch) job->fail(session.error());
         return;
     }
-    // A batch holds one kind: groups are kinds here.
+    // A batch holds jobs of one kind, because each kind has its own group in the queue.
     const auto sent = Clock::now();
-    watch_.carries(batch, sent);
+    reporter_.record_pool_wait(batch, sent);
     auto op = telemetry::StoreOp::enter;
     std::size_t failed = 0;
     switch (batch.front()->kind()) {
         case GateJob::enters:
-            failed = carry_kind<EnterRequest, EnterOutcome>(
+            failed = send_kind<EnterRequest, EnterOutcome>(
                 batch, [&](auto in, auto out) { (*session)->enter(in, out, deadline); });
             break;
         case GateJob::leaves:
             op = telemetry::StoreOp::leave;
             failed =
-                carry_kind<LeaveRequest, bool>(batch, [&](auto in, auto out) { (*session)->leave(in, out, deadline); });
+                send_kind<LeaveRequest, bool>(batch, [&](auto in, auto out) { (*session)->leave(in, out, deadline); });
             break;
         case GateJob::renews:
             op = telemetry::StoreOp::renew;
-            failed = carry_kind<LockRenewRequest, bool>(
+            failed = send_kind<LockRenewRequest, bool>(
                 batch, [&](auto in, auto out) { (*session)->renew(in, out, deadline); });
             break;
         default:
@@ -263,9 +193,12 @@ void GateClient::carry_all(std::span<Job* const> batch) {
     }
     const Error failure(ErrorKind::unavailable, "the lock service failed");
     const auto received = Clock::now();
-    watch_.called(op, batch.size(), received - sent, failed == 0 ? nullptr : &failure);
-    if (op == telemetry::StoreOp::enter) watch_.locked(batch, sent, received);
-    judge(failed < batch.size(), &failure, deadline);
+    reporter_.called(op, batch.size(), received - sent, failed == 0 ? nullptr : &failure);
+    if (op == telemetry::StoreOp::enter) reporter_.record_lock_wait(batch, sent, received);
+    if (failed == batch.size())
+        count_failure(&failure, Clock::now(), deadline);
+    else if (breaker_.succeeded())
+        reporter_.outage_ended();
     if (failed == 0) sessions_.give_back(*std::move(session));
 }
 

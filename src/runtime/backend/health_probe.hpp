@@ -11,23 +11,23 @@
 
 namespace nebis::runtime {
 
-/// Asks a server for nothing in particular, so that an outage is noticed, and its end, while no requests come. One
-/// question at a time, and nobody waits for the answer. **Threads**: safe.
+/// Sends a harmless request, so that an idle instance notices when an outage begins and ends. At most one is in flight,
+/// and no thread waits for it. **Threads**: safe.
 class HealthProbe {
 public:
-    static constexpr std::string_view key = "nebis";  ///< no request has such a one
+    static constexpr std::string_view key = "nebis";  ///< cannot be the key of a request
 
-    template <class Line, class LineJob>
-    void send(Line& line, std::shared_ptr<LineJob> job) {
+    template <class Client, class ClientJob>
+    void send(Client& client, std::shared_ptr<ClientJob> job) {
         const std::lock_guard lock(mutex_);
         if (const auto last = last_.lock(); last && last->open()) return;
-        job->sink = std::make_shared<Nobody>();
+        job->sink = std::make_shared<IgnoreResult>();
         last_ = job;
-        line.submit(std::move(job));
+        client.submit(std::move(job));
     }
 
 private:
-    class Nobody final : public JobSink {
+    class IgnoreResult final : public JobSink {
         void job_done(const std::shared_ptr<Job>&, std::optional<Error>) noexcept override {}
     };
 

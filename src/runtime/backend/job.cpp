@@ -13,7 +13,7 @@ namespace nebis::runtime {
 std::optional<Error> Job::abandon() {
     if (exchange_if(State::queued, State::dropped))
         return base::error_of(ErrorKind::unavailable, "not reached within the time budget");
-    if (!exchange_if(State::carried, State::lost)) return std::nullopt;
+    if (!exchange_if(State::running, State::lost)) return std::nullopt;
     return base::error_of(changes ? ErrorKind::maybe_applied : ErrorKind::unavailable,
                           "no reply within the time budget");
 }
@@ -27,12 +27,12 @@ std::optional<Error> Job::wait() {
         else if (auto lost = abandon())
             return lost;
         else if (!exchange_if(State::relayed, State::done))
-            sched_yield();  // a relay is at work, for microseconds
+            sched_yield();  // a relay is running, which takes microseconds
     }
 }
 
 bool Job::pass_on(const std::shared_ptr<Job>& job) noexcept {
-    if (!job->relay || !job->leads_on() || !job->exchange_if(State::carried, State::relaying)) return false;
+    if (!job->relay || !job->leads_on() || !job->exchange_if(State::running, State::relaying)) return false;
     if (job->relay->pass_on(job)) return true;
     job->exchange_if(State::relaying, State::done);
     job->wake();
@@ -45,8 +45,8 @@ void Job::follow(std::shared_ptr<Job> job) noexcept {
 }
 
 void Job::wake() noexcept {
-    const bool still_there = before_ && before_->exchange_if(State::relayed, State::done);
-    base::futex_wake(still_there ? before_->state_ : state_);
+    const bool still_waiting = before_ && before_->exchange_if(State::relayed, State::done);
+    base::futex_wake(still_waiting ? before_->state_ : state_);
 }
 
 void Job::wake_next() noexcept {

@@ -15,83 +15,83 @@ namespace nebis::runtime {
 
 class Job;
 
-/// Who is told when a job that nobody blocks for has ended.
+/// Receives the result of a job that no thread blocks for.
 class JobSink {
 public:
-    /// `lost`: the job didn't end in time, its own result must not be looked at. Called once, by a worker or the timer
-    /// thread.
+    /// Called once, by a worker or the timer thread. If `lost` is set, the job did not end in time and its result must
+    /// not be read.
     virtual void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept = 0;
 
 protected:
     ~JobSink() = default;
 };
 
-/// Takes a blocking asker's next step for him when that is only to queue another job, so that he sleeps once for both.
+/// Queues the follow-up job for a blocked caller, which saves one wake-up.
 class Continuation {
 public:
-    /// By the worker who has carried `job`, while its asker can't leave. True: `BatchQueue::queue_after` has taken the
-    /// next one, and from then on the asker may be gone. False: he is woken. Never blocks.
+    /// Called by the worker that ran `job`; the caller stays blocked meanwhile. Returns true if
+    /// `BatchQueue::queue_after` accepted the next job, after which the caller may be gone. On false the caller is
+    /// woken. Never blocks.
     virtual bool pass_on(const std::shared_ptr<Job>& job) noexcept = 0;
 
 protected:
     ~Continuation() = default;
 };
 
-/// One request on its way through a BatchQueue. Shared between the one who asked and the one who carries, because a
-/// driver that is stuck may still use it long after the asker's deadline has passed; whatever its views point at is
-/// kept alive by `keeps`.
+/// One request in a BatchQueue. The caller and the worker share it, because a stuck driver may use it long after the
+/// caller's deadline. `owner` keeps the data behind its views alive.
 class Job {
 public:
-    /// queued → carried → done; the asker's deadline turns queued into dropped and carried into lost.
-    /// With a relay: carried → relaying → relayed → done.
-    enum class State : std::uint32_t { queued, carried, done, dropped, lost, relaying, relayed };
+    /// queued → running → done. At the caller's deadline, queued becomes dropped and running becomes lost.
+    /// With a relay: running → relaying → relayed → done.
+    enum class State : std::uint32_t { queued, running, done, dropped, lost, relaying, relayed };
 
-    Job(unsigned kind, std::string_view key, Deadline deadline, std::shared_ptr<const void> keeps)
-        : kind_(kind), key_(key), deadline_(deadline), keeps_(std::move(keeps)) {}
+    Job(unsigned kind, std::string_view key, Deadline deadline, std::shared_ptr<const void> owner)
+        : kind_(kind), key_(key), deadline_(deadline), owner_(std::move(owner)) {}
     virtual ~Job() = default;
     Job(const Job&) = delete;
     Job& operator=(const Job&) = delete;
 
-    /// The result is this error. Called by the carrier only.
+    /// Sets the result to this error. Called only by the thread that runs the job.
     virtual void fail(const Error& error) = 0;
 
-    /// Its result is one that a `relay` can go on from. Asked by the carrier only.
+    /// Whether `relay` can continue from the result. Called only by the thread that runs the job.
     virtual bool leads_on() const noexcept { return false; }
 
     unsigned kind() const noexcept { return kind_; }
     std::string_view key() const noexcept { return key_; }
     Deadline deadline() const noexcept { return deadline_; }
 
-    bool take() noexcept { return exchange_if(State::queued, State::carried); }
+    bool take() noexcept { return exchange_if(State::queued, State::running); }
 
-    /// The carrier is done with it. False: nobody waits any more.
-    bool finish() noexcept { return exchange_if(State::carried, State::done); }
+    /// Marks the job as done. Returns false if the caller has given up.
+    bool finish() noexcept { return exchange_if(State::running, State::done); }
 
-    /// The carrier's, before `finish`. True: its relay has had it, and there is nothing more to do for it.
+    /// Called by the worker before `finish`. Returns true if the relay handled the job, so that nothing is left to do.
     static bool pass_on(const std::shared_ptr<Job>& job) noexcept;
-    /// Its asker sleeps at `job`, which has its result.
+    /// Records that this job's caller is blocked on `job`, which already has its result.
     void follow(std::shared_ptr<Job> job) noexcept;
 
-    /// The asker gives up. Empty: too late, it is done. Else the error that tells whether it may have been applied.
+    /// Gives the job up. Returns an error whose kind says whether it may have been applied, or nothing if it is done.
     std::optional<Error> abandon();
     bool lost() const noexcept { return state_.load(std::memory_order_acquire) == std::uint32_t(State::lost); }
     /// Neither done nor given up.
-    bool open() const noexcept { return state_.load(std::memory_order_acquire) <= std::uint32_t(State::carried); }
+    bool open() const noexcept { return state_.load(std::memory_order_acquire) <= std::uint32_t(State::running); }
 
     /// Blocks until it is done or relayed, or abandons it at its deadline.
     std::optional<Error> wait();
     void wake() noexcept;
-    /// By its asker once it is done; by the carrier when nobody waits any more.
+    /// Wakes the callers in `next`. Called by this job's caller, or by the worker if the caller has given up.
     void wake_next() noexcept;
 
-    std::shared_ptr<JobSink> sink;  ///< null: somebody blocks in `wait`, or nobody waits
-    Continuation* relay = nullptr;  ///< of an asker who blocks
-    bool changes = true;            ///< a lost reply leaves open whether it was applied
-    // The queue's.
-    bool blocks = false;  ///< its asker is in `wait`
+    std::shared_ptr<JobSink> sink;  ///< null if a thread blocks in `wait` or the result is not needed
+    Continuation* relay = nullptr;  ///< only for a caller that blocks
+    bool changes = true;            ///< a write: without a reply it may have been applied
+    // Used by the queue.
+    bool blocks = false;  ///< the caller is in `wait`
     std::uint64_t order = 0;
-    Deadline queued{};                         ///< since when it waits; the epoch: it was carried at once
-    std::array<std::shared_ptr<Job>, 2> next;  ///< done before this one, and their askers still sleep
+    Deadline queued{};                         ///< when it was queued; the epoch if it ran at once
+    std::array<std::shared_ptr<Job>, 2> next;  ///< finished jobs whose callers are still to be woken
 
 private:
     bool exchange_if(State from, State to) noexcept {
@@ -102,7 +102,7 @@ private:
     const unsigned kind_;
     const std::string_view key_;
     const Deadline deadline_;
-    const std::shared_ptr<const void> keeps_;
+    const std::shared_ptr<const void> owner_;
     std::shared_ptr<Job> before_;  ///< see `follow`
     std::atomic<std::uint32_t> state_{std::uint32_t(State::queued)};
 };

@@ -8,32 +8,32 @@
 
 namespace nebis::runtime {
 
-/// Whether a lease that is over means that its owner is dead. It doesn't after this process has started, and after the
-/// store was away, for then nobody could renew: owners get one more lease. An outage shows as a call that fails, or as
-/// one that was patient enough to wait it out. **Threads**: safe.
+/// Decides whether an expired lease means that its owner is dead. After start-up and after a store outage it does not,
+/// because owners may have been unable to renew; they get one more lease. An outage shows as a failed call or as a call
+/// that stalled. **Threads**: safe.
 class RecoveryGrace {
 public:
     using Clock = std::chrono::steady_clock;
 
-    explicit RecoveryGrace(Clock::time_point start) noexcept : calm_since_(start) {}
+    explicit RecoveryGrace(Clock::time_point start) noexcept : healthy_since_(start) {}
 
     void failed() noexcept { troubled_ = true; }
-    /// A call has failed, and no write has worked since.
+    /// True if a call has failed and no write has succeeded since.
     bool troubled() const noexcept { return troubled_; }
-    /// Only a write ends the trouble: a store may answer reads while it takes no renewals.
+    /// Only a write ends an outage: a store may answer reads while it accepts no renewals.
     void wrote(Clock::time_point now) noexcept {
-        calm_since_ = now;  // first, or there were a moment without trouble and without grace
+        healthy_since_ = now;  // set first, so that `spares` is true throughout
         troubled_ = false;
     }
-    void waited(Clock::time_point asked, Clock::time_point answered) noexcept {
-        for (std::size_t size = 0; size < stall_ended_.size() && answered - asked >= stall(size); ++size)
+    void waited(Clock::time_point sent, Clock::time_point answered) noexcept {
+        for (std::size_t size = 0; size < stall_ended_.size() && answered - sent >= stall(size); ++size)
             stall_ended_[size] = answered;
     }
 
     bool spares(std::chrono::milliseconds lease, Clock::time_point now) const noexcept {
-        if (troubled_ || now < calm_since_.load() + lease) return true;
-        // Two thirds of a lease are left when its renewal is due. Stalls far below that don't count, or a store that
-        // is merely slow would keep recovery off for ever.
+        if (troubled_ || now < healthy_since_.load() + lease) return true;
+        // Two thirds of a lease remain when its renewal is due. Much shorter stalls are ignored, or a slow store would
+        // suspend recovery indefinitely.
         std::size_t size = 0;
         while (size + 1 < stall_ended_.size() && stall(size + 1) <= lease / 2) ++size;
         return now < stall_ended_[size].load() + lease;
@@ -45,8 +45,8 @@ private:
     }
 
     std::atomic<bool> troubled_{false};
-    std::atomic<Clock::time_point> calm_since_;
-    std::array<std::atomic<Clock::time_point>, 8> stall_ended_{};  ///< the last one of at least that size
+    std::atomic<Clock::time_point> healthy_since_;
+    std::array<std::atomic<Clock::time_point>, 8> stall_ended_{};  ///< for each size, when the last such stall ended
 };
 
 }  // namespace nebis::runtime

@@ -13,12 +13,12 @@
 
 namespace nebis::runtime {
 
-/// Open sessions of one store or gate, last in first out, so that the warm one is used. How many are in use at once is
-/// the queue's business. **Threads**: safe.
-template <class Part, class Session>
+/// The idle sessions of one store or gate. The most recently used is taken first. The queue limits how many are in use.
+/// **Threads**: safe.
+template <class Driver, class Session>
 class SessionPool {
 public:
-    explicit SessionPool(std::shared_ptr<Part> part) : part_(std::move(part)) {}
+    explicit SessionPool(std::shared_ptr<Driver> driver) : driver_(std::move(driver)) {}
     ~SessionPool() { delete warm_.load(std::memory_order_acquire); }
     SessionPool(const SessionPool&) = delete;
     SessionPool& operator=(const SessionPool&) = delete;
@@ -34,7 +34,7 @@ public:
                 return session;
             }
         }
-        return part_->open(deadline);
+        return driver_->open(deadline);
     }
 
     void give_back(std::unique_ptr<Session> session) {
@@ -53,8 +53,8 @@ public:
     }
 
 private:
-    const std::shared_ptr<Part> part_;
-    std::atomic<Session*> warm_{nullptr};  ///< the one used last, had without the mutex
+    const std::shared_ptr<Driver> driver_;
+    std::atomic<Session*> warm_{nullptr};  ///< the last one used; taken without the mutex
     mutable std::mutex mutex_;
     std::vector<std::unique_ptr<Session>> idle_;
 };

@@ -13,19 +13,19 @@
 namespace nebis::runtime {
 namespace {
 
-/// The server is there and says at once that it has no room: that costs nobody a time-out, and it still reads.
+/// A full server refuses writes at once and still serves reads, so it causes no time-outs.
 bool is_full(const Error& error) noexcept { return error.code().ends_with("-full"); }
 
-/// Asked now, the store could only fail, and would be blamed for it: that is how calls end that slept in a pause of
-/// this process, or were kept by another one.
+/// For a call whose deadline passed while it was queued or the process was paused. Sending it would count as a failure
+/// of the store.
 Error no_time_left() { return base::error_of(ErrorKind::overloaded, "no time is left to ask the store"); }
 
 template <class Outcome>
 Result<Outcome> unset() {
-    return Error(ErrorKind::internal, "no result set");  // by the driver; short, because it is made for every row
+    return Error(ErrorKind::internal, "no result set");  // short, because one is created for every row
 }
 
-/// The rows of one kind inside a batch, as the driver wants them, and back.
+/// Converts between the jobs of one kind and the arrays that a driver takes.
 template <class Request, class Outcome>
 struct Rows {
     std::vector<Request> in;
@@ -39,10 +39,10 @@ struct Rows {
             out.push_back(unset<Outcome>());
         }
     }
-    void spread(std::span<Job* const> jobs) {
+    void scatter(std::span<Job* const> jobs) {
         for (std::size_t i = 0; i < jobs.size(); ++i) static_cast<StoreJob*>(jobs[i])->out = std::move(out[i]);
     }
-    const Error* trouble(std::size_t& failed) const {
+    const Error* outage(std::size_t& failed) const {
         const Error* found = nullptr;
         for (const auto& one : out)
             if (!one && is_outage(one.error())) ++failed, found = &one.error();
@@ -53,7 +53,7 @@ struct Rows {
             if (!one) return &one.error();
         return nullptr;
     }
-    StoreMillis heard() const {
+    StoreMillis store_time() const {
         for (const auto& one : out)
             if (one) return one->now;
         return 0;
@@ -77,90 +77,32 @@ void StoreJob::fail(const Error& error) {
     }
 }
 
-/// The queue's workers may outlive the line when a driver is stuck, so what carries holds the line.
-class StoreClient::BatchCarrier final : public BatchRunner {
-public:
-    explicit BatchCarrier(std::weak_ptr<StoreClient> line) : line_(std::move(line)) {}
-    void carry(std::span<Job* const> batch) noexcept override {
-        if (const auto line = line_.lock()) return line->carry(batch);
-        for (Job* job : batch) job->fail(base::error_of(ErrorKind::unavailable, "the engine is closed"));
-    }
-    void overdue(Deadline deadline) noexcept override {
-        if (const auto line = line_.lock()) {
-            const Error why = base::error_of(ErrorKind::unavailable, "the driver keeps no deadline");
-            line->count_failure(&why, Clock::now(), deadline);
-        }
-    }
-    void refused() noexcept override {
-        if (const auto line = line_.lock()) line->watch_.metrics().overloaded.add();
-    }
-
-private:
-    const std::weak_ptr<StoreClient> line_;
-};
-
-std::shared_ptr<StoreClient> StoreClient::make(std::shared_ptr<Store> store, Options options, base::TimerQueue& timers,
-                                               ClientMetrics watch) {
-    std::shared_ptr<StoreClient> line(new StoreClient(std::move(store), std::move(options), std::move(watch)));
-    if (line->direct()) return line;
+std::shared_ptr<StoreClient> StoreClient::make(std::shared_ptr<Store> store, std::string data_source,
+                                               const ClientOptions& options, base::TimerQueue& timers,
+                                               ClientMetrics reporter) {
+    std::shared_ptr<StoreClient> client(
+        new StoreClient(std::move(store), std::move(data_source), options, std::move(reporter)));
+    if (client->direct()) return client;
     BatchQueue::Options queue;
-    queue.what = "store '" + line->options_.data_source + "'";
-    queue.slots = static_cast<unsigned>(line->traits_.max_sessions);
-    queue.batch_max = line->traits_.batch_max;
-    queue.queue_max = line->options_.queue_max;
-    // Begin and finish in one transaction would deadlock between two nodes where batches wait for rows; a store that
-    // has one writer, or never waits, may mix them, and saves a commit.
-    queue.group = {
-        0,
-        line->traits_.one_commit_for_begin_and_finish ? static_cast<unsigned char>(0) : static_cast<unsigned char>(2),
-        urgent_group,
-        3,
-        4,
-        5,
-        6,
-        7};
+    queue.what = "store '" + client->data_source_ + "'";
+    // If batches wait for row locks, begins and finishes in one transaction can deadlock between two instances. A store
+    // that has one writer, or never waits, may mix them and saves a commit.
+    const unsigned char finish_group = client->traits_.one_commit_for_begin_and_finish ? 0 : 2;
+    queue.group = {0, finish_group, urgent_group, 3, 4, 5, 6, 7};
     queue.urgent = urgent_group;
-    // An attempt that can't renew its lease loses it, and one that can't write down its end becomes UNKNOWN. There is
-    // one of each for an attempt, and those who would begin more are refused.
+    // An attempt that cannot renew loses its lease, and one that cannot finish becomes UNKNOWN. These jobs are bounded
+    // by the number of attempts, because a full queue refuses begins.
     queue.always_taken = 1U << StoreJob::renews | 1U << StoreJob::finishes;
-    queue.arm = [&timers, weak = std::weak_ptr<StoreClient>(line)](Deadline when) {
-        timers.at(when, [weak] {
-            if (const auto alive = weak.lock()) alive->queue_->sweep(Clock::now());
-        });
-    };
-    line->queue_ = std::make_unique<BatchQueue>(std::make_shared<BatchCarrier>(line), std::move(queue));
-    return line;
+    client->create_queue(client, std::move(queue), timers);
+    return client;
 }
 
-StoreClient::StoreClient(std::shared_ptr<Store> store, Options options, ClientMetrics watch)
-    : store_(std::move(store)),
-      options_(std::move(options)),
-      traits_([this] {
-          StoreTraits traits = store_->traits();
-          if (options_.max_sessions) traits.max_sessions = *options_.max_sessions;
-          traits.max_sessions = std::clamp<std::size_t>(traits.max_sessions, 1, 64);
-          traits.batch_max = std::clamp<std::size_t>(std::min(traits.batch_max, options_.batch_max), 1, 4096);
-          return traits;
-      }()),
+StoreClient::StoreClient(std::shared_ptr<Store> store, std::string data_source, const ClientOptions& options,
+                         ClientMetrics reporter)
+    : ClientBase(std::move(store), options, std::move(reporter)),
+      data_source_(std::move(data_source)),
       response_limit_(
-          store_->response_limit().value_or(ResponseLimit{std::numeric_limits<std::size_t>::max(), {}}).bytes),
-      watch_(std::move(watch)),
-      sessions_(store_),
-      breaker_(options_.breaker_failures, options_.breaker_open) {}
-
-StoreClient::~StoreClient() { stop(); }
-
-void StoreClient::stop() {
-    if (queue_) queue_->stop();
-}
-
-ClientStats StoreClient::state() const {
-    ClientStats state;
-    if (queue_) state.waiting = queue_->depth(), state.busy = queue_->busy();
-    state.idle = sessions_.idle();
-    state.breaker = breaker_.state();
-    return state;
-}
+          driver_->response_limit().value_or(ResponseLimit{std::numeric_limits<std::size_t>::max(), {}}).bytes) {}
 
 // ---- health
 
@@ -171,7 +113,7 @@ StoreClient::NewKeys StoreClient::new_keys() const noexcept {
 }
 
 void StoreClient::begin_failed(const Error& error) noexcept {
-    // These are about one record or one moment.
+    // These errors concern one record or are momentary.
     const ErrorKind kind = error.kind();
     if (kind == ErrorKind::corrupt || kind == ErrorKind::rejected_input || error.code() == shard_moved ||
         (kind == ErrorKind::overloaded && !is_full(error)))
@@ -201,48 +143,48 @@ bool StoreClient::try_new_key(StoreSession& session, Deadline deadline) {
     return purged || !is_outage(purged.error());
 }
 
-void StoreClient::knock(Deadline deadline) {
+void StoreClient::probe(Deadline deadline) {
     if (new_keys() != NewKeys::work) {
-        // A job gets a session only from this line's `carry`.
+        // Capturing `this` is safe: the job gets a session only from this client's `run_batch`.
         StoreJob::Other work = [this](StoreSession* session, const Error*, Deadline until) {
             return session && try_new_key(*session, until);
         };
-        return knock_.send(*this,
+        return probe_.send(*this,
                            std::make_shared<StoreJob>(telemetry::StoreOp::other, std::move(work), deadline, nullptr));
     }
-    if (!direct()) knock_.send(*this, std::make_shared<StoreJob>(FindRequest{HealthProbe::key}, deadline, nullptr));
+    if (!direct()) probe_.send(*this, std::make_shared<StoreJob>(FindRequest{HealthProbe::key}, deadline, nullptr));
 }
 
 std::optional<Error> StoreClient::admit() {
     const auto now = Clock::now();
     if (breaker_.allow(now)) return std::nullopt;
-    Error away(ErrorKind::unavailable, "store '" + options_.data_source + "' is away", {},
-               "calls are let through again as soon as it answers (breaker.open-millis)");
-    // Callers who gave up open the breaker, too. But their time may have gone by in our queue, or in a pause of this
-    // process: for their word alone nobody runs without a record.
-    const Deadline until = away_until_.load(std::memory_order_acquire);
-    if (until == Deadline{}) return away;
-    if (!base::process_was_paused(now, until)) return std::move(away).with_code(std::string(store_away));
-    // Nor for an old failure. Until he who was let through has an answer, others ask for themselves.
+    Error refusal(ErrorKind::unavailable, "store '" + data_source_ + "' is away", {},
+                  "calls are let through again as soon as it answers (breaker.open-millis)");
+    // Callers that time out also open the breaker, but their time may have passed in the queue or in a process pause.
+    // That alone must not let a request run unprotected, so the error gets no code.
+    const Deadline until = failure_recent_until_.load(std::memory_order_acquire);
+    if (until == Deadline{}) return refusal;
+    if (!base::process_was_paused(now, until)) return std::move(refusal).with_code(std::string(store_away));
+    // Neither must an old failure. Until the half-open trial has a result, other calls try the store themselves.
     if (breaker_.state() == CircuitBreaker::State::half_open) return std::nullopt;
-    return away;
+    return refusal;
 }
 
-void StoreClient::count_failure(const Error* why, Clock::time_point now, Deadline deadline) {
+void StoreClient::count_failure(const Error* cause, Clock::time_point now, Deadline deadline) {
     grace_.failed();
-    if (why && is_full(*why)) return;
-    if (breaker_.failed(now, deadline)) watch_.away(why);
+    if (cause && is_full(*cause)) return;
+    if (breaker_.failed(now, deadline)) reporter_.outage_began(cause);
 }
 
-void StoreClient::judge(bool ok, bool wrote, const Error* why, Deadline deadline) {
+void StoreClient::record_result(bool ok, bool wrote, const Error* cause, Deadline deadline) {
     if (!ok) {
         const auto now = Clock::now();
-        away_until_.store(std::min(now, deadline) + options_.breaker_open, std::memory_order_release);
-        return count_failure(why, now, deadline);
+        failure_recent_until_.store(std::min(now, deadline) + options_.breaker_open, std::memory_order_release);
+        return count_failure(cause, now, deadline);
     }
-    away_until_.store({}, std::memory_order_release);
+    failure_recent_until_.store({}, std::memory_order_release);
     if (wrote && grace_.troubled()) grace_.wrote(Clock::now());
-    if (breaker_.succeeded()) watch_.back();
+    if (breaker_.succeeded()) reporter_.outage_ended();
 }
 
 bool StoreClient::in_grace(std::chrono::milliseconds lease, Clock::time_point now) const noexcept {
@@ -260,8 +202,9 @@ Result<Outcome> StoreClient::directly(telemetry::StoreOp op, const Request& requ
     call(**session, std::span<const Request>(&request, 1), std::span<Result<Outcome>>(&out, 1), deadline);
     const bool bad = !out && is_outage(out.error());
     if (out) clock_.heard(out->now, now, now);
-    watch_.called(op, 1, {}, out ? nullptr : &out.error());
-    if (bad || grace_.troubled()) judge(!bad, op != telemetry::StoreOp::find, bad ? &out.error() : nullptr, deadline);
+    reporter_.called(op, 1, {}, out ? nullptr : &out.error());
+    if (bad || grace_.troubled())
+        record_result(!bad, op != telemetry::StoreOp::find, bad ? &out.error() : nullptr, deadline);
     if (!bad) sessions_.give_back(*std::move(session));
     return out;
 }
@@ -287,16 +230,11 @@ Result<FindOutcome> StoreClient::find(const FindRequest& request, Deadline deadl
 // ---- through the queue
 
 std::optional<Error> StoreClient::run(const std::shared_ptr<StoreJob>& job) {
-    if (job->deadline() <= Clock::now()) return no_time_left();  // before the breaker lets its one probe through
+    if (job->deadline() <= Clock::now()) return no_time_left();  // before it uses up the breaker's one trial
     if (auto refused = admit()) return refused;
-    if (!queue_) {
-        Job* const alone = job.get();
-        job->take();
-        carry({&alone, 1});
-        job->finish();
-        return std::nullopt;
-    }
-    return queue_->run(job);
+    if (queue_) return queue_->run(job);
+    run_unqueued(job.get());
+    return std::nullopt;
 }
 
 bool StoreClient::queue_after(const std::shared_ptr<Job>& before, const std::shared_ptr<StoreJob>& job) {
@@ -304,50 +242,45 @@ bool StoreClient::queue_after(const std::shared_ptr<Job>& before, const std::sha
 }
 
 void StoreClient::submit(const std::shared_ptr<StoreJob>& job) {
-    // Renewals come at their own slow pace and are the first that must get through: they pass an open breaker, and
-    // close it.
+    // Renewals are infrequent and urgent, so they bypass an open breaker. A successful one closes it.
     if (auto refused = job->kind() == StoreJob::renews ? std::nullopt : admit()) {
         std::exchange(job->sink, nullptr)->job_done(job, std::move(refused));
         return;
     }
     if (queue_) return queue_->submit(job);
-    Job* const alone = job.get();
-    job->take();
-    carry({&alone, 1});
-    job->finish();
+    run_unqueued(job.get());
     std::exchange(job->sink, nullptr)->job_done(job, std::nullopt);
 }
 
 std::optional<Error> StoreClient::with_session(Deadline deadline, std::function<bool(StoreSession&, Deadline)> work,
                                                telemetry::StoreOp op) {
-    auto trouble = std::make_shared<std::optional<Error>>();
+    auto failure = std::make_shared<std::optional<Error>>();
     auto job = std::make_shared<StoreJob>(
         op,
-        StoreJob::Other([trouble, work = std::move(work)](StoreSession* session, const Error* error, Deadline until) {
+        StoreJob::Other([failure, work = std::move(work)](StoreSession* session, const Error* error, Deadline until) {
             if (session) return work(*session, until);
-            *trouble = *error;
+            *failure = *error;
             return false;
         }),
         deadline, nullptr);
     if (auto lost = run(job)) return lost;
-    return *trouble;
+    return *failure;
 }
 
-void StoreClient::carry(std::span<Job* const> batch) noexcept {
+void StoreClient::run_batch(std::span<Job* const> batch) noexcept {
     bool sent = false;
     try {
-        carry(batch, sent);
+        send(batch, sent);
     } catch (const std::exception& fault) {
-        const Error why = base::resource_error(fault, sent ? ErrorKind::maybe_applied : ErrorKind::overloaded);
+        const Error cause = base::resource_error(fault, sent ? ErrorKind::maybe_applied : ErrorKind::overloaded);
         for (Job* job : batch)
-            if (static_cast<StoreJob*>(job)->unanswered()) job->fail(why);
+            if (static_cast<StoreJob*>(job)->unanswered()) job->fail(cause);
     }
 }
 
-/// `sent`: the driver has been asked for something.
-void StoreClient::carry(std::span<Job* const> batch, bool& sent) {
-    Deadline deadline = batch.front()->deadline();
-    for (const Job* job : batch) deadline = std::max(deadline, job->deadline());
+/// Sets `sent` just before the requests go to the driver.
+void StoreClient::send(std::span<Job* const> batch, bool& sent) {
+    const Deadline deadline = latest_deadline(batch);
 
     const auto in_time = [&](Clock::time_point now) {
         if (now < deadline) return true;
@@ -356,26 +289,26 @@ void StoreClient::carry(std::span<Job* const> batch, bool& sent) {
     };
     const auto taken = Clock::now();
     if (!in_time(taken)) return;
-    // A failure that is still news stays so while its answer is awaited; an old one doesn't become news again.
-    Deadline until = away_until_.load(std::memory_order_acquire);
+    // A recent failure stays recent until this batch has a result. An old one does not become recent again.
+    Deadline until = failure_recent_until_.load(std::memory_order_acquire);
     if (until != Deadline{} && until < deadline && !base::process_was_paused(taken, until))
-        away_until_.compare_exchange_strong(until, deadline);
+        failure_recent_until_.compare_exchange_strong(until, deadline);
     auto session = sessions_.take(std::min(deadline, taken + options_.session_wait));
     if (!session) {
-        judge(false, false, &session.error(), deadline);
+        record_result(false, false, &session.error(), deadline);
         for (Job* job : batch) job->fail(session.error());
         return;
     }
-    StoreSession& with = **session;
+    StoreSession& store = **session;
     if (!clock_.known()) {
-        const auto asked = Clock::now();
-        if (!in_time(asked)) return sessions_.give_back(*std::move(session));
-        const auto now = with.now(deadline);
-        const auto heard = Clock::now();
+        const auto requested = Clock::now();
+        if (!in_time(requested)) return sessions_.give_back(*std::move(session));
+        const auto now = store.now(deadline);
+        const auto received = Clock::now();
         if (now) {
-            clock_.heard(*now, asked, heard);
-        } else if (heard >= deadline) {  // a begin without a not-after would claim its key though nobody waits for it
-            judge(!is_outage(now.error()), false, &now.error(), deadline);
+            clock_.heard(*now, requested, received);
+        } else if (received >= deadline) {  // without a not-after, a late begin could claim its key
+            record_result(!is_outage(now.error()), false, &now.error(), deadline);
             for (Job* job : batch) job->fail(now.error());
             return;
         }
@@ -389,21 +322,21 @@ void StoreClient::carry(std::span<Job* const> batch, bool& sent) {
     };
     std::size_t failed = 0;
     std::size_t rows = 0;
-    std::optional<Error> why;
+    std::optional<Error> cause;
     const auto started = Clock::now();
     grace_.waited(taken, started);
     if (!in_time(started)) return sessions_.give_back(*std::move(session));
-    watch_.carries(batch, started);
+    reporter_.record_pool_wait(batch, started);
     auto called = [&](telemetry::StoreOp op, const auto& part) {
         const auto received = Clock::now();
         grace_.waited(taken, received);
         rows += part.in.size();
         std::size_t bad = 0;
-        const Error* const error = part.trouble(bad);
-        if (error) why = *error;
+        const Error* const error = part.outage(bad);
+        if (error) cause = *error;
         failed += bad;
-        if (const StoreMillis told = part.heard()) clock_.heard(told, started, received);
-        watch_.called(op, part.in.size(), received - started, error ? error : part.any_error());
+        if (const StoreMillis store_now = part.store_time()) clock_.heard(store_now, started, received);
+        reporter_.called(op, part.in.size(), received - started, error ? error : part.any_error());
     };
 
     Rows<BeginRequest, BeginOutcome> begins;
@@ -418,7 +351,7 @@ void StoreClient::carry(std::span<Job* const> batch, bool& sent) {
     for (std::size_t i = 0; i < begin_jobs.size(); ++i) {
         BeginRequest& begin = begins.in[i];
         begin.not_after = clock_.at(begin_jobs[i]->deadline());
-        // It may have waited out an outage in the queue.
+        // The job may have been queued throughout an outage.
         if (in_grace(std::chrono::milliseconds(begin.lease_millis), started))
             begin.take_over_lease = begin.lapse = false;
     }
@@ -427,48 +360,48 @@ void StoreClient::carry(std::span<Job* const> batch, bool& sent) {
     finds.gather(find_jobs);
     sent = true;
     if (!begins.in.empty() && !finishes.in.empty()) {
-        with.write(finishes.in, finishes.out, begins.in, begins.out, deadline);
+        store.write(finishes.in, finishes.out, begins.in, begins.out, deadline);
     } else if (!begins.in.empty()) {
-        with.begin(begins.in, begins.out, deadline);
+        store.begin(begins.in, begins.out, deadline);
     } else if (!finishes.in.empty()) {
-        with.finish(finishes.in, finishes.out, deadline);
+        store.finish(finishes.in, finishes.out, deadline);
     }
     if (!finishes.in.empty()) {
         base::failpoint("finish-sent");
         called(telemetry::StoreOp::finish, finishes);
-        finishes.spread(finish_jobs);
+        finishes.scatter(finish_jobs);
     }
     if (!begins.in.empty()) {
         called(telemetry::StoreOp::begin, begins);
-        begins.spread(begin_jobs);
+        begins.scatter(begin_jobs);
     }
     if (!renew_jobs.empty()) {
-        with.renew(renews.in, renews.out, deadline);
+        store.renew(renews.in, renews.out, deadline);
         called(telemetry::StoreOp::renew, renews);
         for (std::size_t i = 0; i < renews.out.size(); ++i)
             if (!renews.out[i])
-                watch_.failed("a store failed to renew a lease", renews.out[i].error(), renews.in[i].trace_id);
-        renews.spread(renew_jobs);
+                reporter_.failed("a store failed to renew a lease", renews.out[i].error(), renews.in[i].trace_id);
+        renews.scatter(renew_jobs);
     }
     if (!find_jobs.empty()) {
-        with.find(finds.in, finds.out, deadline);
+        store.find(finds.in, finds.out, deadline);
         called(telemetry::StoreOp::find, finds);
-        finds.spread(find_jobs);
+        finds.scatter(find_jobs);
     }
-    bool well = true;
+    bool healthy = true;
     for (Job* job : of_kind(StoreJob::others)) {
         auto& other = static_cast<StoreJob&>(*job);
-        const auto asked = Clock::now();
-        const bool done = std::get<StoreJob::Other>(other.in)(&with, nullptr, job->deadline());
+        const auto requested = Clock::now();
+        const bool done = std::get<StoreJob::Other>(other.in)(&store, nullptr, job->deadline());
         const auto received = Clock::now();
         grace_.waited(taken, received);
         other.answered = true;
-        if (!done && !why) why = Error(ErrorKind::unavailable, "store '" + options_.data_source + "' failed");
-        watch_.called(other.op, 1, received - asked, done ? nullptr : &*why);
-        well = done && well;
+        if (!done && !cause) cause = Error(ErrorKind::unavailable, "store '" + data_source_ + "' failed");
+        reporter_.called(other.op, 1, received - requested, done ? nullptr : &*cause);
+        healthy = done && healthy;
     }
-    judge(well && (failed == 0 || failed < rows), find_jobs.empty(), why ? &*why : nullptr, deadline);
-    if (failed == 0 && well) sessions_.give_back(*std::move(session));
+    record_result(healthy && (failed == 0 || failed < rows), find_jobs.empty(), cause ? &*cause : nullptr, deadline);
+    if (failed == 0 && healthy) sessions_.give_back(*std::move(session));
 }
 
 }  // namespace nebis::runtime

@@ -14,23 +14,23 @@ inline std::int64_t millis_of(std::chrono::steady_clock::time_point time) noexce
     return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
 }
 
-/// How far the store's clock is ahead of our monotonic one. A reply that says n, asked for at s and received at r,
-/// proves that it is ahead by n − r at least and by n − s at most. We keep the greatest "at least", which the quickest
-/// replies give, until an "at most" contradicts it: then that clock was set, or it is another server's. So what we
-/// compute isn't later than the truth, and a begin's not-after errs on the safe side; yet one slow reply doesn't make
-/// the begins after it come "late". **Threads**: safe.
+/// Estimates the offset of the store's clock from the local monotonic clock. A reply with store time n, sent at s and
+/// received at r, bounds the offset between n − r and n − s. The greatest lower bound is kept until an upper bound
+/// contradicts it, which means that the clock was set or the server changed. The estimate is therefore never ahead of
+/// the store, so a begin's not-after errs on the safe side, and one slow reply does not make later begins "late".
+/// **Threads**: safe.
 class StoreClock {
 public:
-    void heard(StoreMillis store_now, std::chrono::steady_clock::time_point asked,
+    void heard(StoreMillis store_now, std::chrono::steady_clock::time_point sent,
                std::chrono::steady_clock::time_point received) noexcept {
         if (store_now <= 0) return;
         const std::int64_t least = store_now - millis_of(received);
-        const std::int64_t most = store_now - millis_of(asked) + 1;  // whole milliseconds, both cut off
+        const std::int64_t most = store_now - millis_of(sent) + 1;  // both times are truncated to milliseconds
         const std::int64_t before = ahead_.load(std::memory_order_relaxed);
         if (before == unknown || before < least || before > most) ahead_.store(least, std::memory_order_relaxed);
     }
     bool known() const noexcept { return ahead_.load(std::memory_order_relaxed) != unknown; }
-    /// 0 while nothing was heard yet.
+    /// The store's time at `when`; 0 before the first reply.
     StoreMillis at(std::chrono::steady_clock::time_point when) const noexcept {
         const std::int64_t ahead = ahead_.load(std::memory_order_relaxed);
         return ahead == unknown ? 0 : millis_of(when) + ahead;

@@ -5,6 +5,7 @@
 #include "base/timer_queue.hpp"
 #include "config/settings.hpp"
 #include "nebis/engine.hpp"
+#include "nebis/token.hpp"
 #include "payload/sealer.hpp"
 #include "payload/spill_files.hpp"
 #include "runtime/admission/caller_quota.hpp"
@@ -94,6 +95,7 @@ struct EngineContext {
     const std::shared_ptr<telemetry::Telemetry> telemetry;
     const std::string instance;
     const std::shared_ptr<const payload::Sealer> sealing;
+    std::shared_ptr<const TokenService> tokens;  ///< set at start-up; null without token keys
     payload::SpillFiles answer_files;
     base::TimerQueue timers;
     LocalCache cache;

@@ -13,14 +13,14 @@
 namespace nebis::runtime {
 namespace {
 
-/// What an operation's own section says stands above code, and code above what is written for all operations.
-config::Location place_of(const config::Settings& all, const std::string& operation, std::string_view key,
-                          bool in_code) {
+/// Where the effective value was set. The operation's own section overrides code, and code overrides the defaults.
+config::Location location_of(const config::Settings& all, const std::string& operation, std::string_view key,
+                             bool in_code) {
     const bool own = all.where.contains("operations." + operation + "." + std::string(key));
     return config::place_of(all, operation, own || !in_code ? key : std::string_view());
 }
 
-Error fault(config::Location at, std::string what, std::string hint) {
+Error config_error(config::Location at, std::string what, std::string hint) {
     const config::Diagnostic one{std::move(at), std::move(what), std::move(hint)};
     return config::to_error({&one, 1});
 }
@@ -28,22 +28,22 @@ Error fault(config::Location at, std::string what, std::string hint) {
 }  // namespace
 
 std::optional<Error> check_runner(const config::Settings& all, const config::OperationSettings& operation,
-                                  const std::vector<Shard>& places, const TransactionRunner* runner) {
+                                  const std::vector<Shard>& shards, const TransactionRunner* runner) {
     const bool atomic = operation.mode == Mode::atomic;
     if (atomic != (runner != nullptr)) {
-        return fault(
-            place_of(all, operation.operation, "mode", runner != nullptr),
+        return config_error(
+            location_of(all, operation.operation, "mode", runner != nullptr),
             atomic ? "operation '" + operation.operation + "' is atomic, but its handler isn't bound to a database"
                    : "the handler of operation '" + operation.operation +
                          "' is bound to a database, but the operation isn't atomic",
             atomic ? "wrap it with nebis::sqlite::atomic(db, body)" : "set mode: atomic, or name no mode");
     }
-    const auto elsewhere = [&](const Shard& place) {
-        return !runner->serves(payload::without_seals(*place.store->store()));
+    const auto in_other_database = [&](const Shard& shard) {
+        return !runner->serves(payload::without_seals(*shard.store->store()));
     };
-    if (atomic && std::ranges::any_of(places, elsewhere))
-        return fault(
-            place_of(all, operation.operation, "datasource-name", false),
+    if (atomic && std::ranges::any_of(shards, in_other_database))
+        return config_error(
+            location_of(all, operation.operation, "datasource-name", false),
             "operation '" + operation.operation + "' keeps its records in another database than its handler works in",
             "set datasource-name to the handler's database");
     return std::nullopt;
@@ -51,16 +51,16 @@ std::optional<Error> check_runner(const config::Settings& all, const config::Ope
 
 std::optional<Error> check_key_names(const config::Settings& all, const Policy& policy,
                                      const identify::Identifier& identifier, const ArgNames* arguments) {
-    const auto stranger = identify::check_roots(identifier, arguments ? &arguments->names : nullptr);
-    if (!stranger) return std::nullopt;
+    const auto unknown = identify::check_roots(identifier, arguments ? &arguments->names : nullptr);
+    if (!unknown) return std::nullopt;
     std::string list;
-    for (const std::string_view known : stranger->known) list.append(list.empty() ? "#" : ", #").append(known);
-    const auto near = config::nearest(stranger->name, stranger->known);
+    for (const std::string_view known : unknown->known) list.append(list.empty() ? "#" : ", #").append(known);
+    const auto near = config::nearest(unknown->name, unknown->known);
     const std::string& operation = identifier.rules().operation;
-    return fault(place_of(all, operation, "key-expression", policy.key != KeyRule()),
-                 "the key expression of operation '" + operation + "' names #" + stranger->name +
-                     (arguments ? ", but the wrapped function has no such argument" : ", which no request has"),
-                 (near ? "did you mean #" + std::string(*near) + "? " : std::string()) + "there are " + list);
+    return config_error(location_of(all, operation, "key-expression", policy.key != KeyRule()),
+                        "the key expression of operation '" + operation + "' names #" + unknown->name +
+                            (arguments ? ", but the wrapped function has no such argument" : ", which no request has"),
+                        (near ? "did you mean #" + std::string(*near) + "? " : std::string()) + "there are " + list);
 }
 
 }  // namespace nebis::runtime

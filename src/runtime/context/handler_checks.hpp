@@ -9,20 +9,21 @@
 #include <optional>
 #include <vector>
 
-/// Whether an operation and what it runs fit together.
+/// Checks that an operation and its handler match.
 namespace nebis::runtime {
 
 /// What is known of an operation's handler when the operation is registered.
 struct HandlerInfo {
-    const TransactionRunner* runner = nullptr;  ///< of a handler that is bound to a database
-    const ArgNames* arguments = nullptr;        ///< of a wrapped callable; null: the handler takes the request
+    const TransactionRunner* runner = nullptr;  ///< set if the handler is bound to a database
+    const ArgNames* arguments = nullptr;        ///< of a wrapped function; null if the handler takes a Request
 };
 
-/// An atomic operation needs a handler bound to the database of its records, every other one a handler that isn't.
+/// An atomic operation needs a handler that is bound to the database of its records. Other operations need an unbound
+/// one.
 std::optional<Error> check_runner(const config::Settings& all, const config::OperationSettings& operation,
-                                  const std::vector<Shard>& places, const TransactionRunner* runner);
+                                  const std::vector<Shard>& shards, const TransactionRunner* runner);
 
-/// S3: a name after '#' in the key expression that no request has, told with the place where the expression stands.
+/// Reports an unknown `#name` in the key expression, with the expression's source location.
 std::optional<Error> check_key_names(const config::Settings& all, const Policy& policy,
                                      const identify::Identifier& identifier, const ArgNames* arguments);
 

@@ -9,7 +9,7 @@ namespace {
 
 constexpr protocol::Millis longest_margin = 500;
 
-/// The process counts a lease as over this much before the store does: a tenth of it, half a second at most.
+/// The process treats a lease as expired this much earlier than the store: a tenth of it, at most half a second.
 protocol::Millis margin_of(protocol::Millis lease) {
     return std::max<protocol::Millis>(1, std::min(longest_margin, lease / 10));
 }
@@ -23,7 +23,7 @@ protocol::Rules rules_of(const config::OperationSettings& settings, bool gate) {
     rules.allow_unprotected = settings.on_store_failure == OnStoreFailure::allow;
     rules.wait_for_answer = settings.on_duplicate == OnDuplicate::wait;
     rules.refuse_finished = settings.on_finished == OnFinished::refuse;
-    // `hooked`: the coordinator is who knows, so it is asked.
+    // In `hooked` mode the coordinator resolves an unknown outcome.
     const bool coordinated = settings.mode == Mode::hooked;
     rules.on_unknown = coordinated ? OnUnknown::ask : settings.on_unknown;
     rules.resolver = coordinated || settings.outcome_resolver.object != nullptr;
@@ -58,20 +58,21 @@ std::string header_of(const KeyRule& key) {
 
 }  // namespace
 
-OperationState::OperationState(config::OperationSettings with, identify::Identifier who, identify::NoiseFilter hides,
-                               std::vector<Shard> places, const std::vector<bool>& split,
-                               std::shared_ptr<GateClient> through, telemetry::OperationMetrics& counted)
-    : settings(std::move(with)),
+OperationState::OperationState(config::OperationSettings resolved, identify::Identifier key_identifier,
+                               identify::NoiseFilter redaction, std::vector<Shard> tables,
+                               const std::vector<bool>& split, std::shared_ptr<GateClient> gate_client,
+                               telemetry::OperationMetrics& counters)
+    : settings(std::move(resolved)),
       name(std::make_shared<const std::string>(settings.operation)),
-      identifier(std::move(who)),
-      redact(std::move(hides)),
-      shards(std::move(places), split),
-      gate(std::move(through)),
+      identifier(std::move(key_identifier)),
+      redact(std::move(redaction)),
+      shards(std::move(tables), split),
+      gate(std::move(gate_client)),
       rules(rules_of(settings, gate != nullptr)),
       terms(terms_of(settings)),
       key_header(settings.key_generator ? std::string() : header_of(settings.key)),
       warnings(identifier.warnings()),
-      metrics(counted),
+      metrics(counters),
       watches_credentials(settings.scope == Scope::caller && settings.scope_header.empty() &&
                           !settings.caller_required) {
     metrics.lease_millis.set(terms.lease);

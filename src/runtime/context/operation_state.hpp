@@ -20,26 +20,26 @@
 
 namespace nebis::runtime {
 
-/// A registered operation: its settings resolved, its extension points found, its store and gate chosen. Nothing of it
-/// changes but what is learnt about a split.
+/// A registered operation with its resolved settings, extensions, store and gate. These are constant, except that
+/// `shards` follows a split.
 class OperationState {
 public:
-    OperationState(config::OperationSettings with, identify::Identifier who, identify::NoiseFilter hides,
-                   std::vector<Shard> places, const std::vector<bool>& split, std::shared_ptr<GateClient> through,
-                   telemetry::OperationMetrics& counted);
+    OperationState(config::OperationSettings resolved, identify::Identifier key_identifier,
+                   identify::NoiseFilter redaction, std::vector<Shard> tables, const std::vector<bool>& split,
+                   std::shared_ptr<GateClient> gate_client, telemetry::OperationMetrics& counters);
 
     const config::OperationSettings settings;
     const std::shared_ptr<const std::string> name;
     const identify::Identifier identifier;
     const identify::NoiseFilter redact;
     ShardMap shards;
-    const std::shared_ptr<GateClient> gate;  ///< null: none
+    const std::shared_ptr<GateClient> gate;  ///< null without a lock service
     const protocol::Rules rules;
     const protocol::LeaseSchedule::Terms terms;
     const std::string key_header;
     std::vector<std::string> warnings;  ///< complete once the operation is registered
     telemetry::OperationMetrics& metrics;
-    DryRunTable observed;  ///< S50
+    DryRunTable observed;  ///< the keys seen with `enforcement: observe`
     Policy policy;         ///< as it was first registered
 
     identify::NoiseWatch noise_watch;

@@ -19,37 +19,37 @@ namespace runtime {
 
 std::string shard_note(const std::vector<config::TableName>& tables, std::size_t number, std::size_t of) {
     std::string note = to_string(Share{static_cast<std::uint32_t>(number), static_cast<std::uint32_t>(of)});
-    if (of == 1) return note;  // whatever it is called
-    constexpr std::size_t telling = 8;
+    if (of == 1) return note;  // a single table may be renamed
+    constexpr std::size_t digest_length = 8;
     std::string list;
     for (std::size_t i = 0; i < of; ++i) {
         base::append_framed(list, tables[i].data_source);
         base::append_framed(list, tables[i].table);
     }
-    return note + " in " + base::to_hex(base::sha256(list)).substr(0, telling);
+    return note + " in " + base::to_hex(base::sha256(list)).substr(0, digest_length);
 }
 
-ShardMap::ShardMap(std::vector<Shard> places, const std::vector<bool>& split) : places_(std::move(places)) {
+ShardMap::ShardMap(std::vector<Shard> shards, const std::vector<bool>& split) : shards_(std::move(shards)) {
     if (split.empty()) return;
     split_ = std::make_unique<std::atomic<bool>[]>(split.size());
     for (std::size_t i = 0; i < split.size(); ++i) split_[i] = split[i];
 }
 
 const Shard& ShardMap::of(std::string_view trace_id) const {
-    if (places_.size() == 1) return places_.front();
-    const std::size_t number = shard_hash(trace_id) % places_.size();
-    const std::size_t half = places_.size() / 2;
-    if (!split_ || number < half || split_[number - half].load(std::memory_order_acquire)) return places_[number];
-    return places_[number - half];
+    if (shards_.size() == 1) return shards_.front();
+    const std::size_t number = shard_hash(trace_id) % shards_.size();
+    const std::size_t half = shards_.size() / 2;
+    if (!split_ || number < half || split_[number - half].load(std::memory_order_acquire)) return shards_[number];
+    return shards_[number - half];
 }
 
 const Shard* ShardMap::moved(std::string_view trace_id, const Shard& from) {
     if (!split_) return nullptr;
-    const std::size_t number = shard_hash(trace_id) % places_.size();
-    const std::size_t half = places_.size() / 2;
-    if (number < half || &from != &places_[number - half]) return nullptr;
+    const std::size_t number = shard_hash(trace_id) % shards_.size();
+    const std::size_t half = shards_.size() / 2;
+    if (number < half || &from != &shards_[number - half]) return nullptr;
     split_[number - half].store(true, std::memory_order_release);
-    return &places_[number];
+    return &shards_[number];
 }
 
 }  // namespace runtime

@@ -13,10 +13,10 @@
 
 namespace nebis::runtime {
 
-/// Under which name a store remembers which share of the keys a table holds. No operation can be called so.
+/// The name under which a store records a table's share of the keys. It is not a valid operation name.
 inline std::string shard_name(const std::string& table) { return "#shard " + table; }
 
-/// What it remembers: "1 of 4", and a digest of the tables that hold the shares. `of`: how many of the list count.
+/// The recorded value: "1 of 4" and a digest of the first `of` entries of `tables`.
 std::string shard_note(const std::vector<config::TableName>& tables, std::size_t number, std::size_t of);
 
 /// A record table in use.
@@ -26,24 +26,23 @@ struct Shard {
     std::vector<std::string> cautions{};
 };
 
-/// Where the records of an operation live: one table, or several by a hash of the key (S42). While a split goes on, the
-/// second half of the tables is only about to be used: a key is looked for in the first half until the store says that
-/// it has moved. **Threads**: safe.
+/// Maps a key to its record table by hash. During a split, a key of the second half of the tables is looked up in the
+/// first half until the store reports that it has moved. **Threads**: safe.
 class ShardMap {
 public:
-    /// `split[i]`: table i of the first half has already given its keys to its twin in the second.
-    ShardMap(std::vector<Shard> places, const std::vector<bool>& split);
+    /// `split[i]` is true if table i of the first half has already moved keys to its partner in the second half.
+    ShardMap(std::vector<Shard> shards, const std::vector<bool>& split);
 
     const Shard& of(std::string_view trace_id) const;
-    /// The store says that a key has left `from`. Where it is now; null: nowhere that this instance knows of.
+    /// Records that the key has moved out of `from`. Returns its new table, or null if this instance knows of none.
     const Shard* moved(std::string_view trace_id, const Shard& from);
 
-    const Shard& first() const noexcept { return places_.front(); }
-    const std::vector<Shard>& all() const noexcept { return places_; }
+    const Shard& first() const noexcept { return shards_.front(); }
+    const std::vector<Shard>& all() const noexcept { return shards_; }
 
 private:
-    const std::vector<Shard> places_;
-    std::unique_ptr<std::atomic<bool>[]> split_;  ///< of each pair; empty when there is one place, or an odd number
+    const std::vector<Shard> shards_;
+    std::unique_ptr<std::atomic<bool>[]> split_;  ///< one for each pair; null if the number of tables is odd
 };
 
 }  // namespace nebis::runtime

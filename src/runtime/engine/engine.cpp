@@ -55,16 +55,16 @@ Result<Operation> Engine::operation(const Policy& policy) const {
 }
 
 Result<Operation> Engine::operation(const Policy& policy, const Handler& handler) const {
-    const runtime::HandlerInfo callee{.runner = handler.runner().get()};
-    auto state = core_->operation(policy, &callee);
+    const runtime::HandlerInfo info{.runner = handler.runner().get()};
+    auto state = core_->operation(policy, &info);
     if (!state) return std::move(state).error();
     return Operation(*std::move(state));
 }
 
 Result<Operation> Engine::operation(const Policy& policy, const TransactionRunner* runner,
                                     const ArgNames& arguments) const {
-    const runtime::HandlerInfo callee{.runner = runner, .arguments = &arguments};
-    auto state = core_->operation(policy, &callee);
+    const runtime::HandlerInfo info{.runner = runner, .arguments = &arguments};
+    auto state = core_->operation(policy, &info);
     if (!state) return std::move(state).error();
     return Operation(*std::move(state));
 }
@@ -72,7 +72,7 @@ Result<Operation> Engine::operation(const Policy& policy, const TransactionRunne
 // ---- calls
 
 Answer Engine::run(const Operation& operation, const Request& request, const Handler& handler) const {
-    return Call::run(core_->services(), operation.state(), request, handler);
+    return Call::run(core_->context(), operation.state(), request, handler);
 }
 
 void Engine::run_async(const Operation& operation, Request request, Handler handler, Executor& executor,
@@ -87,37 +87,37 @@ void Engine::run_async(const Operation& operation, Request request, Handler hand
     call.answers = options.answers;
     call.done = std::move(done);
     call.caller_gone = std::move(options.caller_gone);
-    Call::start(core_->services(), operation.state(), std::move(request), std::move(handler), std::move(call));
+    Call::start(core_->context(), operation.state(), std::move(request), std::move(handler), std::move(call));
 }
 
 Result<std::string> Engine::create_token(const Operation& operation, std::string_view principal,
                                          std::string_view tenant) const {
     if (core_->inherited()) return base::forked_error();
-    if (!core_->tokens())
+    if (!core_->context()->tokens)
         return Error(ErrorKind::misconfigured, "no token keys are set", {}, "token.keys.<id>.secret or secret-file");
-    return core_->tokens()->create(operation.name(), principal, tenant);
+    return core_->context()->tokens->create(operation.name(), principal, tenant);
 }
 
-// ---- upkeep and life
+// ---- maintenance and shutdown
 
 std::chrono::milliseconds Engine::tick() const {
     using std::chrono::milliseconds;
     constexpr auto longest = milliseconds(60'000);
     if (core_->inherited()) return longest;
-    const auto renewals = core_->services()->renewer.tick();
-    const auto upkeep = core_->caretaker().tick();
+    const auto renewals = core_->context()->renewer.tick();
+    const auto maintenance = core_->scheduler().tick();
     const auto now = std::chrono::steady_clock::now();
-    const auto next = std::min({renewals, upkeep, now + longest});
+    const auto next = std::min({renewals, maintenance, now + longest});
     return std::max(milliseconds(0), std::chrono::duration_cast<milliseconds>(next - now));
 }
 
 Result<std::size_t> Engine::recover_now() const {
     if (core_->inherited()) return base::forked_error();
-    return core_->caretaker().recover_now();
+    return core_->scheduler().recover_now();
 }
 Result<std::size_t> Engine::clean_now() const {
     if (core_->inherited()) return base::forked_error();
-    return core_->caretaker().clean_now();
+    return core_->scheduler().clean_now();
 }
 bool Engine::drain(std::chrono::milliseconds timeout) const { return core_->drain(timeout); }
 std::string Engine::metrics() const {
@@ -125,11 +125,11 @@ std::string Engine::metrics() const {
 }
 std::vector<std::string> Engine::warnings() const { return core_->warnings(); }
 std::string Engine::setting(std::string_view path) const {
-    return config::setting_text(core_->services()->settings, path);
+    return config::setting_text(core_->context()->settings, path);
 }
 
 Result<DriverSettings> Engine::data_source(std::string_view driver, std::string_view name) const {
-    const config::Settings& settings = core_->services()->settings;
+    const config::Settings& settings = core_->context()->settings;
     const std::string wanted = name.empty() ? settings.defaults.data_source : std::string(name);
     const auto found = settings.data_sources.find(wanted);
     if (found == settings.data_sources.end())
@@ -144,7 +144,7 @@ Result<DriverSettings> Engine::data_source(std::string_view driver, std::string_
 }
 
 telemetry::EngineLog telemetry::log_of(const Engine& engine) noexcept {
-    const runtime::EngineContext& context = *engine.core()->services();
+    const runtime::EngineContext& context = *engine.core()->context();
     return {*context.telemetry->log, context.settings.log.exception_text};
 }
 

@@ -8,9 +8,8 @@
 
 namespace nebis::runtime {
 
-/// What the configuration names for an operation, found among what the program registered (S34); an object given in
-/// code stays. **Errors**: `misconfigured`, a line for each name that isn't registered, with the place where it was
-/// written.
+/// Resolves the extension names in an operation's settings among the objects that the program registered. An object
+/// given in code is kept. **Errors**: `misconfigured`, with one line and source location for each unknown name.
 Result<void> find_extensions(const config::Settings& all, config::OperationSettings& settings, const Drivers& drivers);
 
 /// The same for the key generator; null when the key rule is of another kind.

@@ -1,17 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
-// An operation's rules for identifying requests: made of its settings, then agreed with the fleet through the store.
+#include "runtime/engine/fleet_checks.hpp"
+
 #include "identify/upgrade.hpp"
-#include "runtime/engine/core.hpp"
-#include "runtime/engine/extension_lookup.hpp"
+#include "runtime/engine/backends.hpp"
 
 #include <utility>
 
 namespace nebis::runtime {
 namespace {
 
-identify::DefaultNoise default_noise_of(const config::OperationSettings& settings) {
-    if (!settings.default_noise_chosen) return identify::DefaultNoise::client_time;
-    return settings.default_noise ? identify::DefaultNoise::all : identify::DefaultNoise::none;
+/// Returns the value that the store has recorded under `name`. Records `value` if there is none or `accept` is set.
+Result<std::string> agree(const EngineContext& context, StoreClient& store, std::string name, std::string value,
+                          bool accept) {
+    struct Shared {  // with a worker that may outlive the deadline
+        std::string name;
+        std::string value;
+        bool accept = false;
+        Result<std::string> stored = std::string();
+    };
+    auto shared = std::make_shared<Shared>(Shared{std::move(name), std::move(value), accept});
+    const Deadline deadline = std::chrono::steady_clock::now() + context.settings.limits.start_timeout;
+    return retry_at_startup(*context.telemetry->log, store.data_source(), deadline, [&]() -> Result<std::string> {
+        auto lost = store.with_session(deadline, [shared](StoreSession& session, Deadline until) {
+            shared->stored = session.key_rule(shared->name, shared->value, shared->accept, until);
+            return shared->stored.has_value() || shared->stored.error().kind() != ErrorKind::unavailable;
+        });
+        if (lost) return *std::move(lost);
+        return shared->stored;
+    });
 }
 
 std::string inherited_noise_warning(const std::string& operation) {
@@ -21,54 +37,24 @@ std::string inherited_noise_warning(const std::string& operation) {
            operation + ".default-noise to false to tell them apart, or to true to keep this";
 }
 
-}  // namespace
-
-Result<identify::Identifier> Core::identifier(const config::OperationSettings& settings) const {
-    identify::IdentifyRules rules;
-    rules.operation = settings.operation;
-    rules.key = settings.key;
-    rules.key_required = settings.key_required;
-    rules.strict_key_header = settings.strict_key_header;
-    rules.noise = settings.noise;
-    rules.default_noise = default_noise_of(settings);
-    rules.check_previous_keys = settings.check_previous_keys;
-    rules.compare = settings.compare;
-    rules.hash_headers = settings.hash_headers;
-    rules.scope = settings.scope;
-    rules.scope_header = settings.scope_header;
-    rules.caller_required = settings.caller_required;
-    rules.limits.max_bytes = settings.max_request_bytes;
-    rules.limits.max_decoded_bytes = settings.max_request_bytes;
-    rules.limits.raw_bodies = settings.raw_bodies;
-    if (const auto scheme = services()->settings.request_hash_scheme)
-        rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
-    rules.tokens = tokens_;
-    rules.retention = settings.retention;
-    if (settings.key_generator) rules.key = generator("in code");
-    auto named = find_generator(services()->settings, settings, parts_.drivers);
-    if (!named) return std::move(named).error();
-    rules.generator = *std::move(named);
-    return identify::Identifier::make(std::move(rules));
-}
-
-/// An instance whose key rule differs from the fleet's would run requests a second time.
-Result<identify::RuleAgreement> Core::guard_key_rule(const config::OperationSettings& settings,
-                                                     const identify::IdentifyRules& configured,
-                                                     StoreClient& store) const {
+Result<identify::RuleAgreement> agree_on_key_rule(const EngineContext& context,
+                                                  const config::OperationSettings& settings,
+                                                  const identify::IdentifyRules& configured, StoreClient& store) {
     const bool chosen = settings.default_noise_chosen;
-    auto stored = agree(store, settings.operation, identify::rules_for_new_operation(configured, chosen).digest, false);
+    auto stored =
+        agree(context, store, settings.operation, identify::rules_for_new_operation(configured, chosen).digest, false);
     if (!stored) return std::move(stored).error();
     identify::RuleAgreement ours = identify::rules_for_known_operation(configured, chosen, *stored);
     if (*stored != ours.digest && !settings.accept_key_rule.empty() &&
         ours.digest.starts_with(settings.accept_key_rule)) {
-        stored = agree(store, settings.operation, ours.digest, true);
+        stored = agree(context, store, settings.operation, ours.digest, true);
         if (!stored) return std::move(stored).error();
     }
     if (*stored == ours.digest) return ours;
-    services()->telemetry->log->write({.level = telemetry::Level::error,
-                                       .message = "the key rule differs from the fleet's; this operation is not served",
-                                       .operation = settings.operation,
-                                       .store = store.data_source()});
+    context.telemetry->log->write({.level = telemetry::Level::error,
+                                   .message = "the key rule differs from the fleet's; this operation is not served",
+                                   .operation = settings.operation,
+                                   .store = store.data_source()});
     return Error(ErrorKind::misconfigured,
                  "the key rule of operation '" + settings.operation + "' differs from what the fleet agreed on",
                  "here " + ours.digest.substr(0, 16) + ", there " + stored->substr(0, 16),
@@ -77,13 +63,41 @@ Result<identify::RuleAgreement> Core::guard_key_rule(const config::OperationSett
         .with_code("key-rule-changed");
 }
 
-Result<identify::Identifier> Core::agreed_identifier(const config::OperationSettings& settings,
-                                                     identify::Identifier configured, StoreClient& store,
-                                                     std::vector<std::string>& warnings) const {
-    const bool guarded = services()->settings.key_rule_guard;
+}  // namespace
+
+Result<std::vector<bool>> check_shards(const EngineContext& context, const config::OperationSettings& settings,
+                                       const std::vector<Shard>& shards) {
+    const auto tables = config::record_tables_of(settings);
+    const auto count = static_cast<std::uint32_t>(tables.size());
+    std::vector<bool> split(count % 2 == 0 ? count / 2 : 0, true);
+    if (!context.settings.key_rule_guard || settings.enforcement != Enforcement::enforce) return split;
+    for (std::uint32_t i = 0; i < count; ++i) {
+        const std::string share = shard_note(tables, i, count);
+        auto stored = agree(context, *shards[i].store, shard_name(tables[i].table), share, false);
+        if (!stored) return std::move(stored).error();
+        if (*stored == share) continue;
+        if (i < split.size() && *stored == shard_note(tables, i, count / 2)) {
+            split[i] = false;
+            continue;
+        }
+        return Error(ErrorKind::misconfigured,
+                     "the table " + tables[i].data_source + "/" + tables[i].table + " holds share " + *stored +
+                         " of the keys, the configuration says " + share,
+                     {},
+                     "list the tables of operation '" + settings.operation +
+                         "' as the fleet does; to double them, append the new ones and run `nebis split`")
+            .with_code("shards-differ");
+    }
+    return split;
+}
+
+Result<identify::Identifier> check_key_rule(const EngineContext& context, const config::OperationSettings& settings,
+                                            identify::Identifier configured, StoreClient& store,
+                                            std::vector<std::string>& warnings) {
+    const bool guarded = context.settings.key_rule_guard;
     // A store that does not outlive its process has no records of another release.
     if (settings.enforcement != Enforcement::enforce || (!guarded && !store.traits().durable)) return configured;
-    auto agreed = guarded ? guard_key_rule(settings, configured.rules(), store)
+    auto agreed = guarded ? agree_on_key_rule(context, settings, configured.rules(), store)
                           : identify::rules_without_guard(configured.rules(), settings.default_noise_chosen);
     if (!agreed) return std::move(agreed).error();
     if (agreed->inherits_noise) warnings.push_back(inherited_noise_warning(settings.operation));

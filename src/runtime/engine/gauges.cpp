@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a scrape sees that nobody counts meanwhile: how queues, connections and clocks stand at this moment, and what
-// upkeep counted last.
+// The gauges that are computed for each scrape: queues, sessions, clock skew, and the backlog that maintenance last
+// counted.
 #include "runtime/engine/core.hpp"
 
 #include <algorithm>
@@ -12,15 +12,15 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Several record tables of one data source are one store to an operator.
-void add(telemetry::StoreMetrics& metrics, const ClientStats& line) {
-    metrics.queue_depth.add(static_cast<std::int64_t>(line.waiting));
-    metrics.sessions_busy.add(static_cast<std::int64_t>(line.busy));
-    metrics.sessions_idle.add(static_cast<std::int64_t>(line.idle));
-    metrics.breaker.set(std::max(metrics.breaker.value(), static_cast<std::int64_t>(line.breaker)));
+/// The tables of one data source are reported as one store.
+void add(telemetry::StoreMetrics& metrics, const ClientStats& stats) {
+    metrics.queue_depth.add(static_cast<std::int64_t>(stats.waiting));
+    metrics.sessions_busy.add(static_cast<std::int64_t>(stats.busy));
+    metrics.sessions_idle.add(static_cast<std::int64_t>(stats.idle));
+    metrics.breaker.set(std::max(metrics.breaker.value(), static_cast<std::int64_t>(stats.breaker)));
 }
 
-void begin_anew(telemetry::StoreMetrics& metrics) {
+void reset_gauges(telemetry::StoreMetrics& metrics) {
     for (telemetry::Gauge* gauge :
          {&metrics.queue_depth, &metrics.sessions_busy, &metrics.sessions_idle, &metrics.breaker})
         gauge->set(0);
@@ -31,22 +31,22 @@ void keep_greatest(telemetry::Reading& reading, std::int64_t value) {
     reading.set(std::max(reading.value().value_or(value), value));
 }
 
-/// This machine's clock minus the store's; empty until the store was heard.
+/// This machine's clock minus the store's; empty before the store's first reply.
 std::optional<std::int64_t> skew_of(const StoreClock& clock) {
     if (!clock.known()) return std::nullopt;
     const auto here = std::chrono::duration_cast<milliseconds>(std::chrono::system_clock::now().time_since_epoch());
     return here.count() - clock.at(std::chrono::steady_clock::now());
 }
 
-/// Over all tables of the operation; nothing while one of them couldn't be counted.
-void tell(const OperationState& operation, Scheduler& caretaker) {
+/// Sums over all tables of the operation. The gauges are absent while any table has no count.
+void set_backlog_gauges(const OperationState& operation, Scheduler& scheduler) {
     std::int64_t records[] = {0, 0}, oldest[] = {0, 0};  // PROCESSING, UNKNOWN
-    bool whole = true;
+    bool complete = true;
     std::set<const StoreClient*> seen;
-    for (const Shard& place : operation.shards.all()) {
-        if (!seen.insert(place.store.get()).second) continue;
-        const auto backlog = caretaker.backlog(*place.store);
-        whole = whole && backlog;
+    for (const Shard& shard : operation.shards.all()) {
+        if (!seen.insert(shard.store.get()).second) continue;
+        const auto backlog = scheduler.backlog(*shard.store);
+        complete = complete && backlog;
         if (!backlog) continue;
         for (const Backlog::Open& open : backlog->open) {
             if (open.operation != *operation.name) continue;
@@ -56,8 +56,8 @@ void tell(const OperationState& operation, Scheduler& caretaker) {
         }
     }
     auto& metrics = operation.metrics;
-    const auto put = [whole](telemetry::Reading& reading, std::int64_t value) {
-        whole ? reading.set(value) : reading.clear();
+    const auto put = [complete](telemetry::Reading& reading, std::int64_t value) {
+        complete ? reading.set(value) : reading.clear();
     };
     put(metrics.processing_records, records[0]);
     put(metrics.unknown_records, records[1]);
@@ -70,23 +70,25 @@ void tell(const OperationState& operation, Scheduler& caretaker) {
 std::string Core::metrics() const {
     const std::lock_guard one_at_a_time(scraping_);
     {
-        const std::lock_guard lock(works_->mutex);
-        for (const auto& [name, place] : works_->places) begin_anew(place.store->reporter().metrics());
-        for (const auto& [name, place] : works_->places) {
-            auto& metrics = place.store->reporter().metrics();
-            add(metrics, place.store->state());
-            if (const auto skew = skew_of(place.store->clock())) metrics.clock_skew_millis.set(*skew);
-            if (const auto backlog = works_->caretaker->backlog(*place.store))
+        const std::lock_guard lock(components_->mutex);
+        for (const auto& [name, shard] : components_->backends.tables())
+            reset_gauges(shard.store->reporter().metrics());
+        for (const auto& [name, shard] : components_->backends.tables()) {
+            auto& metrics = shard.store->reporter().metrics();
+            add(metrics, shard.store->state());
+            if (const auto skew = skew_of(shard.store->clock())) metrics.clock_skew_millis.set(*skew);
+            if (const auto backlog = components_->scheduler->backlog(*shard.store))
                 keep_greatest(metrics.cleanup_lag_millis, backlog->cleanup_lag_millis);
         }
-        for (const auto& [name, gate] : works_->gates) {
-            if (!gate) continue;  // no lock service was asked for
-            begin_anew(gate->reporter().metrics());
+        for (const auto& [name, gate] : components_->backends.gates()) {
+            if (!gate) continue;  // no lock service is configured
+            reset_gauges(gate->reporter().metrics());
             add(gate->reporter().metrics(), gate->state());
         }
-        for (const auto& [name, operation] : works_->operations) tell(*operation, *works_->caretaker);
+        for (const auto& [name, operation] : components_->operations.all())
+            set_backlog_gauges(*operation, *components_->scheduler);
     }
-    return services()->telemetry->metrics.text();
+    return context()->telemetry->metrics.text();
 }
 
 }  // namespace nebis::runtime

@@ -78,7 +78,7 @@ std::vector<Answer> Engine::run_batch(const Operation& operation, std::span<cons
     std::vector<Answer> answers(items.size());
     // Shared: a worker may still be inside `post` when the last answer has been taken.
     const auto thread = std::make_shared<CallersThread>(items.size());
-    // All that needs memory is made before the first one runs: from then on nobody may leave here without the others.
+    // Allocate everything before the first call starts. After that this function must not return until all have ended.
     struct Item {
         Request request;
         runtime::CallOptions call;
@@ -96,7 +96,7 @@ std::vector<Answer> Engine::run_batch(const Operation& operation, std::span<cons
         };
     }
     for (std::size_t i = 0; i < items.size(); ++i)
-        runtime::Call::start(core_->services(), operation.state(), std::move(calls[i].request), std::move(handlers[i]),
+        runtime::Call::start(core_->context(), operation.state(), std::move(calls[i].request), std::move(handlers[i]),
                              std::move(calls[i].call));
     thread->run_until_answered();
     return answers;

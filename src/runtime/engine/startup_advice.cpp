@@ -32,7 +32,8 @@ std::optional<std::string> check_response_limit(const Store& store, std::size_t 
 std::optional<std::string> check_section_name(const config::Settings& settings, const std::string& section,
                                               const std::string& operation) {
     if (section == operation) return std::nullopt;
-    // An operation with a section of its own may well have a similar neighbor, but hardly one that differs in case.
+    // If the operation has its own section, a similar name is probably another operation, unless it differs only in
+    // case.
     const std::string_view name = operation;
     const bool similar = settings.operations.contains(operation)
                              ? config::environment_part(section) == config::environment_part(operation)

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-/// What an engine says about its configuration while it starts.
+/// Descriptions and warnings about the configuration, logged at start-up.
 namespace nebis::runtime {
 
 /// "driver sqlite, table idempotent_record, path /srv/shop.db". No other value is shown: it may be a secret.

@@ -11,16 +11,15 @@
 
 namespace nebis::runtime {
 
-/// Scheduled clean-up (S21) by a cron expression, in small batches with pauses, so that it never holds anybody up. A
-/// run goes on until nothing is left. After start-up it waits a grace: whoever was waiting for the process is
-/// answered first (C53; that late retries still find their record is for the retention to see to, which
-/// `longest-retry-millis` checks). Times are wall-clock milliseconds, UTC; when somebody sets that clock back, the next
-/// run is planned anew, or it would be as late as the clock was ahead.
+/// When clean-up is due. A run starts at a time given by the cron expression and deletes small batches with pauses
+/// until nothing is left. No run starts within `start_grace` of start-up, so that clients that waited for the process
+/// are served first. (Keeping records for late retries is the job of the retention; see `longest-retry-millis`.) Times
+/// are wall-clock milliseconds in UTC. If the clock is set back, the next run is planned again.
 class Cleanup {
 public:
     struct Rules {
         Millis pause = 50;     ///< between two batches, at least
-        Millis percent = 10;   ///< of the time at work, at most: a database that is slow gets longer pauses
+        Millis percent = 10;   ///< the greatest share of time spent cleaning; a slow database gets longer pauses
         Millis retry = 5'000;  ///< after an error
         Millis start_grace = 60'000;
 

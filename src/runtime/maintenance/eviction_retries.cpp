@@ -7,7 +7,7 @@ namespace nebis::runtime {
 namespace {
 
 constexpr auto pause = std::chrono::seconds(1);
-constexpr auto one_try = std::chrono::seconds(2);
+constexpr auto eviction_timeout = std::chrono::seconds(2);
 
 }  // namespace
 
@@ -19,20 +19,20 @@ bool EvictionRetries::add(std::shared_ptr<GateClient> gate, std::string trace_id
     return true;
 }
 
-void EvictionRetries::repeat(EngineContext& services) {
+void EvictionRetries::repeat(EngineContext& context) {
     std::unique_lock lock(mutex_);
     while (!keys_.empty() && Clock::now() >= next_) {
         Key key = std::move(keys_.front());
         keys_.pop_front();
         lock.unlock();
-        services.cache.drop(std::string_view(key.trace_id));
-        const auto dropped = key.gate->evict(key.trace_id, nullptr, 0, Clock::now() + one_try);
+        context.cache.drop(std::string_view(key.trace_id));
+        const auto dropped = key.gate->evict(key.trace_id, nullptr, 0, Clock::now() + eviction_timeout);
         if (dropped)
-            services.telemetry->log->write({.message = "the lock service has let go of a purged record",
-                                            .key_hash = telemetry::key_hash(key.trace_id)});
+            context.telemetry->log->write({.message = "the lock service has let go of a purged record",
+                                           .key_hash = telemetry::key_hash(key.trace_id)});
         lock.lock();
         if (dropped) continue;
-        keys_.push_back(std::move(key));  // behind the others: one that always fails holds nobody up
+        keys_.push_back(std::move(key));  // at the back, so that a key that always fails does not block the others
         next_ = Clock::now() + pause;
     }
 }

@@ -13,19 +13,19 @@
 
 namespace nebis::runtime {
 
-/// Keys of purged records whose lock and cached answer the lock service hasn't dropped yet (the operator's step C).
-/// **Threads**: safe.
+/// Keys of purged records whose lock and cached result could not yet be removed from the lock service. **Threads**:
+/// safe.
 class EvictionRetries {
 public:
     using Clock = std::chrono::steady_clock;
     static constexpr std::size_t most = 1'000;
 
-    /// False: the list is full.
+    /// Returns false if the list is full.
     bool add(std::shared_ptr<GateClient> gate, std::string trace_id);
-    /// Tries again what is due, up to the first failure: a lock service that is away costs one try, not one for each
-    /// key.
-    void repeat(EngineContext& services);
-    /// When it wants to be called again.
+    /// Retries the due keys until the first failure, so an unavailable lock service costs one time-out and not one for
+    /// each key.
+    void repeat(EngineContext& context);
+    /// When `repeat` should be called next.
     Clock::time_point next() const;
 
 private:

@@ -4,20 +4,19 @@
 #include <cstddef>
 #include <cstdint>
 
-/// Upkeep as machines: when is what due? They hold no thread, clock or store; the runtime ticks them.
+/// The schedules hold no thread, clock or store. The Scheduler passes in the time and does the work.
 namespace nebis::runtime {
 
 using Millis = std::int64_t;
 
-/// Scheduled recovery (S20): a pass each interval, the first one interval after start-up; a pass that found as much as
-/// it may take is followed by another soon, so that a large backlog is worked off in small bites; after an error it
-/// waits longer, up to an interval.
+/// When recovery is due: once per interval, starting one interval after start-up. A full batch is followed by another
+/// after a short pause. After an error the delay doubles, up to the interval.
 class Recovery {
 public:
     struct Rules {
         Millis interval = 60'000;
         std::size_t batch = 100;
-        Millis pause = 100;  ///< between two bites
+        Millis pause = 100;  ///< between two batches
     };
 
     Recovery(const Rules& rules, Millis now) noexcept : rules_(rules), next_(now + rules.interval) {}
@@ -29,7 +28,7 @@ public:
         back_off_ = rules_.pause;
         next_ = now + (rows >= rules_.batch ? rules_.pause : rules_.interval);
     }
-    /// The store is away or in its grace: nothing was recovered.
+    /// Nothing was recovered: the store is unavailable or in its grace period.
     void postponed(Millis now) noexcept {
         back_off_ = back_off_ * 2 < rules_.interval ? back_off_ * 2 : rules_.interval;
         next_ = now + back_off_;

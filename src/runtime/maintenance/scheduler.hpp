@@ -11,7 +11,6 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -22,9 +21,8 @@
 
 namespace nebis::runtime {
 
-/// Does the scheduled recovery and clean-up of every store that the engine uses. The machines of
-/// src/runtime/maintenance say when; this one goes to the stores, on a thread of its own or when ticked. **Threads**:
-/// safe.
+/// Runs recovery and clean-up on every record table of the engine, on its own thread or through `tick`. `Recovery` and
+/// `Cleanup` decide when each is due. **Threads**: safe.
 class Scheduler {
 public:
     using Clock = std::chrono::steady_clock;
@@ -32,53 +30,54 @@ public:
     using LongestLease = std::function<std::chrono::milliseconds(const StoreClient& store)>;
 
     /// `find` gives the operation of a recovered record, or null; `longest` the longest lease in use on a store.
-    Scheduler(std::shared_ptr<EngineContext> services, FindOperation find, LongestLease longest);
+    Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest);
     ~Scheduler() { stop(); }
 
     void add(std::shared_ptr<StoreClient> store);
-    /// An operator's step that the lock service didn't do: repeated until it does. False: too many wait already.
+    /// Retries a failed eviction until it succeeds. Returns false if too many are pending.
     bool evict_later(std::shared_ptr<GateClient> gate, std::string trace_id);
     void run_in_background();
     void stop();
 
-    /// What is due; returns when it wants to be called again.
+    /// Runs what is due. Returns when it should be called next.
     Clock::time_point tick();
-    /// One whole pass, whatever the schedule. How many rows.
+    /// Runs a complete pass regardless of the schedule. Returns the number of rows.
     Result<std::size_t> recover_now();
     Result<std::size_t> clean_now();
 
-    /// What the last pass counted in that store; empty when it couldn't, or none has been.
+    /// The last backlog count of that store; empty if it failed or none was made yet.
     std::optional<Backlog> backlog(const StoreClient& store);
 
 private:
-    struct Care {
+    struct Table {
         std::shared_ptr<StoreClient> store;
         Recovery recovery;
         Cleanup cleanup;
-        Clock::time_point counts_at;
+        Clock::time_point next_count;
         std::optional<Backlog> backlog = std::nullopt;  ///< under `mutex_`
     };
 
+    std::vector<std::shared_ptr<Table>> copy_tables();
     bool in_grace(StoreClient& store);
     Result<std::size_t> recover(StoreClient& store);
     Result<std::size_t> recover(StoreClient& store, const RecoverRequest& request);
     struct Cleaned {
         std::size_t rows = 0;
-        bool more = false;  ///< a whole batch went, or time ran out before
+        bool more = false;  ///< the batch was full or ran out of time
     };
     Result<Cleaned> clean(StoreClient& store);
-    bool more_files() const;
-    void decide(StoreClient& store, const Record& record);
-    void count(Care& care);
+    bool clean_spill_files() const;
+    void resolve_hooked(StoreClient& store, const Record& record);
+    void count(Table& table);
     void loop();
 
-    const std::shared_ptr<EngineContext> services_;
+    const std::shared_ptr<EngineContext> context_;
     const FindOperation find_;
     const LongestLease longest_;
     std::mutex working_;  ///< one pass at a time
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::vector<std::shared_ptr<Care>> care_;
+    std::vector<std::shared_ptr<Table>> tables_;
     EvictionRetries evictions_;
     bool stopping_ = false;
     std::thread thread_;

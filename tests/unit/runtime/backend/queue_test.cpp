@@ -34,7 +34,7 @@ std::shared_ptr<TestJob> job(std::string key, milliseconds time = milliseconds(1
 /// Remembers what it carried; stands still while it is told to.
 class TestCarrier final : public BatchRunner {
 public:
-    void carry(std::span<Job* const> batch) noexcept override {
+    void run(std::span<Job* const> batch) noexcept override {
         std::unique_lock lock(mutex);
         std::vector<std::string> keys;
         for (Job* one : batch) {

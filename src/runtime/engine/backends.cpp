@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/engine/backends.hpp"
+
+#include "payload/sealed_gate.hpp"
+#include "payload/sealed_store.hpp"
+#include "runtime/engine/startup_advice.hpp"
+
+namespace nebis::runtime {
+namespace {
+
+template <class Map>
+std::string names_of(const Map& map) {
+    std::string text;
+    for (const auto& [name, _] : map) text += (text.empty() ? "" : ", ") + name;
+    return text.empty() ? "none" : text;
+}
+
+ClientOptions client_options(const config::Settings& settings, const config::DataSource& source) {
+    return {.max_sessions = source.max_sessions,
+            .batch_max = settings.limits.batch_max,
+            .queue_max = settings.limits.queue_max,
+            .breaker_failures = settings.breaker.failures,
+            .breaker_open = settings.breaker.open,
+            .session_wait = source.session_wait};
+}
+
+}  // namespace
+
+Result<std::shared_ptr<Gate>> Backends::make_gate(const std::string& name, const config::DataSource& service) const {
+    const std::string section = name.empty() ? "lock" : "locks." + name;
+    if (service.driver == "none") return std::shared_ptr<Gate>();
+    const auto factory = parts_.drivers.gates.find(service.driver);
+    if (factory == parts_.drivers.gates.end())
+        return Error(ErrorKind::misconfigured, "there is no lock driver '" + service.driver + "'",
+                     "registered are: " + names_of(parts_.drivers.gates), section + ".driver");
+    DriverSettings settings;
+    settings.data_source = section;
+    settings.values = service.values;
+    const std::string& prefix = context_.settings.key_prefix;
+    if (!prefix.empty()) settings.values["key-prefix"] = prefix;
+    return factory->second(settings);
+}
+
+Result<std::shared_ptr<GateClient>> Backends::gate(const std::string& name) {
+    if (const auto known = gates_.find(name); known != gates_.end()) return known->second;
+    const config::Settings& settings = context_.settings;
+    const config::DataSource& service = name.empty() ? settings.lock : settings.locks.at(name);
+    const bool injected = name.empty() && (parts_.gate || parts_.store);
+    auto made = injected ? Result(parts_.gate) : make_gate(name, service);
+    if (!made) return std::move(made).error();
+    std::shared_ptr<GateClient> client;
+    if (*made)
+        client = GateClient::make(payload::sealed(*std::move(made), context_.sealing),
+                                  client_options(settings, service), context_.timers,
+                                  ClientMetrics(context_.telemetry, name.empty() ? "lock" : "lock:" + name));
+    const std::lock_guard lock(mutex_);
+    gates_.emplace(name, client);
+    return client;
+}
+
+Result<Shard> Backends::table(const std::string& data_source, const std::string& table_name) {
+    const config::Settings& settings = context_.settings;
+    const bool injected = parts_.store && data_source == "primary";
+    const std::pair<std::string, std::string> name(data_source, injected ? std::string() : table_name);
+    if (const auto known = tables_.find(name); known != tables_.end()) return known->second;
+
+    config::DataSource source;
+    if (const auto configured = settings.data_sources.find(data_source); configured != settings.data_sources.end())
+        source = configured->second;
+    else if (!injected)
+        return Error(ErrorKind::misconfigured, "there is no data source '" + data_source + "'",
+                     "written are: " + names_of(settings.data_sources), "datasources." + data_source + ".driver");
+    const Deadline deadline = std::chrono::steady_clock::now() + settings.limits.start_timeout;
+    std::shared_ptr<Store> store = injected ? parts_.store : nullptr;
+    if (!store) {
+        const auto factory = parts_.drivers.stores.find(source.driver);
+        if (factory == parts_.drivers.stores.end())
+            return Error(ErrorKind::misconfigured, "there is no store driver '" + source.driver + "'",
+                         "registered are: " + names_of(parts_.drivers.stores),
+                         "datasources." + data_source + ".driver");
+        auto values = source.values;
+        if (!settings.key_prefix.empty()) values.try_emplace("key-prefix", settings.key_prefix);
+        auto made = factory->second({data_source, table_name, std::move(values)});
+        if (!made) return std::move(made).error();
+        store = *std::move(made);
+    }
+    telemetry::Log& log = *context_.telemetry->log;
+    auto ready = retry_at_startup(log, data_source, deadline, [&]() -> Result<void> {
+        if (!injected && source.create_schema)
+            if (auto created = store->create_schema(deadline); !created) return created;
+        return store->verify(deadline);
+    });
+    if (!ready) return std::move(ready).error();
+
+    log.write({.message = "data source opened",
+               .store = data_source,
+               .detail = injected ? describe_data_source(store->name(), {}, {})
+                                  : describe_data_source(source.driver, table_name, source)});
+    Shard shard;
+    if (auto warning = check_response_limit(*store, settings.defaults.max_response_bytes))
+        shard.cautions.push_back("data source '" + data_source + "': " + *warning);
+    for (std::string& caution : store->cautions())
+        shard.cautions.push_back("data source '" + data_source + "': " + std::move(caution));
+    for (const std::string& caution : shard.cautions)
+        log.write({.level = telemetry::Level::warn, .message = "configuration", .detail = caution});
+
+    shard.store = StoreClient::make(payload::sealed(std::move(store), context_.sealing), data_source,
+                                    client_options(settings, source), context_.timers,
+                                    ClientMetrics(context_.telemetry, data_source));
+    on_open_(shard.store);  // first, so that every table in `tables_` has its maintenance scheduled
+    const std::lock_guard lock(mutex_);
+    tables_.emplace(name, shard);
+    return shard;
+}
+
+Result<std::vector<Shard>> Backends::shards(const config::OperationSettings& operation, const GateClient* gate) {
+    std::vector<Shard> all;
+    for (const config::TableName& name : config::record_tables_of(operation)) {
+        auto shard = table(name.data_source, name.table);
+        if (!shard) return std::move(shard).error();
+        const std::pair<const StoreClient*, const GateClient*> clients(shard->store.get(), gate);
+        auto known = waiters_.find(clients);
+        if (known == waiters_.end()) {
+            auto waiters = std::make_shared<RemoteWaiters>(shard->store, gate ? gate->gate() : nullptr);
+            known = waiters_.emplace(clients, std::move(waiters)).first;
+        }
+        shard->changes = known->second;
+        all.push_back(*std::move(shard));
+    }
+    return all;
+}
+
+void Backends::stop() {
+    for (auto& [clients, waiters] : waiters_) waiters->stop();
+    for (auto& [name, shard] : tables_) shard.store->stop();
+    for (auto& [name, client] : gates_)
+        if (client) client->stop();
+}
+
+}  // namespace nebis::runtime

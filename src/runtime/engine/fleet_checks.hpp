@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "identify/identify.hpp"
+#include "runtime/context/engine_context.hpp"
+#include "runtime/context/shard_map.hpp"
+
+#include <string>
+#include <vector>
+
+/// Checks that this instance derives and shards keys like the other instances, by comparing with what the store has
+/// recorded. An instance that differs would run requests a second time.
+namespace nebis::runtime {
+
+/// Checks that each table holds the configured share of the keys. Returns, for each table of the first half, whether
+/// it has been split.
+Result<std::vector<bool>> check_shards(const EngineContext& context, const config::OperationSettings& settings,
+                                       const std::vector<Shard>& shards);
+
+/// Checks the key rule. Returns the configured identifier, adjusted to the rule that the store has recorded.
+Result<identify::Identifier> check_key_rule(const EngineContext& context, const config::OperationSettings& settings,
+                                            identify::Identifier configured, StoreClient& store,
+                                            std::vector<std::string>& warnings);
+
+}  // namespace nebis::runtime

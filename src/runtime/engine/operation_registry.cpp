@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/engine/operation_registry.hpp"
+
+#include "config/input/value_spellings.hpp"
+#include "runtime/engine/extension_lookup.hpp"
+#include "runtime/engine/fleet_checks.hpp"
+#include "runtime/engine/startup_advice.hpp"
+
+#include <algorithm>
+
+namespace nebis::runtime {
+namespace {
+
+identify::DefaultNoise default_noise_of(const config::OperationSettings& settings) {
+    if (!settings.default_noise_chosen) return identify::DefaultNoise::client_time;
+    return settings.default_noise ? identify::DefaultNoise::all : identify::DefaultNoise::none;
+}
+
+}  // namespace
+
+Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, const HandlerInfo* handler) {
+    if (handler && handler->runner && !policy.mode)
+        policy.mode = Mode::atomic;  // the only mode that can run such a handler
+    const std::lock_guard one_at_a_time(adding_);
+    if (auto known = find(policy.operation)) {
+        if (known->policy.key != policy.key || known->policy.key_generator != policy.key_generator)
+            return Error(ErrorKind::misconfigured,
+                         "operation '" + policy.operation + "' is registered already with another key rule", {},
+                         "give the second one another name, or the same rule");
+        if (!handler) return known;
+        const config::Settings& global = context_.settings;
+        if (auto error = check_key_names(global, policy, known->identifier, handler->arguments))
+            return *std::move(error);
+        if (auto error = check_runner(global, known->settings, known->shards.all(), handler->runner))
+            return *std::move(error);
+        return known;
+    }
+    auto built = build(policy, handler);
+    if (!built) return built;
+    const std::lock_guard lock(mutex_);
+    operations_.emplace(policy.operation, *built);
+    return built;
+}
+
+std::shared_ptr<OperationState> OperationRegistry::find(std::string_view name) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = operations_.find(name);
+    return found == operations_.end() ? nullptr : found->second;
+}
+
+std::chrono::milliseconds OperationRegistry::longest_lease(const StoreClient& store) const {
+    std::chrono::milliseconds longest(0);
+    const std::lock_guard lock(mutex_);
+    for (const auto& [_, operation] : operations_)
+        if (std::ranges::any_of(operation->shards.all(), [&](const Shard& one) { return one.store.get() == &store; }))
+            longest = std::max(longest, operation->settings.lease);
+    return longest.count() > 0 ? longest : context_.settings.defaults.lease;
+}
+
+void OperationRegistry::append_warnings(std::vector<std::string>& warnings) const {
+    for (const auto& [name, operation] : operations_)
+        for (const std::string& warning : operation->warnings)
+            warnings.push_back("operation '" + name + "': " + warning);
+    for (const auto& [section, warning] : advice_)
+        if (!operations_.contains(section)) warnings.push_back(warning);
+}
+
+Result<std::shared_ptr<OperationState>> OperationRegistry::build(const Policy& policy, const HandlerInfo* handler) {
+    auto settings = config::resolve(context_.settings, policy);
+    if (!settings) return std::move(settings).error();
+    if (auto found = find_extensions(context_.settings, *settings, drivers_); !found) return std::move(found).error();
+    auto gate = backends_.gate(settings->lock_name);
+    if (!gate) return std::move(gate).error();
+    if (settings->fail_open && *gate && (*gate)->gate()->traits().keeps_others_out)
+        return Error(ErrorKind::misconfigured,
+                     "operation '" + settings->operation +
+                         "' would run without a word from a lock service that keeps "
+                         "others out",
+                     "lock driver '" + std::string((*gate)->gate()->name()) + "'", "set fail-open: false")
+            .with_code("fail-open-beside-others");
+    auto identifier = make_identifier(*settings);
+    if (!identifier) return std::move(identifier).error();
+    // Checked before the rule is recorded in the store, so that a mistyped rule is never recorded.
+    if (handler)
+        if (auto error = check_key_names(context_.settings, policy, *identifier, handler->arguments))
+            return *std::move(error);
+    auto redact = identify::NoiseFilter::make(settings->redact);
+    if (!redact) return std::move(redact).error();
+    auto shards = backends_.shards(*settings, gate->get());
+    if (!shards) return std::move(shards).error();
+    if (handler)
+        if (auto error = check_runner(context_.settings, *settings, *shards, handler->runner)) return *std::move(error);
+    auto split = check_shards(context_, *settings, *shards);
+    if (!split) return std::move(split).error();
+    std::vector<std::string> upgrade_warnings;
+    identifier = check_key_rule(context_, *settings, *std::move(identifier), *shards->front().store, upgrade_warnings);
+    if (!identifier) return std::move(identifier).error();
+    auto& metrics = context_.telemetry->metrics.operation(settings->operation);
+    auto state = std::make_shared<OperationState>(*std::move(settings), *std::move(identifier), *std::move(redact),
+                                                  *std::move(shards), *split, *gate, metrics);
+    state->policy = policy;
+    advise(*state);
+    for (const std::string& warning : state->warnings)
+        log_warning("key rule looks unstable", policy.operation, warning);
+    for (std::string& warning : upgrade_warnings) {
+        log_warning("configuration", policy.operation, warning);
+        state->warnings.push_back(std::move(warning));
+    }
+    return state;
+}
+
+Result<identify::Identifier> OperationRegistry::make_identifier(const config::OperationSettings& settings) const {
+    identify::IdentifyRules rules;
+    rules.operation = settings.operation;
+    rules.key = settings.key;
+    rules.key_required = settings.key_required;
+    rules.strict_key_header = settings.strict_key_header;
+    rules.noise = settings.noise;
+    rules.default_noise = default_noise_of(settings);
+    rules.check_previous_keys = settings.check_previous_keys;
+    rules.compare = settings.compare;
+    rules.hash_headers = settings.hash_headers;
+    rules.scope = settings.scope;
+    rules.scope_header = settings.scope_header;
+    rules.caller_required = settings.caller_required;
+    rules.limits.max_bytes = settings.max_request_bytes;
+    rules.limits.max_decoded_bytes = settings.max_request_bytes;
+    rules.limits.raw_bodies = settings.raw_bodies;
+    if (const auto scheme = context_.settings.request_hash_scheme)
+        rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
+    rules.tokens = context_.tokens;
+    rules.retention = settings.retention;
+    if (settings.key_generator) rules.key = generator("in code");
+    auto named = find_generator(context_.settings, settings, drivers_);
+    if (!named) return std::move(named).error();
+    rules.generator = *std::move(named);
+    return identify::Identifier::make(std::move(rules));
+}
+
+void OperationRegistry::advise(const OperationState& operation) {
+    const config::Settings& global = context_.settings;
+    const auto warn = [&](const std::string& section, const std::string& warning) {
+        log_warning("configuration", *operation.name, warning);
+        const std::lock_guard lock(mutex_);
+        advice_.emplace_back(section, warning);
+    };
+    for (const auto& [section, overrides] : global.operations)
+        if (!find(section))
+            if (auto warning = check_section_name(global, section, *operation.name)) warn(section, *warning);
+    const Policy& policy = operation.policy;
+    for (const auto* list : {&policy.retryable_exceptions, &policy.final_exceptions, &policy.unknown_exceptions})
+        for (const std::string& name : list->value_or({}))
+            if (const auto typo = config::check_exception_spelling(name))
+                warn({}, "operation '" + *operation.name + "': " + typo->what + " (" + typo->hint + ")");
+    // The limit for all operations was checked when the data source was opened.
+    if (operation.settings.max_response_bytes == global.defaults.max_response_bytes) return;
+    for (const Shard& shard : operation.shards.all())
+        if (auto warning = check_response_limit(*shard.store->store(), operation.settings.max_response_bytes))
+            return warn({}, "operation '" + *operation.name + "': " + *warning);
+}
+
+void OperationRegistry::log_warning(std::string_view message, std::string_view operation,
+                                    std::string_view detail) const {
+    context_.telemetry->log->write(
+        {.level = telemetry::Level::warn, .message = message, .operation = operation, .detail = detail});
+}
+
+}  // namespace nebis::runtime

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/context/handler_checks.hpp"
+#include "runtime/context/operation_state.hpp"
+#include "runtime/engine/backends.hpp"
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace nebis::runtime {
+
+/// The registered operations of an engine. **Threads**: safe; hold the mutex for `all` and `append_warnings`.
+class OperationRegistry {
+public:
+    using Operations = std::map<std::string, std::shared_ptr<OperationState>, std::less<>>;
+
+    /// `drivers` is used only by `add`.
+    OperationRegistry(EngineContext& context, const Drivers& drivers, Backends& backends, std::mutex& mutex)
+        : context_(context), drivers_(drivers), backends_(backends), mutex_(mutex) {}
+
+    /// Registers an operation, or returns the one of that name if its key rule is the same. `handler` is null if the
+    /// handler is not known yet.
+    Result<std::shared_ptr<OperationState>> add(Policy policy, const HandlerInfo* handler);
+    /// Null if there is no such operation.
+    std::shared_ptr<OperationState> find(std::string_view name) const;
+    /// The longest lease of the operations that use `store`; the default lease if none does.
+    std::chrono::milliseconds longest_lease(const StoreClient& store) const;
+
+    const Operations& all() const noexcept { return operations_; }
+    void append_warnings(std::vector<std::string>& warnings) const;
+
+private:
+    Result<std::shared_ptr<OperationState>> build(const Policy& policy, const HandlerInfo* handler);
+    Result<identify::Identifier> make_identifier(const config::OperationSettings& settings) const;
+    void advise(const OperationState& operation);
+    void log_warning(std::string_view message, std::string_view operation, std::string_view detail) const;
+
+    EngineContext& context_;
+    const Drivers& drivers_;
+    Backends& backends_;
+    std::mutex& mutex_;
+    std::mutex adding_;  ///< one registration at a time; taken before `mutex_`
+    Operations operations_;
+    /// Warnings, each with the name of the `operations` section that it reports as unused, if any.
+    std::vector<std::pair<std::string, std::string>> advice_;
+};
+
+}  // namespace nebis::runtime
