@@ -27,11 +27,11 @@ Result<milliseconds> ahead_of_here(Store& store, Deadline deadline) {
 }
 
 Error damaged(const std::string& table, const KeyReport& key) {
-    return Error(
-               ErrorKind::corrupt, "the unique key of " + table + " is damaged",
-               std::to_string(key.astray) + " of " + std::to_string(key.records) + " records aren't found by it",
-               "requests of these records run again: stop the instances, of records with equal keys keep the one with "
-               "the greatest version, and build the index anew")
+    return Error(ErrorKind::corrupt, "the unique key of " + table + " is damaged",
+                 std::to_string(key.astray) + " of " + std::to_string(key.records) +
+                     " records cannot be found through it",
+                 "requests with these keys will run again; stop all instances, keep for each key only the record with "
+                 "the highest version, and rebuild the index")
         .with_code("key-damaged");
 }
 

@@ -20,7 +20,7 @@ Result<ConfiguredTables> configured_tables(const std::string& file, const Driver
         std::string names;
         for (const auto& [name, one] : settings->data_sources) names.append(names.empty() ? "" : ", ").append(name);
         return Error(ErrorKind::misconfigured, "there is no data source '" + data_source + "'", {},
-                     "the configuration has: " + names)
+                     "configured data sources: " + names)
             .with_code("data-source");
     }
     std::set<std::string> tables;

@@ -74,8 +74,9 @@ Result<Drained> drain_table(Store& store, const std::string& table, const DrainO
     if (!session) return std::move(session).error();
     auto* const census = dynamic_cast<LeaseCensus*>(session->get());
     if (!census)
-        return Error(ErrorKind::unsupported, "the store '" + std::string(store.name()) + "' can't count its leases", {},
-                     "stop all instances, wait for the longest lease, and let one instance recover what they left");
+        return Error(
+            ErrorKind::unsupported, "the store '" + std::string(store.name()) + "' cannot count its leases", {},
+            "stop all instances, wait for the longest lease, and let one instance recover the remaining records");
     return Drain(**session, *census, how, deadline).run(table);
 }
 

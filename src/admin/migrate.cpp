@@ -29,15 +29,16 @@ std::string_view to_string(SchemaState state) noexcept {
 Result<void> may_go_down(const SchemaStatus& status, std::string_view table) {
     const std::string version = std::to_string(status.version);
     if (status.state == SchemaState::newer)
-        return refused("the schema of " + std::string(table) + " is of version " + version +
-                           ", this program knows version " + std::to_string(newest_schema),
-                       "use the release that made it", "schema-newer");
+        return refused("the schema of " + std::string(table) + " is at version " + version +
+                           ", but this program knows version " + std::to_string(newest_schema),
+                       "use the release that created it", "schema-newer");
     if (status.state == SchemaState::altered)
-        return refused(
-            "version " + version + " of " + std::string(table) + " was applied from another text than this release has",
-            "use the release that applied it; if its tables are as schema.sql says, delete the row '" +
-                std::string(table) + "/schema/" + version + "' of idempotent_meta and run up again",
-            "schema-altered");
+        return refused("version " + version + " of " + std::string(table) +
+                           " was applied from a schema text that differs from this release's",
+                       "use the release that applied it; if the tables match schema.sql, delete the row '" +
+                           std::string(table) + "/schema/" + version +
+                           "' from idempotent_meta and run `nebis migrate up` again",
+                       "schema-altered");
     return {};
 }
 
@@ -50,15 +51,15 @@ Result<void> may_go_up(const SchemaStatus& status, std::string_view table) {
         if (!hint.empty() && hints.find(hint) == std::string::npos)
             hints.append(hints.empty() ? "" : "; ").append(hint);
     }
-    return refused("the table " + std::string(table) + " can't be taken over: " + reasons, hints, "schema-refused");
+    return refused("the table " + std::string(table) + " cannot be adopted: " + reasons, hints, "schema-refused");
 }
 
 Error would_lose(std::string_view table, std::int64_t records, std::int64_t in_progress, std::int64_t may_lose) {
     return refused(
         "down would delete " + std::to_string(records) + " records of " + std::string(table) + ", " +
             std::to_string(in_progress) + " of them in progress" +
-            (may_lose > 0 ? "; accepted are " + std::to_string(may_lose) : ""),
-        "their requests could run a second time; if that is meant, say `--lose " + std::to_string(records) + "`",
+            (may_lose > 0 ? "; --lose allows only " + std::to_string(may_lose) : ""),
+        "their requests could run a second time; to accept that, pass `--lose " + std::to_string(records) + "`",
         "schema-loss");
 }
 

@@ -92,9 +92,9 @@ Result<void> let_in(Core& core, const Target& target) {
     const auto dropped = evict(core, target, nullptr);
     if (dropped) return {};
     const bool repeated = core.scheduler().evict_later(target.operation.gate, target.trace_id);
-    return Error(ErrorKind::unavailable, "the record is gone, but the lock service still holds its lock",
+    return Error(ErrorKind::unavailable, "the record is deleted, but the lock service still holds its lock",
                  dropped.error().text(),
-                 repeated ? "nothing is left to do: upkeep drops it as soon as the lock service answers"
+                 repeated ? "no action is needed: Nebis releases the lock when the lock service responds again"
                           : "purge it again, or wait for one lease")
         .with_code("lock-left");
 }
@@ -139,7 +139,8 @@ Result<std::optional<Record>> Engine::inspect(const Operation& operation, const 
 
 Result<bool> Engine::settle(const Operation& operation, const Request& request, const Resolution& resolution,
                             std::string_view reason, std::optional<std::uint64_t> seen_version) const {
-    if (reason.empty()) return Error(ErrorKind::rejected_input, "a settlement needs a reason that can be kept");
+    if (reason.empty())
+        return Error(ErrorKind::rejected_input, "settling a record requires a reason for the audit log");
     auto target = target_of(*core_, operation, request);
     if (!target) return std::move(target).error();
     auto seen = look(*target, seen_version);
@@ -179,7 +180,7 @@ Result<bool> Engine::settle(const Operation& operation, const Request& request, 
 
 Result<bool> Engine::purge(const Operation& operation, const Request& request, std::string_view reason,
                            std::optional<std::uint64_t> seen_version) const {
-    if (reason.empty()) return Error(ErrorKind::rejected_input, "a purge needs a reason that can be kept");
+    if (reason.empty()) return Error(ErrorKind::rejected_input, "purging a record requires a reason for the audit log");
     auto target = target_of(*core_, operation, request);
     if (!target) return std::move(target).error();
     if (seen_version) {  // nobody is kept out for the sake of a record that went long ago

@@ -63,9 +63,9 @@ Result<void> go_through(RowRewriter& rows, const payload::Sealer& sealing, const
                         const ResealOptions& options, Resealed& count, Deadline deadline) {
     for (std::string after;;) {
         if (std::chrono::steady_clock::now() >= deadline)
-            return Error(ErrorKind::unavailable, "re-sealing took longer than it may",
+            return Error(ErrorKind::unavailable, "re-sealing timed out",
                          std::to_string(count.sealed) + " records are sealed",
-                         "run it again: it goes on with the rest");
+                         "run it again to continue with the remaining records");
         const Deadline until = std::min(deadline, std::chrono::steady_clock::now() + page_wait);
         auto page = rows.page(after, options.batch, until);
         if (!page) return std::move(page).error();
@@ -85,14 +85,14 @@ Result<void> go_through(RowRewriter& rows, const payload::Sealer& sealing, const
 Result<Resealed> reseal(Store& store, const payload::Sealer& sealing, const ResealOptions& options, Deadline deadline,
                         const payload::SpillFiles& files) {
     if (!sealing.on())
-        return Error(ErrorKind::misconfigured, "there is no key to seal with", {},
+        return Error(ErrorKind::misconfigured, "no sealing key is configured", {},
                      "set seal.keys.<id>.secret-file, and name that key in seal.current");
     auto session = store.open(deadline);
     if (!session) return std::move(session).error();
     auto* const rows = dynamic_cast<RowRewriter*>(session->get());
     if (!rows)
-        return Error(ErrorKind::unsupported, "the store '" + std::string(store.name()) + "' can't re-seal its rows", {},
-                     "keep the old key until the retention of its last record is over");
+        return Error(ErrorKind::unsupported, "the store '" + std::string(store.name()) + "' cannot re-seal its rows",
+                     {}, "keep the old key until the last record sealed with it has expired");
     Resealed count;
     ResealOptions how = options;
     how.batch = std::clamp<std::size_t>(options.batch, 1, store.traits().batch_max);

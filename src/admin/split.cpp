@@ -66,7 +66,7 @@ Result<Table> open_table(const config::Settings& settings, const config::TableNa
     const auto shard = drivers.shard_tables.find(source->second.driver);
     if (store == drivers.stores.end() || shard == drivers.shard_tables.end())
         return Error(ErrorKind::unsupported,
-                     "tables of the store driver '" + source->second.driver + "' can't be split")
+                     "tables of the store driver '" + source->second.driver + "' cannot be split")
             .with_code("split-driver");
     Table table;
     table.name = name;
@@ -111,7 +111,7 @@ public:
         if (!theirs) return std::move(theirs).error();
         if (*theirs != new_) return differs(to_, *theirs, new_);
         if (done_.before) {
-            say("split before");
+            say("already split");
         } else if (auto moved = move(); !moved) {
             return std::move(moved).error();
         }
@@ -130,7 +130,7 @@ public:
 private:
     static Error differs(const Table& table, const std::string& there, const std::string& here) {
         return refusal("the table " + table.shown() + " holds share " + there + " of the keys, not " + here,
-                       "split from the list that the fleet uses: the old tables in their order, then as many new ones",
+                       "list the tables that the running instances use, in the same order, then as many new ones",
                        "shards-differ");
     }
     Deadline step() const { return std::min(deadline_, steady_clock::now() + split_step_wait); }
@@ -151,11 +151,11 @@ private:
     Result<void> copy_and_fence() {
         const auto copied = copy();
         if (!copied) return copied.error();
-        say(std::to_string(*copied) + " records copied beside the traffic");
+        say(std::to_string(*copied) + " records copied while serving requests");
         if (auto gone = drop_strangers(); !gone) return gone;
         const auto changed = follow(deadline_);
         if (!changed) return changed.error();
-        say(std::to_string(*changed) + " that had changed meanwhile");
+        say(std::to_string(*changed) + " records changed meanwhile and were copied again");
         if (auto out = from_.shard->move_out(theirs_, step()); !out) return give_back(std::move(out).error());
         fenced_at_ = steady_clock::now();
         const auto until = std::min(deadline_, *fenced_at_ + options_.longest_fence);
@@ -176,8 +176,8 @@ private:
     /// As if nothing had been: the new table is still closed, so nobody has written there.
     Result<void> give_back(Error why) {
         if (auto opened = from_.shard->take_back(theirs_, steady_clock::now() + split_step_wait); !opened)
-            return Error(why.kind(), why.message() + "; and the old table could not be opened again", why.detail(),
-                         "run `nebis split` again as soon as the database answers: some keys can't be begun until then")
+            return Error(why.kind(), why.message() + "; in addition, the old table could not be reopened", why.detail(),
+                         "run `nebis split` again when the database responds; until then, requests with some keys fail")
                 .with_code(why.code());
         return why;
     }
@@ -220,7 +220,7 @@ private:
             if (notes->size() < options_.batch) return changed;
             if (steady_clock::now() >= until)
                 return Error(ErrorKind::overloaded, from_.shown() + " changes faster than it can be copied", {},
-                             "run it again in a quieter hour, or with a greater --batch")
+                             "run it again under lower load, or with a larger --batch")
                     .with_code("split-busy");
         }
     }
@@ -271,8 +271,8 @@ private:
             if (*running == 0) return {};
             if (steady_clock::now() + look_again >= until)
                 return Error(ErrorKind::overloaded,
-                             std::to_string(*running) + " attempts of " + from_.shown() + " are still under way", {},
-                             "run it again when handlers are short, or give it longer with --longest-fence-millis")
+                             std::to_string(*running) + " attempts in " + from_.shown() + " are still running", {},
+                             "run it again when no long handlers are running, or raise --longest-fence-millis")
                     .with_code("split-busy");
             std::this_thread::sleep_for(look_again);
         }
@@ -292,8 +292,7 @@ private:
                 if (auto used = use(*page); !used) return used;
             if (last) return {};
             if (steady_clock::now() >= deadline_)
-                return Error(ErrorKind::unavailable, "the time for the split is over", {}, "run it again")
-                    .with_code("split-time");
+                return Error(ErrorKind::unavailable, "the split timed out", {}, "run it again").with_code("split-time");
         }
     }
 
@@ -320,11 +319,12 @@ Result<std::vector<SplitPair>> split(const std::string& file, const Drivers& dri
     if (!resolved) return std::move(resolved).error();
     const auto names = config::record_tables_of(*resolved);
     if (names.size() % 2 != 0)
-        return refusal(
-            "operation '" + operation + "' has " + std::to_string(names.size()) + " tables, which is no doubled list",
-            "write the old tables into its `shards`, in their order, and as many new ones behind them", "shards-odd");
+        return refusal("operation '" + operation + "' has " + std::to_string(names.size()) +
+                           " tables, but a split needs an even number",
+                       "list the old tables in its `shards` in their current order, then as many new ones",
+                       "shards-odd");
     if (!settings->key_rule_guard)
-        return refusal("without key-rule-guard the fleet doesn't know which table holds which share",
+        return refusal("a split requires key-rule-guard, which records each table's share of the keys",
                        "set key-rule-guard: true on every instance", "split-guard");
     const std::size_t half = names.size() / 2;
     std::vector<SplitPair> done;

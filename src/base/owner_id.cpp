@@ -20,7 +20,7 @@ void fill(unsigned char* out, std::size_t size) {
         const ssize_t got = getrandom(out, size, 0);
         if (got < 0 && errno == EINTR) continue;
         if (got <= 0) {
-            std::fputs("nebis: the kernel gives no randomness (getrandom)\n", stderr);
+            std::fputs("nebis: getrandom() failed\n", stderr);
             std::abort();
         }
         out += got;

@@ -65,8 +65,7 @@ private:
 std::string all_bound(std::string_view head, std::string_view bound) { return std::string(head).append(bound); }
 
 Error bad_ring(std::string what, std::string hint = {}) {
-    return Error(ErrorKind::misconfigured, "the keys that seal snapshots can't be used", std::move(what),
-                 std::move(hint));
+    return Error(ErrorKind::misconfigured, "the keys in seal.keys are invalid", std::move(what), std::move(hint));
 }
 
 }  // namespace
@@ -77,15 +76,15 @@ Result<KeyRing> KeyRing::make(std::vector<RingKey> keys, std::string current) {
     ring.current_ = std::move(current);
     if (ring.keys_.size() == 1 && ring.current_.empty()) ring.current_ = ring.keys_[0].id;
     for (const RingKey& key : ring.keys_) {
-        if (!is_key_id(key.id)) return bad_ring("a key's id is not 1 to 16 letters, digits, _ or -");
+        if (!is_key_id(key.id)) return bad_ring("a key id must be 1 to 16 letters, digits, _ or -");
         if (key.secret.size() < least_secret)
             return bad_ring("the secret of key " + key.id + " has fewer than 32 bytes",
-                            "make one with: openssl rand -base64 48");
+                            "generate one with: openssl rand -base64 48");
         if (std::ranges::count(ring.keys_, key.id, &RingKey::id) > 1)
-            return bad_ring("the id " + key.id + " is there twice");
+            return bad_ring("the id " + key.id + " is used twice");
     }
     if (!ring.keys_.empty() && ring.current_ != no_key && !ring.seals())
-        return bad_ring("the current id names none of the keys");
+        return bad_ring("seal.current names none of the keys");
     return ring;
 }
 
@@ -111,10 +110,10 @@ const RingKey* KeyRing::find(std::string_view id) const noexcept {
 
 Result<std::string> KeyRing::seal(std::string_view plain, std::string_view bound) const {
     const RingKey* const key = find(current_);
-    if (!key) return Error(ErrorKind::misconfigured, "there is no key to seal snapshots with");
+    if (!key) return Error(ErrorKind::misconfigured, "no sealing key is configured");
     std::array<unsigned char, salt_bytes + nonce_bytes> chance{};
     if (!base::fill_random(chance))
-        return Error(ErrorKind::unavailable, "the random generator gives nothing now, so no snapshot can be sealed");
+        return Error(ErrorKind::unavailable, "cannot seal a snapshot: the random number generator failed");
     std::string out(magic);
     out.reserve(magic.size() + 1 + key->id.size() + chance.size() + plain.size() + tag_bytes);
     out.push_back(static_cast<char>(key->id.size()));
@@ -129,17 +128,15 @@ Result<std::string> KeyRing::seal(std::string_view plain, std::string_view bound
 Result<std::string> KeyRing::open(std::string_view sealed, std::string_view bound) const {
     Head head;
     const auto damaged = [] {
-        return Error(ErrorKind::corrupt, "a sealed snapshot doesn't open",
-                     "it was altered, or belongs to another record or version",
-                     "look at the record, and purge it by hand")
+        return Error(ErrorKind::corrupt, "a sealed snapshot cannot be decrypted",
+                     "it was altered, or belongs to another record or version", "inspect the record, then purge it")
             .with_code("snapshot-damaged");
     };
     if (!parse(sealed, head)) return damaged();
     const RingKey* const key = find(head.id);
     if (!key)
-        return Error(ErrorKind::corrupt, "a snapshot is sealed with a key that isn't here",
-                     "key " + std::string(head.id),
-                     "put the key back under seal.keys, or purge the records that need it")
+        return Error(ErrorKind::corrupt, "a snapshot is sealed with a key that is not configured",
+                     "key " + std::string(head.id), "add the key to seal.keys again, or purge the records that need it")
             .with_code("snapshot-key-missing");
     std::string plain;
     if (!aead_open(MessageKey(*key, head.salt).get(), head.nonce, all_bound(sealed.substr(0, head.size), bound),

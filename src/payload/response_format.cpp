@@ -115,8 +115,8 @@ private:
 };
 
 Error damaged(const char* what) {
-    return Error(ErrorKind::corrupt, "a stored response can't be read", what,
-                 "the row was altered from outside or written by a newer version; look at it and purge it by hand")
+    return Error(ErrorKind::corrupt, "a stored response cannot be read", what,
+                 "the row was modified outside Nebis or written by a newer version; inspect the record, then purge it")
         .with_code("snapshot-damaged");
 }
 
@@ -154,7 +154,7 @@ Result<Response> decode_response(std::string_view blob) {
     if (is_sealed(blob)) return Response{sealed_status, {}, std::string(blob), false};
     if (blob.size() < 3 + checksum_bytes || static_cast<unsigned char>(blob[0]) != format_magic)
         return damaged("not a response snapshot");
-    if (static_cast<unsigned char>(blob[1]) != format) return damaged("format of another version");
+    if (static_cast<unsigned char>(blob[1]) != format) return damaged("unsupported format version");
     const std::string_view content = blob.substr(0, blob.size() - checksum_bytes);
     std::uint32_t crc = 0;
     for (std::size_t i = 0; i < checksum_bytes; ++i)
@@ -179,7 +179,7 @@ Result<Response> decode_response(std::string_view blob) {
         response.headers.push_back({std::move(name), reader.text()});
     }
     response.body = reader.text();
-    if (!reader.good() || !reader.at_end()) return damaged("lengths don't fit");
+    if (!reader.good() || !reader.at_end()) return damaged("inconsistent lengths");
     return response;
 }
 

@@ -56,7 +56,7 @@ private:
                               Deadline deadline) {
         NEBIS_COVER("the gate's result doesn't open");
         const auto foreign = [] {
-            return Error(ErrorKind::unavailable, "the lock service keeps a result that doesn't open");
+            return Error(ErrorKind::unavailable, "a result cached in the lock service cannot be decrypted");
         };
         if (auto dropped = inner_->evict(in[0].trace_id, nullptr, 0, deadline); !dropped) {
             out[0] = std::move(dropped).error();

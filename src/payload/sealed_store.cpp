@@ -94,7 +94,7 @@ public:
     }
     Result<Backlog> backlog(Deadline deadline) override {
         if (auto* const census = dynamic_cast<BacklogCensus*>(inner_.get())) return census->backlog(deadline);
-        return Error(ErrorKind::unsupported, "this store doesn't count its records");
+        return Error(ErrorKind::unsupported, "this store cannot count its records");
     }
 
 private:

@@ -26,8 +26,8 @@ std::string bound_request(std::string_view trace_id, const RequestHash& hash) {
 }
 
 Error unsealed(const char* what) {
-    return Error(ErrorKind::corrupt, "a snapshot isn't sealed, and seal.required is set", what,
-                 "seal old records with `nebis reseal`, or unset seal.required until they are gone")
+    return Error(ErrorKind::corrupt, "a snapshot is not sealed, but seal.required is set", what,
+                 "seal old records with `nebis reseal`, or unset seal.required until they have expired")
         .with_code("snapshot-unsealed");
 }
 

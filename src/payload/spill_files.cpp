@@ -44,13 +44,13 @@ private:
 };
 
 Error trouble_with(const std::string& path, int error) {
-    return Error(ErrorKind::unavailable, "the folder of large answers gives trouble",
+    return Error(ErrorKind::unavailable, "a file operation in spill.folder failed",
                  path + ": " + std::generic_category().message(error))
         .with_code("answer-file");
 }
 
 Error damaged() {
-    return Error(ErrorKind::corrupt, "the file of a large answer isn't what was written").with_code("answer-file");
+    return Error(ErrorKind::corrupt, "the spill file of a large response is damaged").with_code("answer-file");
 }
 
 std::string hex_of_chance() {
@@ -140,7 +140,7 @@ Result<void> SpillFiles::verify() const {
     if (::stat(folder_.c_str(), &about) == 0 && S_ISDIR(about.st_mode) &&
         ::access(folder_.c_str(), R_OK | W_OK | X_OK) == 0)
         return {};
-    return Error(ErrorKind::misconfigured, "the folder of large answers can't be written to", folder_,
+    return Error(ErrorKind::misconfigured, "the spill folder is not writable", folder_,
                  "spill.folder must name a folder that every instance can read and write")
         .with_code("answer-folder");
 }
@@ -184,7 +184,7 @@ Response SpillFiles::keep(const Response& answer, milliseconds retention) {
     const std::string chance = hex_of_chance();
     if (folder_.empty() || chance.empty()) return kept;
     if (full()) {
-        tell(Error(ErrorKind::overloaded, "the folder of large answers is full", folder_, "spill.files-max")
+        tell(Error(ErrorKind::overloaded, "the spill folder is full", folder_, "raise spill.files-max")
                  .with_code("answer-file"));
         return kept;
     }

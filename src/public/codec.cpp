@@ -30,7 +30,7 @@ Result<std::vector<std::byte>> Codec<std::vector<std::byte>>::decode(std::string
 Result<bool> Codec<bool>::decode(std::string_view bytes) {
     if (bytes == "true") return true;
     if (bytes == "false") return false;
-    return Error(ErrorKind::corrupt, "a kept result isn't true or false");
+    return Error(ErrorKind::corrupt, "the stored result is not true or false");
 }
 
 namespace detail {
@@ -131,7 +131,7 @@ bool read_number(std::string_view text, Int128& value) {
 }
 #endif
 
-Error no_number() { return {ErrorKind::corrupt, "a kept result isn't a number of the expected type"}; }
+Error no_number() { return {ErrorKind::corrupt, "the stored result is not a number of the expected type"}; }
 
 void append_item(std::string& out, std::string_view item) {
     out.append(std::to_string(item.size())).append(1, ':').append(item);
@@ -148,7 +148,7 @@ bool take_item(std::string_view& rest, std::string_view& item) {
     return true;
 }
 
-Error no_list() { return {ErrorKind::corrupt, "a kept list of results is damaged"}; }
+Error no_list() { return {ErrorKind::corrupt, "the stored list of results is damaged"}; }
 
 JsonState& json_state() noexcept {
     static constinit thread_local JsonState state;

@@ -38,7 +38,8 @@ auto guarded(Call call) -> decltype(call()) {
         return Error(ErrorKind::unavailable, "the lock or the result cache threw an exception", thrown.what())
             .with_code("gate-threw");
     } catch (...) {
-        return Error(ErrorKind::unavailable, "the lock or the result cache threw something").with_code("gate-threw");
+        return Error(ErrorKind::unavailable, "the lock or the result cache threw an unknown exception")
+            .with_code("gate-threw");
     }
 }
 
@@ -74,7 +75,7 @@ private:
             if (!held) return std::move(held).error();
             if (*held > 0)
                 return Error(ErrorKind::overloaded, "an attempt still holds the lock of this key", {},
-                             "try again when it has ended, at the latest when its lease is over")
+                             "try again after the attempt has ended or its lease has expired")
                     .with_code("lock-held");
             const std::lock_guard guard(taken_->mutex);
             taken_->by_trace_id.insert_or_assign(std::string(trace_id), *take);

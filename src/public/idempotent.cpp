@@ -29,17 +29,17 @@ std::exception_ptr exception_for(const Answer& answer) {
         case Outcome::fenced_off:
             return std::make_exception_ptr(IdempotentException(
                 Error(ErrorKind::unavailable,
-                      words(answer, "another attempt took over; this one's result was not recorded"))
+                      words(answer, "another attempt took over; the result of this attempt was not recorded"))
                     .with_code("fenced-off")));
         default: break;
     }
     if (answer.error && answer.response.tombstone)
         return std::make_exception_ptr(
-            IdempotentException(Error(answer.error->kind(), words(answer, "its result could not be kept"))
+            IdempotentException(Error(answer.error->kind(), words(answer, "the result could not be stored"))
                                     .with_code(answer.error->code())));
     if (answer.error) return std::make_exception_ptr(IdempotentException(*answer.error));
     return std::make_exception_ptr(
-        IdempotentException(Error(ErrorKind::internal, "an answer without a value and without a reason")));
+        IdempotentException(Error(ErrorKind::internal, "the answer has neither a value nor an error")));
 }
 
 }  // namespace

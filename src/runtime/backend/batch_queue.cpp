@@ -138,10 +138,10 @@ struct BatchQueue::State {
         if (stopping) return {ErrorKind::unavailable, options.what + " queue is closed"};
         runner->refused();
         return {ErrorKind::overloaded,
-                "too many requests wait for the " + options.what,
+                "too many requests are waiting for the " + options.what,
                 {},
                 "raise queue-max only if the " + options.what +
-                    " can keep up; else add instances or slow the callers down"};
+                    " can keep up; otherwise add instances or reduce the request rate"};
     }
     bool full(const Job& job) const {
         return stopping || (depth >= options.queue_max && (options.always_taken >> job.kind() & 1U) == 0);

@@ -70,8 +70,8 @@ void GateClient::probe(Deadline deadline) {
 
 std::optional<Error> GateClient::admit() {
     if (breaker_.allow(Clock::now())) return std::nullopt;
-    return Error(ErrorKind::unavailable, "the lock service is away", {},
-                 "calls are let through again as soon as it answers (breaker.open-millis)");
+    return Error(ErrorKind::unavailable, "the lock service is unavailable", {},
+                 "calls resume when it responds again; see breaker.open-millis");
 }
 
 void GateClient::count_failure(const Error* cause, Clock::time_point now, Deadline deadline) {

@@ -12,7 +12,7 @@ namespace nebis::runtime {
 
 std::optional<Error> Job::abandon() {
     if (exchange_if(State::queued, State::dropped))
-        return base::error_of(ErrorKind::unavailable, "not reached within the time budget");
+        return base::error_of(ErrorKind::unavailable, "not sent within the time budget");
     if (!exchange_if(State::running, State::lost)) return std::nullopt;
     return base::error_of(changes ? ErrorKind::maybe_applied : ErrorKind::unavailable,
                           "no reply within the time budget");

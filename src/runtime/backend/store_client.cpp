@@ -18,7 +18,9 @@ bool is_full(const Error& error) noexcept { return error.code().ends_with("-full
 
 /// For a call whose deadline passed while it was queued or the process was paused. Sending it would count as a failure
 /// of the store.
-Error no_time_left() { return base::error_of(ErrorKind::overloaded, "no time is left to ask the store"); }
+Error no_time_left() {
+    return base::error_of(ErrorKind::overloaded, "the time budget ran out before the store was called");
+}
 
 template <class Outcome>
 Result<Outcome> unset() {
@@ -158,8 +160,8 @@ void StoreClient::probe(Deadline deadline) {
 std::optional<Error> StoreClient::admit() {
     const auto now = Clock::now();
     if (breaker_.allow(now)) return std::nullopt;
-    Error refusal(ErrorKind::unavailable, "store '" + data_source_ + "' is away", {},
-                  "calls are let through again as soon as it answers (breaker.open-millis)");
+    Error refusal(ErrorKind::unavailable, "store '" + data_source_ + "' is unavailable", {},
+                  "calls resume when it responds again; see breaker.open-millis");
     // Callers that time out also open the breaker, but their time may have passed in the queue or in a process pause.
     // That alone must not let a request run unprotected, so the error gets no code.
     const Deadline until = failure_recent_until_.load(std::memory_order_acquire);

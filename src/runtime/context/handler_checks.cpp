@@ -33,19 +33,19 @@ std::optional<Error> check_runner(const config::Settings& all, const config::Ope
     if (atomic != (runner != nullptr)) {
         return config_error(
             location_of(all, operation.operation, "mode", runner != nullptr),
-            atomic ? "operation '" + operation.operation + "' is atomic, but its handler isn't bound to a database"
+            atomic ? "operation '" + operation.operation + "' is atomic, but its handler is not bound to a database"
                    : "the handler of operation '" + operation.operation +
-                         "' is bound to a database, but the operation isn't atomic",
-            atomic ? "wrap it with nebis::sqlite::atomic(db, body)" : "set mode: atomic, or name no mode");
+                         "' is bound to a database, but the operation is not atomic",
+            atomic ? "wrap it with nebis::sqlite::atomic(db, body)" : "set mode: atomic, or leave the mode unset");
     }
     const auto in_other_database = [&](const Shard& shard) {
         return !runner->serves(payload::without_seals(*shard.store->store()));
     };
     if (atomic && std::ranges::any_of(shards, in_other_database))
-        return config_error(
-            location_of(all, operation.operation, "datasource-name", false),
-            "operation '" + operation.operation + "' keeps its records in another database than its handler works in",
-            "set datasource-name to the handler's database");
+        return config_error(location_of(all, operation.operation, "datasource-name", false),
+                            "operation '" + operation.operation +
+                                "' stores its records in a different database from the one its handler uses",
+                            "set datasource-name to the handler's database");
     return std::nullopt;
 }
 
@@ -57,10 +57,11 @@ std::optional<Error> check_key_names(const config::Settings& all, const Policy& 
     for (const std::string_view known : unknown->known) list.append(list.empty() ? "#" : ", #").append(known);
     const auto near = config::nearest(unknown->name, unknown->known);
     const std::string& operation = identifier.rules().operation;
-    return config_error(location_of(all, operation, "key-expression", policy.key != KeyRule()),
-                        "the key expression of operation '" + operation + "' names #" + unknown->name +
-                            (arguments ? ", but the wrapped function has no such argument" : ", which no request has"),
-                        (near ? "did you mean #" + std::string(*near) + "? " : std::string()) + "there are " + list);
+    return config_error(
+        location_of(all, operation, "key-expression", policy.key != KeyRule()),
+        "the key expression of operation '" + operation + "' names #" + unknown->name +
+            (arguments ? ", but the wrapped function has no such argument" : ", which no request has"),
+        (near ? "did you mean #" + std::string(*near) + "? " : std::string()) + "available names: " + list);
 }
 
 }  // namespace nebis::runtime

@@ -32,7 +32,7 @@ Result<std::shared_ptr<Gate>> Backends::make_gate(const std::string& name, const
     const auto factory = parts_.drivers.gates.find(service.driver);
     if (factory == parts_.drivers.gates.end())
         return Error(ErrorKind::misconfigured, "there is no lock driver '" + service.driver + "'",
-                     "registered are: " + names_of(parts_.drivers.gates), section + ".driver");
+                     "registered drivers: " + names_of(parts_.drivers.gates), "set " + section + ".driver");
     DriverSettings settings;
     settings.data_source = section;
     settings.values = service.values;
@@ -69,15 +69,16 @@ Result<Shard> Backends::table(const std::string& data_source, const std::string&
         source = configured->second;
     else if (!injected)
         return Error(ErrorKind::misconfigured, "there is no data source '" + data_source + "'",
-                     "written are: " + names_of(settings.data_sources), "datasources." + data_source + ".driver");
+                     "configured data sources: " + names_of(settings.data_sources),
+                     "set datasources." + data_source + ".driver");
     const Deadline deadline = std::chrono::steady_clock::now() + settings.limits.start_timeout;
     std::shared_ptr<Store> store = injected ? parts_.store : nullptr;
     if (!store) {
         const auto factory = parts_.drivers.stores.find(source.driver);
         if (factory == parts_.drivers.stores.end())
             return Error(ErrorKind::misconfigured, "there is no store driver '" + source.driver + "'",
-                         "registered are: " + names_of(parts_.drivers.stores),
-                         "datasources." + data_source + ".driver");
+                         "registered drivers: " + names_of(parts_.drivers.stores),
+                         "set datasources." + data_source + ".driver");
         auto values = source.values;
         if (!settings.key_prefix.empty()) values.try_emplace("key-prefix", settings.key_prefix);
         auto made = factory->second({data_source, table_name, std::move(values)});

@@ -63,8 +63,8 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
     auto components = std::make_shared<Components>(
         std::make_shared<EngineContext>(std::move(settings), telemetry, instance, std::move(sealing)), core->parts_);
     if (!components->context->seen_keys.ready())
-        return Error(ErrorKind::misconfigured, "there is no memory for the filter of keys", {},
-                     "make limits.flood-filter-keys smaller");
+        return Error(ErrorKind::misconfigured, "not enough memory for the key filter", {},
+                     "lower limits.flood-filter-keys");
     std::weak_ptr<Components> weak = components;
     components->scheduler = std::make_unique<Scheduler>(
         components->context,

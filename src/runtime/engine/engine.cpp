@@ -94,7 +94,8 @@ Result<std::string> Engine::create_token(const Operation& operation, std::string
                                          std::string_view tenant) const {
     if (core_->inherited()) return base::forked_error();
     if (!core_->context()->tokens)
-        return Error(ErrorKind::misconfigured, "no token keys are set", {}, "token.keys.<id>.secret or secret-file");
+        return Error(ErrorKind::misconfigured, "no token keys are set", {},
+                     "set token.keys.<id>.secret or secret-file");
     return core_->context()->tokens->create(operation.name(), principal, tenant);
 }
 

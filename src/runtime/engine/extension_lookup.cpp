@@ -30,9 +30,10 @@ public:
         }
         const auto near = config::nearest(name, names);
         errors_.push_back({config::place_of(all_, operation_, key),
-                           key + ": '" + name + "' isn't registered (operation '" + operation_ + "')",
-                           (near ? "did you mean '" + std::string(*near) + "'? " : std::string()) + "registered are: " +
-                               (list.empty() ? "none" : list) + "; put it into Drivers before the engine is opened"});
+                           key + ": '" + name + "' is not registered (operation '" + operation_ + "')",
+                           (near ? "did you mean '" + std::string(*near) + "'? " : std::string()) +
+                               "registered names: " + (list.empty() ? "none" : list) +
+                               "; add it to Drivers before opening the engine"});
         return nullptr;
     }
 

@@ -34,7 +34,7 @@ std::string inherited_noise_warning(const std::string& operation) {
     return "as in release 0.1.0, requests that differ only in requestId, timestamp, nonce, traceId or requestTime "
            "count "
            "as one; set operations." +
-           operation + ".default-noise to false to tell them apart, or to true to keep this";
+           operation + ".default-noise to false to distinguish them, or to true to keep this behaviour";
 }
 
 Result<identify::RuleAgreement> agree_on_key_rule(const EngineContext& context,
@@ -56,9 +56,9 @@ Result<identify::RuleAgreement> agree_on_key_rule(const EngineContext& context,
                                    .operation = settings.operation,
                                    .store = store.data_source()});
     return Error(ErrorKind::misconfigured,
-                 "the key rule of operation '" + settings.operation + "' differs from what the fleet agreed on",
-                 "here " + ours.digest.substr(0, 16) + ", there " + stored->substr(0, 16),
-                 "if the change is meant, set operations." + settings.operation +
+                 "the key rule of operation '" + settings.operation + "' differs from the one recorded in the store",
+                 "this instance " + ours.digest.substr(0, 16) + ", stored " + stored->substr(0, 16),
+                 "if the change is intended, set operations." + settings.operation +
                      ".accept-key-rule: " + ours.digest.substr(0, 16))
         .with_code("key-rule-changed");
 }
@@ -82,10 +82,10 @@ Result<std::vector<bool>> check_shards(const EngineContext& context, const confi
         }
         return Error(ErrorKind::misconfigured,
                      "the table " + tables[i].data_source + "/" + tables[i].table + " holds share " + *stored +
-                         " of the keys, the configuration says " + share,
+                         " of the keys, but the configuration says " + share,
                      {},
                      "list the tables of operation '" + settings.operation +
-                         "' as the fleet does; to double them, append the new ones and run `nebis split`")
+                         "' as the other instances do; to double them, append the new ones and run `nebis split`")
             .with_code("shards-differ");
     }
     return split;

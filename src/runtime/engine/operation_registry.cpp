@@ -25,8 +25,8 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, co
     if (auto known = find(policy.operation)) {
         if (known->policy.key != policy.key || known->policy.key_generator != policy.key_generator)
             return Error(ErrorKind::misconfigured,
-                         "operation '" + policy.operation + "' is registered already with another key rule", {},
-                         "give the second one another name, or the same rule");
+                         "operation '" + policy.operation + "' is already registered with a different key rule", {},
+                         "use a different name or the same key rule");
         if (!handler) return known;
         const config::Settings& global = context_.settings;
         if (auto error = check_key_names(global, policy, known->identifier, handler->arguments))
@@ -74,8 +74,7 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const Policy& p
     if (settings->fail_open && *gate && (*gate)->gate()->traits().keeps_others_out)
         return Error(ErrorKind::misconfigured,
                      "operation '" + settings->operation +
-                         "' would run without a word from a lock service that keeps "
-                         "others out",
+                         "': fail-open must be false with this lock driver, because other systems rely on the lock",
                      "lock driver '" + std::string((*gate)->gate()->name()) + "'", "set fail-open: false")
             .with_code("fail-open-beside-others");
     auto identifier = make_identifier(*settings);

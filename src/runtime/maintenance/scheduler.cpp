@@ -163,7 +163,8 @@ Result<Scheduler::Cleaned> Scheduler::clean(StoreClient& store) {
 
 /// Counts the backlog for metrics. It runs on the schedule, so that a scrape causes no query.
 void Scheduler::count(Table& table) {
-    auto counted = std::make_shared<Result<Backlog>>(Error(ErrorKind::unsupported, "this store doesn't count"));
+    auto counted =
+        std::make_shared<Result<Backlog>>(Error(ErrorKind::unsupported, "this store cannot count its records"));
     auto lost =
         table.store->with_session(Clock::now() + pass_wait, [counted](StoreSession& session, Deadline deadline) {
             if (auto* const census = dynamic_cast<BacklogCensus*>(&session)) *counted = census->backlog(deadline);

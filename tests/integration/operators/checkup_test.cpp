@@ -113,8 +113,9 @@ TEST_P(Checkup, fault_29_a_unique_key_that_has_lost_a_record_is_found_out) {
     const Ended damaged = nebis("doctor");
     EXPECT_EQ(damaged.code, 1) << damaged.out << damaged.err;
     EXPECT_EQ(damaged.out, name_ + ": WRONG: the unique key of " + name_ + " is damaged\n");
-    EXPECT_THAT(damaged.err, HasSubstr("1 of " + std::string(on_postgres() ? "61" : "60") + " records aren't found"));
-    EXPECT_THAT(damaged.err, HasSubstr("build the index anew"));
+    EXPECT_THAT(damaged.err,
+                HasSubstr("1 of " + std::string(on_postgres() ? "61" : "60") + " records cannot be found"));
+    EXPECT_THAT(damaged.err, HasSubstr("rebuild the index"));
 }
 
 TEST_P(Checkup, fault_29_a_table_without_its_key_is_told_how_to_get_one) {

@@ -70,7 +70,7 @@ TEST(Drain, S40_a_store_that_can_not_count_says_what_to_do_instead) {
     std::ofstream(folder.file("nebis.yaml")) << "nebis:\n  idempotent:\n    datasources: {primary: {driver: memory}}\n";
     const Ended ended = Program(folder.path(), {"drain", "--config", folder.file("nebis.yaml")}).wait();
     EXPECT_EQ(ended.code, 1) << ended.err;
-    EXPECT_THAT(ended.err, HasSubstr("can't count its leases"));
+    EXPECT_THAT(ended.err, HasSubstr("cannot count its leases"));
     EXPECT_THAT(ended.err, HasSubstr("stop all instances"));
 }
 

@@ -335,7 +335,7 @@ TEST_P(Sharded, S42_keys_wait_for_what_has_changed_and_not_for_the_size_of_their
     bool copied = false;
     SplitOptions how;
     how.progress = [&](const std::string& what) {
-        if (copied || what.find("copied beside") == std::string::npos) return;
+        if (copied || what.find("copied while serving") == std::string::npos) return;
         copied = true;
         // Behind the back of what was copied: some go, some come.
         for (std::size_t i = 0; i < keys; i += 3)

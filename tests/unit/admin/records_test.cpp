@@ -151,7 +151,7 @@ TEST_F(Purge, when_step_C_fails_it_is_said_and_upkeep_repeats_it_until_it_works)
     operators.join();
     ASSERT_FALSE(told);
     EXPECT_EQ(told.error().code(), "lock-left");
-    EXPECT_THAT(told.error().hint(), HasSubstr("upkeep drops it"));
+    EXPECT_THAT(told.error().hint(), HasSubstr("Nebis releases the lock"));
     EXPECT_FALSE(engine_->inspect(order_, request_).value());
     ASSERT_TRUE(gate_->holder(name_));
     // As after a failover to a replica that had missed step A.

@@ -260,11 +260,11 @@ TEST_F(ConfiguredFile, S34_B103_unknown_names_are_refused_with_their_place) {
     EXPECT_EQ(refusal("    outcome-resolver: ledger\n"), "taken");
     EXPECT_THAT(
         refusal("    operations:\n      order:\n        on-unknown: ask\n        outcome-resolver: leger\n"),
-        AllOf(StartsWith(":7:27: outcome-resolver: 'leger' isn't registered"), HasSubstr("did you mean 'ledger'?")));
+        AllOf(StartsWith(":7:27: outcome-resolver: 'leger' is not registered"), HasSubstr("did you mean 'ledger'?")));
     EXPECT_THAT(refusal("    operations: {order: {mode: hooked, transaction-hooks: tcc}}\n"),
-                AllOf(StartsWith(":4:59: transaction-hooks: 'tcc'"), HasSubstr("registered are: seata")));
+                AllOf(StartsWith(":4:59: transaction-hooks: 'tcc'"), HasSubstr("registered names: seata")));
     EXPECT_THAT(refusal("    operations: {order: {key-generator: biz-seq-no}}\n"),
-                AllOf(StartsWith(":4:41: key-generator: 'biz-seq-no'"), HasSubstr("registered are: none")));
+                AllOf(StartsWith(":4:41: key-generator: 'biz-seq-no'"), HasSubstr("registered names: none")));
     // Written for all operations, it is refused at the first that would use it.
     EXPECT_THAT(refusal("    exception-classifier: mine\n"), StartsWith(":4:27: exception-classifier: 'mine'"));
     EXPECT_THAT(refusal("    response-producer: p\n    redactor: r\n"),

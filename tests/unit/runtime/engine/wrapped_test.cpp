@@ -96,7 +96,7 @@ TEST(Wrapped, S3_an_unknown_argument_in_the_key_is_told_when_it_is_wrapped) {
         memory_engine("nebis:\n  idempotent:\n    operations:\n      refund:\n        key-expression: \"#ordre\"\n");
     EXPECT_THAT(refusal(engine, {.operation = "pay", .key = "#ordr + #tenant"}, "order", "cents"),
                 AllOf(HasSubstr("operation 'pay': "), HasSubstr("names #ordr,"), HasSubstr("did you mean #order?"),
-                      HasSubstr("there are #order, #cents, #principal, #tenant")));
+                      HasSubstr("available names: #order, #cents, #principal, #tenant")));
     // The fleet has not been told of the wrong rule, so the right one is taken.
     EXPECT_EQ(refusal(engine, {.operation = "pay", .key = "#order + #tenant"}, "order", "cents"), "taken");
     EXPECT_THAT(refusal(engine, {.operation = "pay", .key = "#order + #tenant"}, "id", "cents"), HasSubstr("#order"))
