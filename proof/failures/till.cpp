@@ -73,7 +73,7 @@ private:
         Result<BeginOutcome> begun = Error(ErrorKind::internal, "not set");
         till_->records_->open(deadline).value()->begin({&claim.begin, 1}, {&begun, 1}, deadline);
         if (begun.value().kind != BeginOutcome::Kind::acquired) return driver::found(*begun);
-        driver::tell(execution, *begun);
+        driver::set_fencing_token(execution, *begun);
         version = begun->version;
         return {};
     }

@@ -11,7 +11,7 @@
     :: else -> at[me] = LEAVING  // fenced off: the body doesn't run
     fi }
 #endif
-// code: drivers/stores/postgres/atomic.cpp finish
+// code: drivers/common/sql/atomic_attempt.cpp AtomicAttempt::finish
 // code: src/protocol/request_finish.cpp RequestMachine::atomic_ended
 :: d_step { at[me] == STARTED -> held = NOBODY; commit(); answer_result(result) }
 // fault: the body throws, or the commit meets a conflict: rolled back

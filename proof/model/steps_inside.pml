@@ -1,7 +1,7 @@
 // Steps 3 to 5 in one transaction of the store's own database.
 
 // code: src/protocol/request_begin.cpp RequestMachine::begin
-// code: drivers/stores/postgres/atomic.cpp claim_inside
+// code: drivers/common/sql/atomic_attempt.cpp AtomicAttempt::claim_inside
 :: d_step { at[me] == BEGINNING && !held ->
     if
     :: row == SUCCESS -> answer_result(result)
@@ -9,9 +9,9 @@
     :: else -> held = me; at[me] = STARTED
     fi }
 // time: it has waited long enough for whoever inserts the same key
-// code: drivers/stores/postgres/atomic.cpp held_too_long
+// code: drivers/common/sql/atomic_attempt.cpp AtomicAttempt::report_committed_row
 :: d_step { at[me] == BEGINNING && held -> at[me] = LEAVING }
-// code: drivers/stores/postgres/atomic.cpp finish
+// code: drivers/common/sql/atomic_attempt.cpp AtomicAttempt::finish
 // code: src/protocol/request_finish.cpp RequestMachine::atomic_ended
 :: d_step { at[me] == STARTED -> held = NOBODY; commit(); answer_result(result) }
 // fault: the body throws, or the commit meets a conflict: nothing is left

@@ -24,7 +24,7 @@ end:
     :: d_step { late[STRANGER] -> late[STRANGER] = false; begin(STRANGER) }
 #ifdef TRANSACTIONS
     // time: the server ends the transaction of a lost client; what had reached it counts
-    // code: drivers/stores/postgres/atomic.cpp finish
+    // code: drivers/common/sql/atomic_attempt.cpp AtomicAttempt::finish
     :: d_step { held == STRANGER -> held = NOBODY; assert(!denied); commit() }
     // time: or nothing of it
     // code: drivers/stores/postgres/atomic.cpp roll_back

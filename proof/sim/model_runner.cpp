@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `atomic` on the model store: the steps that drivers/stores/postgres/atomic.cpp takes, on the same wire as everything
+// `atomic` on the model store: the steps that drivers/common/sql/atomic_attempt takes, on the same wire as everything
 // else.
 #include "copies.hpp"
 #include "model_store.hpp"
@@ -90,7 +90,7 @@ public:
             if (!*begun) return driver::ended(Kind::rolled_back, begun->error());
             if ((*begun)->kind != BeginOutcome::Kind::acquired) return driver::found(**begun);
             version = (*begun)->version;
-            driver::tell(execution, **begun);
+            driver::set_fencing_token(execution, **begun);
         } else if (!opened.reply->mine) {
             return driver::ended(Kind::rolled_back, Error(ErrorKind::overloaded, "the record is locked"));
         } else if (!*opened.reply->mine) {

@@ -1,2 +1,3 @@
 nebis_core_part(sql
-    SOURCES archive_options.cpp atomic_reports.cpp schema_text.cpp)
+    SOURCES atomic_attempt.cpp
+            archive_options.cpp atomic_reports.cpp schema_text.cpp)

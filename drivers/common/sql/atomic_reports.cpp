@@ -49,8 +49,14 @@ Error body_left_it_unusable() {
         .with_code("transaction-lost");
 }
 
-Result<Response> kept(const Execution& execution, std::uint64_t version, const Response& response, std::size_t max_body,
-                      std::chrono::milliseconds retention, std::size_t store_limit) {
+Error body_ran_too_long(std::string code) {
+    return Error(ErrorKind::unavailable, "the `atomic` body ran longer than the maximum lease and was rolled back", {},
+                 "raise `lock-renew.max-expire-millis`, or make the body shorter")
+        .with_code(std::move(code));
+}
+
+Result<Response> response_to_store(const Execution& execution, std::uint64_t version, const Response& response,
+                                   std::size_t max_body, std::chrono::milliseconds retention, std::size_t store_limit) {
     runtime::ExecutionState* const state = execution.state().get();
     constexpr std::size_t header_framing = 8;  // the two lengths
     std::size_t size = response.body.size();
@@ -89,7 +95,7 @@ FinishRequest end_of(const AtomicClaim& claim, std::uint64_t version, RecordStat
     return request;
 }
 
-void tell(const Execution& execution, const BeginOutcome& begun) {
+void set_fencing_token(const Execution& execution, const BeginOutcome& begun) {
     const auto& state = execution.state();
     if (!state) return;
     state->version.store(begun.version);
@@ -100,6 +106,12 @@ Result<void> check(const FinishIn& how) {
     if (how.status == RecordStatus::success || how.status == RecordStatus::rejected) return {};
     return Error(ErrorKind::misconfigured, "finish_in writes SUCCESS or REJECTED", {}, "to fail, roll back and throw")
         .with_code("finish-status");
+}
+
+Result<Response> response_to_store(const Execution& execution, const FinishIn& how, const Response& response,
+                                   std::size_t store_limit) {
+    return response_to_store(execution, execution.fencing_token(), response, how.max_response_bytes, how.retention,
+                             store_limit);
 }
 
 FinishRequest end_of(const Execution& execution, const FinishIn& how, const Response& response) {

@@ -190,14 +190,13 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
     for (std::size_t row = 0; row < rows.size(); ++row) {
         const auto i = place(in, rows.bytes(row, 0));
         if (protocol::late(in[i], now)) continue;
-        if (auto head = read_head(rows, row); !head) {
-            out[i] = std::move(head).error();
-        } else if (const auto verdict = judge_row(rows, row, *head, in[i], now);
-                   protocol::acquires(verdict) || verdict == BeginVerdict::lapse) {
+        const RecordRow view{rows, row};
+        if (auto judged = driver::judge(view, in[i], now, incomplete_rollback_mark); !judged)
+            out[i] = std::move(judged).error();
+        else if (judged->needs_write())
             existing.push_back(i);
-        } else {
-            out[i] = refused(rows, row, *head, verdict, now);
-        }
+        else
+            out[i] = driver::refused(view, *judged, now);
     }
     if (existing.empty()) return;
     std::sort(existing.begin(), existing.end());
@@ -227,31 +226,30 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     Script writing;
     for (std::size_t row = 0; row < rows.size(); ++row) {
         const auto i = place(in, rows.bytes(row, 0));
-        auto head = read_head(rows, row);
-        if (!head) {
-            out[i] = std::move(head).error();
+        const RecordRow view{rows, row};
+        auto judged = driver::judge(view, in[i], time.millis, incomplete_rollback_mark);
+        if (!judged) {
+            out[i] = std::move(judged).error();
             continue;
         }
         if (protocol::late(in[i], time.millis)) {
             out[i] = late_at(time.millis);
             continue;
         }
-        const auto verdict = judge_row(rows, row, *head, in[i], time.millis);
+        const auto& [head, verdict] = *judged;
         if (protocol::acquires(verdict)) {
-            const RowHead made = protocol::begun_row(&*head, verdict, in[i], 0, time);
-            write_taken(writing, quoted_, in[i], *head, made);
+            const RowHead made = protocol::begun_row(&head, verdict, in[i], 0, time);
+            write_taken(writing, quoted_, in[i], head, made);
             out[i] = acquired(made.version, made.attempts, made.owner, time.millis);
             out[i]->took_over = verdict == BeginVerdict::take_over;
             out[i]->counts_as_new = verdict == BeginVerdict::counts_as_new;
             continue;
         }
-        out[i] = refused(rows, row, *head, verdict, time.millis);
+        out[i] = driver::refused(view, *judged, time.millis);
         if (verdict != BeginVerdict::lapse || !out[i]) continue;
-        out[i]->record->status = RecordStatus::unknown;
-        out[i]->record->update_time = time.millis;
         writing.open("UPDATE ").sql(quoted_).sql(" SET status=4,update_time=").number(time.millis);
         writing.sql(" WHERE trace_id=").bytes(in[i].trace_id);
-        writing.sql(" AND version=").number(static_cast<std::int64_t>(head->version)).sql(" AND status=0").close();
+        writing.sql(" AND version=").number(static_cast<std::int64_t>(head.version)).sql(" AND status=0").close();
     }
     if (writing.statements() == 0) {
         connection_->tidy(deadline);
@@ -263,10 +261,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     if (!done) return std::move(done).error();
     // Nobody can have changed a row that we hold.
     for (std::size_t i = 0; i < written; ++i)
-        if ((*done)[i].affected() != 1)
-            return Error(ErrorKind::maybe_applied, "a locked record changed", {},
-                         "look for triggers on the record table")
-                .with_code("mysql-trigger");
+        if ((*done)[i].affected() != 1) return driver::locked_record_changed("mysql-trigger");
     return {};
 }
 

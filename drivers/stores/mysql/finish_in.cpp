@@ -60,16 +60,12 @@ Result<void> finish_in(const Execution& execution, st_mysql* transaction, const 
             return driver::not_read_committed();
     }
 
-    const auto stored = driver::kept(execution, execution.fencing_token(), response, how.max_response_bytes,
-                                     how.retention, largest_body(max_packet));
+    const auto stored = driver::response_to_store(execution, how, response, largest_body(max_packet));
     if (!stored) return stored.error();
     const FinishRequest request = driver::end_of(execution, how, *stored);
     Script clock, update;
     write_clock(clock);
-    update.open("UPDATE `").sql(table).sql("`");
-    write_finished(update, {&request, 1});
-    write_finishable(update, request);
-    update.close();
+    write_finish(update, "`" + table + "`", request);
     if (auto bounded = ask(transaction, waiting("1")); !bounded) return std::move(bounded).error();
     auto told = ask(transaction, clock);
     auto written = told ? ask(transaction, update) : std::move(told);

@@ -80,10 +80,7 @@ void Session::settle_finishes(std::span<const FinishRequest> in, const Answer& t
                 Script alone;
                 write_open(alone);
                 write_clock(alone);
-                alone.open("UPDATE ").sql(quoted_);
-                write_finished(alone, in.subspan(i, 1));
-                write_finishable(alone, in[i]);
-                const auto update = alone.close();
+                const auto update = write_finish(alone, quoted_, in[i]);
                 const auto clock = alone.statement("SELECT @ms");
                 CommitLocks().add(in.subspan(i, 1)).write_commit(alone);
                 auto waited = run(alone, deadline);

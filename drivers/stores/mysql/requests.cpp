@@ -12,7 +12,6 @@
 
 namespace nebis::mysql {
 
-using protocol::BeginVerdict;
 using protocol::RowHead;
 using std::chrono::milliseconds;
 
@@ -87,25 +86,6 @@ void open_look(Script& script, std::span<const BeginRequest> in, std::span<const
     script.sql(" FROM ");
 }
 
-BeginVerdict judge_row(const Answer& rows, std::size_t row, const RowHead& head, const BeginRequest& request,
-                       StoreMillis now) {
-    constexpr unsigned outcome_ref_column = 12;
-    BeginRequest allowed = request;
-    if (rows.bytes(row, outcome_ref_column) == incomplete_rollback_mark) allowed.take_over_unknown = false;
-    return protocol::judge_begin(head, allowed, now);
-}
-
-Result<BeginOutcome> refused(const Answer& rows, std::size_t row, const RowHead& head, BeginVerdict verdict,
-                             StoreMillis now) {
-    BeginOutcome out = protocol::refused_begin(head, verdict, now);
-    if (out.kind != BeginOutcome::Kind::in_progress && out.kind != BeginOutcome::Kind::mismatch) {
-        auto record = read_record(rows, row, now);
-        if (!record) return std::move(record).error();
-        out.record = *std::move(record);
-    }
-    return out;
-}
-
 void write_taken(Script& script, const std::string& quoted, const BeginRequest& request, const RowHead& found,
                  const RowHead& row) {
     script.open("UPDATE ").sql(quoted).sql(" SET biz_type=").text(request.operation);
@@ -152,9 +132,11 @@ void write_mine(Script& script, std::string_view trace_id, std::uint64_t version
     write_attempt(script.sql(" WHERE trace_id=").bytes(trace_id).sql(" AND "), version, owner);
 }
 
-void write_finishable(Script& script, const FinishRequest& one) {
+std::size_t write_finish(Script& script, std::string_view quoted, const FinishRequest& one) {
+    write_finished(script.open("UPDATE ").sql(quoted), {&one, 1});
     write_mine(script, one.trace_id, one.version, one.owner);
     write_statuses(script, one);
+    return script.close();
 }
 
 }  // namespace nebis::mysql

@@ -47,13 +47,6 @@ void write_insert_if_free(Script& script, const std::string& quoted, const Begin
 /// `SELECT … FROM `, what records are judged by and what is told of them. Another request than the recorded one is told
 /// nothing of it, and must not wait longer for a longer one.
 void open_look(Script& script, std::span<const BeginRequest> in, std::span<const std::size_t> which);
-/// `protocol::judge_begin` for a row of `open_look`. `atomic` takes UNKNOWN records over, because an attempt that did
-/// not commit had no effect. That is not true after an incomplete rollback, so such a record is held.
-protocol::BeginVerdict judge_row(const Answer& rows, std::size_t row, const protocol::RowHead& head,
-                                 const BeginRequest& request, StoreMillis now);
-/// The row stays whose it is. With its record where the verdict needs one.
-Result<BeginOutcome> refused(const Answer& rows, std::size_t row, const protocol::RowHead& head,
-                             protocol::BeginVerdict verdict, StoreMillis now);
 /// The UPDATE by which a row changes hands.
 void write_taken(Script& script, const std::string& quoted, const BeginRequest& request, const protocol::RowHead& found,
                  const protocol::RowHead& row);
@@ -68,7 +61,7 @@ void write_attempt(Script& script, std::uint64_t version, const Owner& owner);
 void write_statuses(Script& script, const FinishRequest& request);
 /// ` WHERE …`: the row of that attempt.
 void write_mine(Script& script, std::string_view trace_id, std::uint64_t version, const Owner& owner);
-/// ` WHERE …`: the same, in a status that may be finished.
-void write_finishable(Script& script, const FinishRequest& request);
+/// The UPDATE that finishes one record. Returns the index of its answer.
+std::size_t write_finish(Script& script, std::string_view quoted, const FinishRequest& request);
 
 }  // namespace nebis::mysql

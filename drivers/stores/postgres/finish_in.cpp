@@ -80,8 +80,7 @@ Result<void> finish_in(const Execution& execution, pg_conn* transaction, const R
     if (!around) return std::move(around).error();
     if (around->bytes(0, 0) != "read committed") return driver::not_read_committed();
 
-    const auto stored =
-        driver::kept(execution, execution.fencing_token(), response, how.max_response_bytes, how.retention);
+    const auto stored = driver::response_to_store(execution, how, response);
     if (!stored) return stored.error();
     const FinishRequest request = driver::end_of(execution, how, *stored);
     auto written =

@@ -2,32 +2,10 @@
 #include "requests.hpp"
 
 #include "payload/response_format.hpp"
-#include "statements.hpp"
 
 #include <utility>
 
 namespace nebis::postgres {
-
-using protocol::BeginVerdict;
-using protocol::RowHead;
-
-BeginVerdict judge_row(const Rows& rows, int row, const RowHead& head, const BeginRequest& request, StoreMillis now) {
-    constexpr int outcome_ref_column = record_column + 12;
-    if (rows.bytes(row, outcome_ref_column) != escaped_mark) return protocol::judge_begin(head, request, now);
-    BeginRequest held = request;
-    held.take_over_unknown = false;
-    return protocol::judge_begin(head, held, now);
-}
-
-Result<BeginOutcome> refused(const Rows& rows, int row, const RowHead& head, BeginVerdict verdict, StoreMillis now) {
-    BeginOutcome out = protocol::refused_begin(head, verdict, now);
-    if (out.kind != BeginOutcome::Kind::in_progress && out.kind != BeginOutcome::Kind::mismatch) {
-        auto record = read_record(rows, row, record_column, now);
-        if (!record) return std::move(record).error();
-        out.record = *std::move(record);
-    }
-    return out;
-}
 
 Params asked_rows(std::span<const BeginRequest> in, std::span<const std::size_t> which) {
     Array keys(bytea_type), hashes(bytea_type);
@@ -60,6 +38,19 @@ Params new_rows(std::span<const BeginRequest> in) {
     for (Array* column :
          {&keys, &operations, &status, &owners, &hashes, &leases, &retentions, &not_after, &instances, &bodies})
         params.add(std::move(*column));
+    return params;
+}
+
+Params lapsed_rows(std::span<const LapsedRow> in, StoreMillis now) {
+    Array keys(bytea_type), versions(int8_type), owners(bytea_type), times(int8_type);
+    for (const auto& one : in) {
+        keys.add(one.trace_id);
+        versions.add(to_signed(one.version));
+        owners.add(bytes_of(one.owner));
+        times.add(now);
+    }
+    Params params;
+    for (Array* column : {&keys, &versions, &owners, &times}) params.add(std::move(*column));
     return params;
 }
 

@@ -18,19 +18,18 @@ std::int64_t to_signed(Number number) {
     return static_cast<std::int64_t>(number);
 }
 
-/// `judge_begin` for a row of `lock` or `look`. `atomic` takes UNKNOWN records over, because an attempt that didn't
-/// commit had no effect. That isn't true of a record with `escaped_mark`, which is held.
-protocol::BeginVerdict judge_row(const Rows& rows, int row, const protocol::RowHead& head, const BeginRequest& request,
-                                 StoreMillis now);
-
-/// The row stays whose it is. With its record where the verdict needs one.
-Result<BeginOutcome> refused(const Rows& rows, int row, const protocol::RowHead& head, protocol::BeginVerdict verdict,
-                             StoreMillis now);
+/// An abandoned attempt that becomes UNKNOWN.
+struct LapsedRow {
+    std::string_view trace_id;
+    std::uint64_t version;
+    Owner owner;
+};
 
 /// For `look` and `lock`: some of them, by their places.
 Params asked_rows(std::span<const BeginRequest> in, std::span<const std::size_t> which);
 Params new_rows(std::span<const BeginRequest> in);
 Params finished_rows(std::span<const FinishRequest> in);
+Params lapsed_rows(std::span<const LapsedRow> in, StoreMillis now);
 Params rewritten_rows(std::span<const RewriteRequest> in);
 
 /// The rows that a take-over writes.

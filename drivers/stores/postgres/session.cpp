@@ -122,18 +122,17 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
     for (int row = 0; row < seen.size(); ++row) {
         const auto i = which[place(seen, row)];
         const auto now = seen.number(row, now_column);
-        if (protocol::late(in[i], now)) {
+        const RecordRow view{seen, row, record_column};
+        if (protocol::late(in[i], now))
             out[i] = late_at(now);
-        } else if (seen.is_null(row, record_column)) {
+        else if (seen.is_null(row, record_column))
             out[i] = held_by_somebody(now);
-        } else if (auto head = read_head(seen, row, record_column); !head) {
-            out[i] = std::move(head).error();
-        } else if (const auto verdict = judge_row(seen, row, *head, in[i], now);
-                   protocol::acquires(verdict) || verdict == BeginVerdict::lapse) {
+        else if (auto judged = driver::judge(view, in[i], now, escaped_mark); !judged)
+            out[i] = std::move(judged).error();
+        else if (judged->needs_write())
             existing.push_back(i);
-        } else {
-            out[i] = refused(seen, row, *head, verdict, now);
-        }
+        else
+            out[i] = driver::refused(view, *judged, now);
     }
     if (existing.empty()) return;
     auto taken = take_over(in, existing, out, deadline);
@@ -155,46 +154,38 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     const StoreTime time{now, static_cast<std::uint64_t>(now) * 1000};
     for (const auto i : which) out[i] = held_by_somebody(now);
     Taking taking;
-    Array lapsing[] = {Array(bytea_type), Array(int8_type), Array(bytea_type), Array(int8_type)};
-    std::vector<std::size_t> taken, lapsed;
+    std::vector<std::size_t> taken;
+    std::vector<LapsedRow> lapsed;
     for (int row = 0; row < locked.size(); ++row) {
         const auto i = which[place(locked, row)];
-        auto head = read_head(locked, row, record_column);
-        if (!head) {
-            out[i] = std::move(head).error();
+        const RecordRow view{locked, row, record_column};
+        auto judged = driver::judge(view, in[i], now, escaped_mark);
+        if (!judged) {
+            out[i] = std::move(judged).error();
             continue;
         }
         if (protocol::late(in[i], now)) {
             out[i] = late_at(now);
             continue;
         }
-        const auto verdict = judge_row(locked, row, *head, in[i], now);
+        const auto& [head, verdict] = *judged;
         if (protocol::acquires(verdict)) {
-            const RowHead made = protocol::begun_row(&*head, verdict, in[i], 0, time);
-            taking.add(in[i], *head, made);
+            const RowHead made = protocol::begun_row(&head, verdict, in[i], 0, time);
+            taking.add(in[i], head, made);
             taken.push_back(i);
             out[i] = acquired(made.version, made.attempts, made.owner, now);
             out[i]->took_over = verdict == BeginVerdict::take_over;
             out[i]->counts_as_new = verdict == BeginVerdict::counts_as_new;
             continue;
         }
-        out[i] = refused(locked, row, *head, verdict, now);
-        if (verdict != BeginVerdict::lapse || !out[i]) continue;
-        out[i]->record->status = RecordStatus::unknown;
-        out[i]->record->update_time = now;
-        lapsing[0].add(in[i].trace_id);
-        lapsing[1].add(to_signed(head->version));
-        lapsing[2].add(bytes_of(head->owner));
-        lapsing[3].add(now);
-        lapsed.push_back(i);
+        out[i] = driver::refused(view, *judged, now);
+        if (verdict == BeginVerdict::lapse && out[i]) lapsed.push_back({in[i].trace_id, head.version, head.owner});
     }
     if (taken.empty() && lapsed.empty()) {
         if (auto ended = run({{Sql::roll_back}}, deadline); !ended && connection_) connection_->spend();
         return {};
     }
-    const Params take = taking.params();
-    Params lapse;
-    for (auto& column : lapsing) lapse.add(std::move(column));
+    const Params take = taking.params(), lapse = lapsed_rows(lapsed, now);
     // `run` would open another connection if this one had gone meanwhile; there, nothing would be locked.
     if (!connection_->usable()) return before_commit(lost("the connection ended"), connection_.get());
     auto written = connection_->run({{Sql::take, &take}, {Sql::lapse, &lapse}, {Sql::commit}}, deadline);
@@ -206,8 +197,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     // Nobody can have changed a row that we hold.
     if (static_cast<std::size_t>(written->at(0).size()) != taken.size() ||
         static_cast<std::size_t>(written->at(1).size()) != lapsed.size())
-        return Error(ErrorKind::maybe_applied, "a locked record changed", {}, "look for triggers on the record table")
-            .with_code("postgres-trigger");
+        return driver::locked_record_changed("postgres-trigger");
     return {};
 }
 

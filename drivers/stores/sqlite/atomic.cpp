@@ -134,7 +134,7 @@ private:
         }
         begun_ = *begun;
         version_ = begun->version;
-        driver::tell(execution_, *begun);
+        driver::set_fencing_token(execution_, *begun);
         return {};
     }
 
@@ -158,8 +158,9 @@ private:
     }
 
     AtomicReport finish(AtomicReport report) {
-        const auto response = driver::kept(execution_, version_, report.response, claim_.max_response_bytes,
-                                           std::chrono::milliseconds(claim_.retention_millis));
+        const auto response =
+            driver::response_to_store(execution_, version_, report.response, claim_.max_response_bytes,
+                                      std::chrono::milliseconds(claim_.retention_millis));
         if (!response) {
             report.error = response.error();
             return rolled_back(std::move(report));
@@ -315,8 +316,7 @@ Result<void> finish_in(const Execution& execution, sqlite3* transaction, const R
     if (auto good = driver::check(how); !good) return good;
     Rows rows;
     if (auto ready = rows.prepare(transaction, std::string(how.table), Rows::Part::finish); !ready) return ready;
-    const auto stored =
-        driver::kept(execution, execution.fencing_token(), response, how.max_response_bytes, how.retention);
+    const auto stored = driver::response_to_store(execution, how, response);
     if (!stored) return stored.error();
     const auto micros =
         std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())

@@ -4,67 +4,47 @@
 #include "errors.hpp"
 #include "payload/response_format.hpp"
 #include "sql/lease_counts.hpp"
+#include "sql/record_columns.hpp"
 #include "toolkit/backlog.hpp"
-#include "toolkit/key_label.hpp"
+#include "toolkit/begin_outcomes.hpp"
 
-#include <array>
 #include <cstring>
-#include <limits>
 
 namespace nebis::sqlite {
 
+using driver::Column;
+using driver::stored_hash;
+using driver::StoredHash;
 using protocol::BeginVerdict;
 using protocol::RowHead;
 using protocol::StoreTime;
 
 namespace {
 
-// Order of the columns in `select_`.
-enum Column : int {
-    operation_,
-    status_,
-    version_,
-    owner_,
-    attempts_,
-    request_hash_,
-    lease_expire_time_,
-    expire_time_,
-    create_time_,
-    update_time_,
-    instance_,
-    outcome_ref_,
-    request_body_,
-    response_body_,
-};
-
-constexpr std::size_t hash_bytes = 33;
-/// Requests in flight are fewer, as a rule; one whose place is forgotten is looked for.
+/// Usually more than the requests in flight. A row whose place is forgotten is found through the index.
 constexpr std::size_t places_kept = 1024;
-using StoredHash = std::array<unsigned char, hash_bytes>;
-/// Versions are microseconds of the clock: what lies beyond was not written by us, and adding to it could overflow.
-constexpr std::int64_t greatest_version = std::int64_t{1} << 62;
 
-StoredHash stored(const RequestHash& hash) {
-    StoredHash bytes;
-    bytes[0] = hash.scheme;
-    std::memcpy(bytes.data() + 1, hash.digest.data(), hash.digest.size());
-    return bytes;
-}
+/// The current row of `select_`, which returns every column but the key.
+struct SelectedRow {
+    const Statement& select;
+    std::string_view trace_id;
+
+    Result<std::int64_t> status() const {
+        const std::int64_t value = number(Column::status);
+        return select.is_number(index(Column::status)) ? value : -1;
+    }
+    std::int64_t number(Column column) const { return select.number(index(column)); }
+    std::string_view bytes(Column column) const {
+        return column == Column::trace_id ? trace_id : select.bytes(index(column));
+    }
+    bool is_null(Column column) const { return select.is_null(index(column)); }
+    static constexpr int index(Column column) { return static_cast<int>(column) - 1; }
+};
 
 std::int64_t signed_version(std::uint64_t version) { return static_cast<std::int64_t>(version); }
 
-std::string_view bytes_of(const Owner& owner) {
-    return {reinterpret_cast<const char*>(owner.bytes.data()), owner.bytes.size()};
-}
-
 BeginOutcome acquired(const RowHead& row, const StoreTime& now) {
-    BeginOutcome out;
-    out.kind = BeginOutcome::Kind::acquired;
-    out.now = now.millis;
-    out.version = row.version;
-    out.attempts = row.attempts;
-    out.owner = row.owner;
-    return out;
+    return driver::acquired(row.version, row.attempts, row.owner, now.millis);
 }
 
 std::string with_table(std::string_view sql, std::string_view table) {
@@ -178,72 +158,22 @@ Error Rows::failed(std::string_view doing) {
     return error_of(handle_, doing);
 }
 
-Error Rows::damaged(std::string_view trace_id, std::string_view what) {
-    code_ = SQLITE_OK;
-    return Error(ErrorKind::corrupt,
-                 "the record of " + driver::shown(trace_id) + " can't be trusted: " + std::string(what), {},
-                 "it was altered from outside or written by a newer version; nothing runs for this key until the row "
-                 "is mended or purged")
-        .with_code("record-damaged");
-}
-
 int Rows::seek(std::string_view trace_id, const unsigned char* request_hash) {
     select_.bind_blob(1, trace_id);
-    select_.bind_blob(2, std::span(request_hash, request_hash ? hash_bytes : 0));
+    select_.bind_blob(2, std::span(request_hash, request_hash ? driver::hash_bytes : 0));
     return select_.step();
 }
 
 Result<RowHead> Rows::head(std::string_view trace_id) {
-    RowHead row;
-    const std::int64_t status = select_.number(status_);
-    if (!select_.is_number(status_) || status < 0 || status > static_cast<int>(RecordStatus::marked))
-        return damaged(trace_id, "unknown status");
-    row.status = static_cast<RecordStatus>(status);
-    const std::int64_t version = select_.number(version_);
-    if (version < 1 || version > greatest_version) return damaged(trace_id, "impossible version");
-    row.version = static_cast<std::uint64_t>(version);
-    const std::string_view owner = select_.bytes(owner_);
-    if (owner.size() != row.owner.bytes.size()) return damaged(trace_id, "no owner");
-    std::memcpy(row.owner.bytes.data(), owner.data(), owner.size());
-    const std::int64_t attempts = select_.number(attempts_);
-    if (attempts < 1 || attempts >= std::numeric_limits<std::uint32_t>::max())
-        return damaged(trace_id, "impossible number of attempts");
-    row.attempts = static_cast<std::uint32_t>(attempts);
-    const std::string_view hash = select_.bytes(request_hash_);
-    if (hash.size() != hash_bytes) return damaged(trace_id, "no request hash");
-    row.request_hash.scheme = static_cast<unsigned char>(hash[0]);
-    std::memcpy(row.request_hash.digest.data(), hash.data() + 1, row.request_hash.digest.size());
-    row.lease_expire_time = select_.number(lease_expire_time_);
-    row.expire_time = select_.number(expire_time_);
-    row.update_time = select_.number(update_time_);
+    auto row = driver::read_head(SelectedRow{select_, trace_id});
+    if (!row) code_ = SQLITE_OK;
     return row;
 }
 
 Result<Record> Rows::record(std::string_view trace_id, StoreMillis now) {
-    auto row = head(trace_id);
-    if (!row) return std::move(row).error();
-    Record record;
-    record.trace_id = trace_id;
-    record.operation = select_.bytes(operation_);
-    record.status = row->status;
-    record.version = row->version;
-    record.owner = row->owner;
-    record.attempts = row->attempts;
-    record.request_hash = row->request_hash;
-    record.lease_expire_time = row->lease_expire_time;
-    record.expire_time = row->expire_time;
-    record.create_time = select_.number(create_time_);
-    record.update_time = row->update_time;
-    record.instance = select_.bytes(instance_);
-    record.outcome_ref = select_.bytes(outcome_ref_);
-    record.request_body = select_.bytes(request_body_);
-    if (!select_.is_null(response_body_)) {
-        auto response = payload::decode_response(select_.bytes(response_body_));
-        if (!response) return damaged(trace_id, response.error().detail());
-        record.response = std::move(*response);
-    }
-    record.now = now;
-    return record;
+    auto row = driver::read_record(SelectedRow{select_, trace_id}, now);
+    if (!row) code_ = SQLITE_OK;
+    return row;
 }
 
 Result<void> Rows::read_floor() {
@@ -284,7 +214,7 @@ Result<BeginOutcome> Rows::begin(const BeginRequest& request, const StoreTime& n
     out.now = now.millis;
     if (protocol::late(request, now.millis)) return out;
 
-    const StoredHash hash = stored(request.request_hash);
+    const StoredHash hash = stored_hash(request.request_hash);
 
     // Most keys are new: try that first; the conflict that counts is the one with our own index.
     const RowHead row = protocol::begun_row(nullptr, BeginVerdict::counts_as_new, request, floor_, now);
@@ -299,8 +229,9 @@ Result<BeginOutcome> Rows::begin(const BeginRequest& request, const StoreTime& n
     }
     auto outcome = begin_over(request, now, stalls);
     if (!outcome) return std::move(outcome).error();
-    if (!*outcome) return damaged(request.trace_id, "it is there and isn't: the index is damaged");
-    return *std::move(*outcome);
+    if (*outcome) return *std::move(*outcome);
+    code_ = SQLITE_OK;
+    return driver::damaged(request.trace_id, "the index lists the key, but its row is missing");
 }
 
 Result<BeginOutcome> Rows::claim(const BeginRequest& request, const StoreTime& now, const Stalls& stalls,
@@ -318,7 +249,7 @@ Result<BeginOutcome> Rows::claim(const BeginRequest& request, const StoreTime& n
 
 Result<std::optional<BeginOutcome>> Rows::begin_over(const BeginRequest& request, const StoreTime& now,
                                                      const Stalls& stalls) {
-    const StoredHash hash = stored(request.request_hash);
+    const StoredHash hash = stored_hash(request.request_hash);
     BeginOutcome out;
     RowHead found;
     BeginVerdict verdict{};
@@ -386,7 +317,7 @@ Result<bool> Rows::insert_finished(const BeginRequest& begin, const BeginOutcome
     row.owner = begun.owner;
     row.lease_expire_time = now.millis;
     row.expire_time = now.millis + finish.retention_millis;
-    const StoredHash hash = stored(begin.request_hash);
+    const StoredHash hash = stored_hash(begin.request_hash);
     const Resetting reset(insert_finished_);
     bind_new_row(insert_finished_, begin, hash, row, begun.now);
     if (finish.response)
@@ -506,7 +437,7 @@ Result<bool> Rows::holds(std::string_view trace_id, std::uint64_t version, const
     const Resetting reset(holds_);
     holds_.bind_blob(1, trace_id);
     holds_.bind(2, signed_version(version));
-    holds_.bind_blob(3, bytes_of(owner));
+    holds_.bind_blob(3, owner.bytes);
     switch (holds_.step()) {
         case SQLITE_ROW: return true;
         case SQLITE_DONE: return false;
@@ -616,7 +547,7 @@ Result<std::size_t> Rows::clean(std::size_t limit, StoreMillis now) {
         if (remove_.step() != SQLITE_DONE) return failed("remove an expired record");
     }
     if (!expired.empty() &&
-        raise_floor(static_cast<std::uint64_t>(std::min(greatest, greatest_version))) != SQLITE_DONE)
+        raise_floor(static_cast<std::uint64_t>(std::min(greatest, driver::greatest_version))) != SQLITE_DONE)
         return failed("raise the version floor");
     return expired.size();
 }
@@ -629,7 +560,7 @@ Result<bool> Rows::purge(std::string_view trace_id, std::uint64_t version) {
         if (purge_.step() != SQLITE_DONE) return failed("purge a record");
     }
     if (sqlite3_changes(handle_) == 0) return false;
-    const auto floor = std::min(version, static_cast<std::uint64_t>(greatest_version));
+    const auto floor = std::min(version, static_cast<std::uint64_t>(driver::greatest_version));
     if (raise_floor(floor) != SQLITE_DONE) return failed("raise the version floor");
     return true;
 }

@@ -67,7 +67,6 @@ public:
 
 private:
     Error failed(std::string_view doing);
-    Error damaged(std::string_view trace_id, std::string_view what);
     Result<protocol::RowHead> head(std::string_view trace_id);
     Result<Record> record(std::string_view trace_id, StoreMillis now);
     /// SQLITE_ROW with the row in `select_`, SQLITE_DONE when there is none.

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/store.hpp"
-#include "protocol/record_rules.hpp"
+#include "sql/record_columns.hpp"
 
 #include <mysql.h>
 
@@ -13,17 +12,15 @@
 
 namespace nebis::mysql {
 
-/// Versions are microseconds of the clock: what lies beyond was not written by us, and adding to it could overflow.
-constexpr std::int64_t greatest_version = std::int64_t{1} << 62;
-
-std::string stored(const RequestHash& hash);
-std::string_view bytes_of(const Owner& owner);
+using driver::bytes_of;
+using driver::greatest_version;
+using driver::stored;
 
 struct FreeResult {
     void operator()(MYSQL_RES* result) const noexcept { mysql_free_result(result); }
 };
 
-/// What one statement answered: rows, or how many rows it touched.
+/// The result of one statement: rows, or the number of affected rows.
 class Answer {
 public:
     explicit Answer(std::uint64_t affected) : affected_(affected) {}
@@ -34,7 +31,7 @@ public:
     unsigned columns() const noexcept { return columns_; }
     bool is_null(std::size_t row, unsigned column) const noexcept { return rows_[row][column] == nullptr; }
     std::string_view bytes(std::size_t row, unsigned column) const noexcept;
-    std::int64_t number(std::size_t row, unsigned column) const noexcept;  ///< 0 when it is none
+    std::int64_t number(std::size_t row, unsigned column) const noexcept;  ///< 0 if it is not a number
 
 private:
     std::unique_ptr<MYSQL_RES, FreeResult> result_;
@@ -45,14 +42,27 @@ private:
 };
 using Answers = std::vector<Answer>;
 
-/// What every statement that reads records returns (`Record` without `now`).
+/// The select list for `driver::Column`.
 inline constexpr std::string_view record_columns =
     "trace_id,biz_type,status,version,owner,attempts,request_hash,lease_expire_time,expire_time,create_time,update_"
     "time,instance,outcome_ref,request_body,response_body";
 
-/// From the columns after the first `before`. **Errors**: `corrupt` when the row can't be trusted. Never guesses.
-/// `overloaded` while it is `committing`.
-Result<protocol::RowHead> read_head(const Answer& rows, std::size_t row, unsigned before = 0);
-Result<Record> read_record(const Answer& rows, std::size_t row, StoreMillis now, unsigned before = 0);
+/// The `record_columns` of one row, starting at column `first`.
+struct RecordRow {
+    const Answer& rows;
+    std::size_t row;
+    unsigned first = 0;
+
+    /// **Errors**: `overloaded` while the row is `committing`.
+    Result<std::int64_t> status() const;
+    std::int64_t number(driver::Column column) const noexcept { return rows.number(row, index(column)); }
+    std::string_view bytes(driver::Column column) const noexcept { return rows.bytes(row, index(column)); }
+    bool is_null(driver::Column column) const noexcept { return rows.is_null(row, index(column)); }
+    unsigned index(driver::Column column) const noexcept { return first + static_cast<unsigned>(column); }
+};
+
+inline Result<Record> read_record(const Answer& rows, std::size_t row, StoreMillis now, unsigned first = 0) {
+    return driver::read_record(RecordRow{rows, row, first}, now);
+}
 
 }  // namespace nebis::mysql

@@ -203,11 +203,6 @@ Error lost(std::string message) {
     return Error(ErrorKind::maybe_applied, "the answer of MySQL was lost", std::move(message)).with_code("mysql-lost");
 }
 
-Error surely_not_applied(Error error) {
-    if (error.kind() != ErrorKind::maybe_applied) return error;
-    return Error(ErrorKind::unavailable, error.message(), error.detail(), error.hint()).with_code(error.code());
-}
-
 Error too_late() {
     return Error(ErrorKind::unavailable, "MySQL was too slow for the caller's deadline").with_code("mysql-slow");
 }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/error.hpp"
+#include "sql/store_errors.hpp"
 
 #include <string>
 #include <string_view>
@@ -18,8 +19,7 @@ Error connect_error(unsigned number, std::string message);
 
 /// The connection broke or was too slow after something had been sent.
 Error lost(std::string message);
-/// The same fault where nothing can have been applied: a read, or a transaction whose COMMIT was never sent.
-Error surely_not_applied(Error error);
+using driver::surely_not_applied;
 Error too_late();
 Error too_big();
 /// `reason` names the server variable that makes the server read-only.

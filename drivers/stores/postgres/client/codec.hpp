@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/store.hpp"
-#include "protocol/record_rules.hpp"
+#include "sql/record_columns.hpp"
 
 #include <libpq-fe.h>
 
@@ -11,12 +10,14 @@
 #include <string_view>
 #include <vector>
 
-/// Values to and from PostgreSQL, in its binary format: nothing to quote, nothing to misread.
+/// Parameters and results in PostgreSQL's binary format, which needs no quoting.
 namespace nebis::postgres {
 
 constexpr Oid bytea_type = 17, int8_type = 20, text_type = 25;
-/// Versions are microseconds of the clock: what lies beyond was not written by us, and adding to it could overflow.
-constexpr std::int64_t greatest_version = std::int64_t{1} << 62;
+
+using driver::bytes_of;
+using driver::greatest_version;
+using driver::stored;
 
 /// A column of a batch: an array parameter.
 class Array {
@@ -45,9 +46,6 @@ private:
     std::vector<std::string> values_;
 };
 
-std::string stored(const RequestHash& hash);
-std::string_view bytes_of(const Owner& owner);
-
 struct FreeResult {
     void operator()(PGresult* result) const noexcept { PQclear(result); }
 };
@@ -65,10 +63,10 @@ private:
     std::unique_ptr<PGresult, FreeResult> result_;
 };
 
-/// Of a number that the server sent as text; 0 for anything else.
+/// Parses a number that the server sent as text. Returns 0 for anything else.
 std::int64_t number_in(std::string_view text) noexcept;
 
-/// What every statement that reads records returns from some column on (`Record` without `now`).
+/// The select list for `driver::Column`.
 inline constexpr std::string_view record_columns =
     "r.trace_id, r.biz_type, r.status::int8, r.version, r.owner, r.attempts, r.request_hash, r.lease_expire_time, "
     "r.expire_time, r.create_time, r.update_time, r.instance, r.outcome_ref, r.request_body, r.response_body";
@@ -78,8 +76,21 @@ inline constexpr std::string_view record_names =
     "trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, expire_time, create_time, "
     "update_time, instance, outcome_ref, request_body, response_body";
 
-/// **Errors**: `corrupt` when the row can't be trusted. Never guesses.
-Result<protocol::RowHead> read_head(const Rows& rows, int row, int first_column);
-Result<Record> read_record(const Rows& rows, int row, int first_column, StoreMillis now);
+/// The `record_columns` of one row, starting at column `first`.
+struct RecordRow {
+    const Rows& rows;
+    int row;
+    int first;
+
+    Result<std::int64_t> status() const { return number(driver::Column::status); }
+    std::int64_t number(driver::Column column) const noexcept { return rows.number(row, index(column)); }
+    std::string_view bytes(driver::Column column) const noexcept { return rows.bytes(row, index(column)); }
+    bool is_null(driver::Column column) const noexcept { return rows.is_null(row, index(column)); }
+    int index(driver::Column column) const noexcept { return first + static_cast<int>(column); }
+};
+
+inline Result<Record> read_record(const Rows& rows, int row, int first, StoreMillis now) {
+    return driver::read_record(RecordRow{rows, row, first}, now);
+}
 
 }  // namespace nebis::postgres

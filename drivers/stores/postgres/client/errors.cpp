@@ -127,11 +127,6 @@ Error lost(std::string message) {
         .with_code("postgres-lost");
 }
 
-Error surely_not_applied(Error error) {
-    if (error.kind() != ErrorKind::maybe_applied) return error;
-    return Error(ErrorKind::unavailable, error.message(), error.detail(), error.hint()).with_code(error.code());
-}
-
 bool is_lock_fault(const Error& error) noexcept {
     const std::string_view code = error.code();
     return code == "postgres-lock-timeout" || code == "postgres-deadlock" || code == "postgres-serialization";

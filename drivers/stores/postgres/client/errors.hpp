@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/error.hpp"
+#include "sql/store_errors.hpp"
 
 #include <string>
 #include <string_view>
@@ -23,8 +24,7 @@ bool is_unreplicated(const Error& error) noexcept;
 
 /// The connection broke or was too slow after something had been sent. Of `message` only the first line is told.
 Error lost(std::string message);
-/// The same fault where nothing can have been applied: a read, or a transaction whose COMMIT was never sent.
-Error surely_not_applied(Error error);
+using driver::surely_not_applied;
 
 /// The fault may lie in one row of the batch (a constraint, a size, bytes that are no text, a lock): repeat row by row.
 bool perhaps_one_row(const Error& error) noexcept;
