@@ -31,4 +31,15 @@ void add_archive_keys(std::vector<DriverKey>& keys);
 /// Another instance does this table's upkeep just now. Nothing was done; come again.
 Error upkeep_elsewhere();
 
+/// One clean-up batch with an archive. `move_rows` moves expired records into it, and `delete_rows` spends the rest of
+/// the limit on old archive rows. Each takes a limit and returns a number of rows.
+Result<std::size_t> clean_with_archive(std::size_t limit, auto move_rows, auto delete_rows) {
+    Result<std::size_t> moved = move_rows(limit);
+    if (!moved || *moved >= limit) return moved;
+    Result<std::size_t> deleted = delete_rows(limit - *moved);
+    // Moved rows are reported even if the deletion fails. The next batch tries it again.
+    if (!deleted) return *moved > 0 ? moved : deleted;
+    return *moved + *deleted;
+}
+
 }  // namespace nebis::driver

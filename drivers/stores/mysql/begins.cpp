@@ -11,10 +11,10 @@
 #include <limits>
 #include <utility>
 
-// How they keep from waiting: a key that has a row is never inserted (an INSERT would wait for whoever is changing that
-// row), a key that has none is inserted under an advisory lock that is tried and never waited for, and a row is changed
-// only after FOR UPDATE SKIP LOCKED. What is left is InnoDB's own: where it hasn't purged a deleted key yet, inserts
-// lock the gap beside it, and two of them may deadlock. The loser is tried again.
+// Begins avoid lock waits. A key that has a row is never inserted, because an INSERT would wait for a session that is
+// changing the row. A new key is inserted under a named lock that is only tried. A row is changed only after FOR UPDATE
+// SKIP LOCKED. One wait remains: until InnoDB has purged a deleted key, inserts lock the gap beside it, and two of them
+// may deadlock. The loser is retried.
 namespace nebis::mysql {
 
 using driver::acquired;
@@ -26,8 +26,8 @@ using protocol::StoreTime;
 
 namespace {
 
-/// @free becomes whether all of their locks were had. A statement of its own: the server may look for a key before it
-/// takes the lock that stands before that look in one statement, and would miss who was inserted in between.
+/// Sets @free to whether all keys were locked. This is a separate statement: within one statement the server may look
+/// for a key before it takes the lock, and miss a row that was inserted in between.
 void write_key_locks(Script& script, const std::string& table, std::span<const BeginRequest> in) {
     script.open("SELECT TRUE");
     for (const auto& one : in) {
@@ -97,10 +97,10 @@ void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline 
         [&](std::span<const BeginRequest> some, Begun outcomes) { return begin_free_ones(some, outcomes, deadline); },
         perhaps_one_row,
         [&](const BeginRequest& request, Result<BeginOutcome>& one) {
-            // Somebody inserts this very key and took no advisory lock, or changes the row: alive.
+            // Another session is changing the row, or inserting the key without its named lock.
             if (is_lock_fault(one.error())) one = held_by_somebody(0);
             if (one || !is_duplicate(one.error())) return;
-            // He has come to an end: is it our index that refused, or another?
+            // The other session has committed. Find out whether the key's index refused the row, or another one.
             const std::size_t alone = 0;
             Result<BeginOutcome> seen(BeginOutcome{});
             look_at(std::span(&request, 1), std::span(&alone, 1), std::span(&seen, 1), deadline);
@@ -108,7 +108,7 @@ void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline 
                 one = std::move(seen);
                 return;
             }
-            // Nobody there: another index, or a clean-up took the row that refused us. Then there is room now.
+            // No row: either another index refused it, or clean-up has deleted it and the key is free.
             auto again = begin_free_ones(std::span(&request, 1), std::span(&one, 1), deadline);
             if (!again) one = is_lock_fault(again.error()) ? held_by_somebody(0) : Result<BeginOutcome>(again.error());
         });
@@ -184,7 +184,7 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
     }
     const StoreMillis now = (*answers)[clock].number(0, 0);
     const Answer& rows = (*answers)[found];
-    // A key without a row: somebody inserts it just now, unless its time had passed.
+    // A key without a row is being inserted by another session, unless the request was late.
     for (const auto i : which) out[i] = protocol::late(in[i], now) ? late_at(now) : held_by_somebody(now);
     std::vector<std::size_t> existing;
     for (std::size_t row = 0; row < rows.size(); ++row) {
@@ -216,7 +216,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     holding.sql(quoted_).sql(" WHERE ");
     write_keys(holding, chosen(in, which));
     const auto locked = holding.sql(" FOR UPDATE SKIP LOCKED").close();
-    write_clock(holding);  // read when the locks are had
+    write_clock(holding);  // after the locks are taken
     const auto clock = holding.statement("SELECT @ms,@us");
     auto held = run(holding, deadline);
     if (!held) return surely_not_applied(std::move(held).error());
@@ -257,9 +257,8 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     }
     const std::size_t written = writing.statements();
     CommitLocks().add(in).write_commit(writing);
-    auto done = go_on(writing, deadline);
+    auto done = resume(writing, deadline);
     if (!done) return std::move(done).error();
-    // Nobody can have changed a row that we hold.
     for (std::size_t i = 0; i < written; ++i)
         if ((*done)[i].affected() != 1) return driver::locked_record_changed("mysql-trigger");
     return {};
@@ -287,7 +286,7 @@ void Session::write(std::span<const FinishRequest> finishes, Finished finished, 
             driver::fill(begun, answers.error());
             return;
         }
-        // Nothing was applied, perhaps for the sake of one row: those of the other kind need not suffer.
+        // Nothing was applied. One row may be the cause, so retry finishes and begins separately.
     }
     finish(finishes, finished, deadline);
     begin(begins, begun, deadline);

@@ -10,7 +10,7 @@
 namespace nebis::mysql {
 namespace {
 
-/// One statement on a connection that isn't ours, so perhaps one at a time only.
+/// Runs one statement on the caller's connection, which may not allow several at once.
 Result<Answer> ask(MYSQL* connection, const Script& one) {
     const auto fault = [&] {
         const unsigned number = mysql_errno(connection);
@@ -67,8 +67,8 @@ Result<void> finish_in(const Execution& execution, st_mysql* transaction, const 
     write_clock(clock);
     write_finish(update, "`" + table + "`", request);
     if (auto bounded = ask(transaction, waiting("1")); !bounded) return std::move(bounded).error();
-    auto told = ask(transaction, clock);
-    auto written = told ? ask(transaction, update) : std::move(told);
+    auto timed = ask(transaction, clock);
+    auto written = timed ? ask(transaction, update) : std::move(timed);
     auto restored = ask(transaction, waiting(before));
     if (!written) return std::move(written).error();
     if (!restored) return std::move(restored).error();

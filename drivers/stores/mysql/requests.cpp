@@ -43,7 +43,7 @@ void write_clock(Script& script) {
 void write_key_lock(Script& script, const std::string& table, std::string_view trace_id, milliseconds wait) {
     const auto digest = base::sha256(table + "/" + std::string(trace_id));
     script.sql("GET_LOCK('nebis:").sql(base::to_hex(digest).substr(0, name_digits)).sql("',");
-    // MySQL would round a part of a second, also up and beyond the caller's deadline.
+    // MySQL would round a fraction of a second, possibly up and past the caller's deadline.
     const auto whole = std::chrono::floor<std::chrono::seconds>(wait);
     script.number(whole.count());
     if (wait > whole) script.sql("/*M!+").seconds(wait - whole).sql("*/");

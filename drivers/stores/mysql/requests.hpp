@@ -10,12 +10,12 @@
 #include <cstddef>
 #include <span>
 
-/// Requests as parts of statements, and what a begin answers: what a batch and an `atomic` transaction share.
+/// Parts of statements that batches and `atomic` transactions share.
 namespace nebis::mysql {
 
-/// The server's clock in microseconds, as a value: that of its statement's start, however often it stands there.
+/// An expression for the server's clock in microseconds. It is constant within a statement.
 inline constexpr std::string_view server_micros = "TIMESTAMPDIFF(MICROSECOND,'1970-01-01',UTC_TIMESTAMP(6))";
-/// @us and @ms become the server's clock.
+/// Sets @us and @ms to the server's clock.
 void write_clock(Script& script);
 
 /// The largest response or request snapshot that surely fits into one packet. Bytes travel as two hexadecimal digits
@@ -34,20 +34,20 @@ inline constexpr std::string_view new_columns =
     "(trace_id,biz_type,status,version,owner,attempts,request_hash,lease_expire_time,expire_time,create_time,update_"
     "time,instance,request_body)";
 
-/// `GET_LOCK(name, wait)=1`: who has it is the only one to insert this key. Two keys of one name would only take each
-/// other for being inserted.
+/// `GET_LOCK(name, wait)=1`. Only the holder of this lock inserts the key. If two keys had the same lock name, each
+/// would merely see the other as in progress.
 void write_key_lock(Script& script, const std::string& table, std::string_view trace_id,
                     std::chrono::milliseconds wait = {});
-/// The version of a new row, as a value.
+/// An expression for the version of a new row.
 void write_new_version(Script& script, const std::string& table, std::string_view micros = "@us");
 /// The values of a new row; @ms is the server's clock, @v its version.
 void write_values(Script& script, const BeginRequest& request);
 /// A statement that inserts that row if @free is true, and else does nothing.
 void write_insert_if_free(Script& script, const std::string& quoted, const BeginRequest& request);
-/// `SELECT … FROM `, what records are judged by and what is told of them. Another request than the recorded one is told
-/// nothing of it, and must not wait longer for a longer one.
+/// `SELECT … FROM ` for the rows that begins have found. The bodies are selected only if the request hash matches, so
+/// that a mismatch learns nothing about them, not even their size from the response time.
 void open_look(Script& script, std::span<const BeginRequest> in, std::span<const std::size_t> which);
-/// The UPDATE by which a row changes hands.
+/// The UPDATE that gives a row to a new owner.
 void write_taken(Script& script, const std::string& quoted, const BeginRequest& request, const protocol::RowHead& found,
                  const protocol::RowHead& row);
 
@@ -55,7 +55,7 @@ void write_taken(Script& script, const std::string& quoted, const BeginRequest& 
 
 /// ` SET …`; @ms is the server's clock.
 void write_finished(Script& script, std::span<const FinishRequest> in);
-/// A condition: the row is of that attempt.
+/// A condition: the row belongs to that attempt.
 void write_attempt(Script& script, std::uint64_t version, const Owner& owner);
 /// ` AND …`: it is in a status that may be finished.
 void write_statuses(Script& script, const FinishRequest& request);

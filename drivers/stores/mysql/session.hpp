@@ -10,9 +10,9 @@
 
 namespace nebis::mysql {
 
-/// One connection of a record table. A batch is one round trip and one commit, finishes and begins together. Begins
-/// that found a row are looked at in a further one; when such a row must change hands it is locked, judged by the rules
-/// in C++ and written in a transaction of its own.
+/// One connection to a record table. A batch of finishes and begins takes one round trip and one commit. Begins whose
+/// key has a row read it in a further round trip. If that row must change, it is locked, judged by the record rules and
+/// written in a separate transaction.
 class Session final : public StoreSession, public RowRewriter, public LeaseCensus, public BacklogCensus {
 public:
     Session(Options options, std::string table, std::unique_ptr<Connection> connection);
@@ -40,24 +40,29 @@ private:
     using Begun = std::span<Result<BeginOutcome>>;
     using Finished = std::span<Result<FinishOutcome>>;
 
-    /// On a healthy connection, opened anew after a fault that spent the last one. After an error nothing is left open.
+    /// Reconnects first if the connection is unusable. After an error no transaction is left open.
     Result<Answers> run(const Script& script, Deadline deadline);
-    /// The same for what changes nothing: a lost answer is no riddle.
+    /// `run` for a script that changes nothing. Never returns `maybe_applied`.
     Result<Answers> read(const Script& script, Deadline deadline);
-    /// The end of a transaction whose first part was `run`.
-    Result<Answers> go_on(const Script& script, Deadline deadline);
+    /// Continues a transaction that `run` opened, on the same connection.
+    Result<Answers> resume(const Script& script, Deadline deadline);
 
-    // Upkeep (upkeep.cpp).
-    /// True: no other session does this table's upkeep until `end_turn`, or the end of the connection.
-    Result<bool> take_turn(Deadline deadline);
-    void end_turn(Deadline deadline);
+    // maintenance.cpp
+    /// True if this session holds the table's maintenance lock, until `unlock_maintenance` or the connection's end.
+    Result<bool> try_lock_maintenance(Deadline deadline);
+    void unlock_maintenance(Deadline deadline);
     Result<std::vector<Record>> recover_table(const RecoverRequest& request, StoreMillis horizon, Deadline deadline);
-    /// Deletes what is due, or moves it into the archive.
+    /// Deletes expired records, or moves them into the archive if that is enabled.
     Result<std::size_t> clean_table(std::size_t limit, Deadline deadline);
+
+    // archive.cpp
+    Result<std::size_t> archive_expired(std::size_t limit, Deadline deadline);
+    void write_archive_copy(Script& script, std::span<const std::string_view> ids) const;
+    /// Deletes archive rows that are past `archive-keep-days`.
     Result<std::size_t> clean_archive(std::size_t limit, Deadline deadline);
 
-    // Begins (begins.cpp).
-    /// All of them, if every key is free: else nothing, and `is_guard`.
+    // begins.cpp
+    /// Inserts all rows if every key is free. Otherwise the script fails with an `is_guard` error.
     void write_new(Script& script, std::span<const BeginRequest> in) const;
     void begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     static void settle_new(std::span<const BeginRequest> in, const Answer& clock, Begun out);
@@ -66,8 +71,8 @@ private:
     Result<void> take_over(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
                            Deadline deadline);
 
-    // Finishes and renewals (finishes.cpp).
-    /// The place of the answer that `settle_finishes` needs.
+    // finishes.cpp
+    /// Returns the index of the answer that `settle_finishes` needs.
     std::size_t write_finishes(Script& script, std::span<const FinishRequest> in) const;
     void settle_finishes(std::span<const FinishRequest> in, const Answer& told, Finished out, Deadline deadline);
     Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline);
@@ -75,7 +80,7 @@ private:
     Result<FindOutcome> read_back(std::string_view trace_id, Deadline deadline);
     Result<void> renew_batch(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline);
 
-    // Re-sealing (rewrites.cpp).
+    // schema/row_rewriter.cpp
     Result<void> rewrite_batch(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline);
 
     /// `column IN (x'…',…)` for the keys of a batch.

@@ -3,12 +3,8 @@
 
 #include "client/errors.hpp"
 #include "requests.hpp"
-#include "sql/archive_options.hpp"
-#include "sql/lease_counts.hpp"
-#include "toolkit/backlog.hpp"
 #include "toolkit/batch_fallback.hpp"
 #include "toolkit/begin_outcomes.hpp"
-#include "toolkit/recovery_cutoff.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,7 +21,7 @@ using protocol::StoreTime;
 
 namespace {
 
-/// The place in the batch that `n` of WITH ORDINALITY means.
+/// The index in the batch, from `n` of WITH ORDINALITY.
 std::size_t place(const Rows& rows, int row) { return static_cast<std::size_t>(rows.number(row, number_column) - 1); }
 
 Params renewed_rows(std::span<const RenewRequest> in) {
@@ -42,7 +38,7 @@ Params renewed_rows(std::span<const RenewRequest> in) {
     return params;
 }
 
-/// A fault of a step that came before COMMIT was sent.
+/// The error of a step before COMMIT was sent.
 Error before_commit(Error error, Connection* connection) {
     // The server has nothing to commit, but the transaction may be open still.
     if (connection) connection->spend();
@@ -80,7 +76,7 @@ void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadli
         [&](std::span<const BeginRequest> some, Begun outcomes) { return begin_batch(some, outcomes, deadline); },
         perhaps_one_row,
         [](const BeginRequest&, Result<BeginOutcome>& one) {
-            // Somebody inserts this very key and took no advisory lock, or changes the row: alive.
+            // Another session is changing the row, or inserting the key without its advisory lock.
             if (is_lock_fault(one.error())) one = held_by_somebody(0);
         });
 }
@@ -111,7 +107,7 @@ void Session::settle_begun(std::span<const BeginRequest> in, const Rows& inserte
 void Session::look_at(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
                       Deadline deadline) {
     const Params asked = asked_rows(in, which);
-    // A snapshot of its own: it sees the rows for whose sake nothing was inserted.
+    // A new snapshot, which sees the rows that prevented the inserts.
     auto rows = read({{Sql::look, &asked}}, deadline);
     if (!rows) {
         for (const auto i : which) out[i] = rows.error();
@@ -146,7 +142,7 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
 Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
                                 Deadline deadline) {
     const Params asked = asked_rows(in, which);
-    // The clock is read when the locks are had.
+    // The clock is read after the locks are taken.
     auto rows = run({{Sql::open_transaction}, {Sql::lock, &asked}, {Sql::now}}, deadline);
     if (!rows) return before_commit(std::move(rows).error(), connection_.get());
     const Rows& locked = rows->at(1);
@@ -186,7 +182,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
         return {};
     }
     const Params take = taking.params(), lapse = lapsed_rows(lapsed, now);
-    // `run` would open another connection if this one had gone meanwhile; there, nothing would be locked.
+    // If the connection was lost, `run` would open a new one, which holds none of the transaction's locks.
     if (!connection_->usable()) return before_commit(lost("the connection ended"), connection_.get());
     auto written = connection_->run({{Sql::take, &take}, {Sql::lapse, &lapse}, {Sql::commit}}, deadline);
     if (!written) {
@@ -194,7 +190,6 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
         connection_->spend();
         return std::move(written).error();
     }
-    // Nobody can have changed a row that we hold.
     if (static_cast<std::size_t>(written->at(0).size()) != taken.size() ||
         static_cast<std::size_t>(written->at(1).size()) != lapsed.size())
         return driver::locked_record_changed("postgres-trigger");
@@ -242,7 +237,7 @@ void Session::settle_finished(std::span<const FinishRequest> in, const Rows& fin
     for (std::size_t i = 0; i < in.size(); ++i) {
         if (applied[i]) continue;
         auto found = read_back(i);
-        // Still as it was asked for: somebody held it, a renewal most likely.
+        // The row still matches, so it was skipped because it was locked, most likely by a renewal.
         if (found && found->record) {
             RowHead head;
             head.status = found->record->status;
@@ -288,13 +283,13 @@ void Session::write(std::span<const FinishRequest> finishes, Finished finished, 
             fill(begun, rows.error());
             return;
         }
-        // Nothing was applied, perhaps for the sake of one row: those of the other kind need not suffer.
+        // Nothing was applied. One row may be the cause, so retry finishes and begins separately.
     }
     finish(finishes, finished, deadline);
     begin(begins, begun, deadline);
 }
 
-// ---- renew, find, upkeep
+// ---- renew, find
 
 void Session::renew(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline) {
     if (in.empty()) return;
@@ -365,83 +360,6 @@ void Session::find(std::span<const FindRequest> in, std::span<Result<FindOutcome
         }
         out[i] = std::move(one);
     }
-}
-
-Result<std::vector<Record>> Session::recover(const RecoverRequest& request, Deadline deadline) {
-    const auto horizon = driver::recovery_horizon(*this, deadline);
-    if (!horizon) return horizon.error();
-    Params params;
-    params.add(request.min_age_millis);
-    params.add(std::string(request.own_instance));
-    params.add(to_signed(request.limit));
-    params.add(*horizon);
-    auto rows = run({{Sql::recover, &params}}, deadline);
-    if (!rows) return std::move(rows).error();
-    const Rows& moved = rows->at(0);
-    std::vector<Record> records;
-    for (int row = 0; row < moved.size(); ++row) {
-        // A damaged row is moved like any other, but nobody may act on what can't be read.
-        auto record = read_record(moved, row, record_column, moved.number(row, now_column));
-        if (record) records.push_back(*std::move(record));
-    }
-    return records;
-}
-
-Result<std::size_t> Session::clean(const CleanRequest& request, Deadline deadline) {
-    Params params;
-    params.add(to_signed(request.limit));
-    if (!options_.archive.enabled) return chore(Sql::clean, params, deadline);
-    params.add(std::int64_t{options_.archive.after.count()});
-    auto moved = chore(Sql::archive, params, deadline);
-    if (!moved || *moved >= request.limit) return moved;
-    Params rest;
-    rest.add(to_signed(request.limit - *moved));
-    rest.add(std::int64_t{options_.archive.keep.count()});
-    auto gone = chore(Sql::forget, rest, deadline);
-    // What was moved is done whatever becomes of the rest, which the next call sees again.
-    if (!gone) return *moved > 0 ? moved : gone;
-    return *moved + *gone;
-}
-
-Result<std::size_t> Session::chore(Sql sql, const Params& params, Deadline deadline) {
-    auto rows = run({{sql, &params}}, deadline);
-    if (!rows) return std::move(rows).error();
-    if (rows->at(0).number(0, 1) == 0) return driver::upkeep_elsewhere();
-    return static_cast<std::size_t>(rows->at(0).number(0, 0));
-}
-
-Result<bool> Session::purge(std::string_view trace_id, std::uint64_t version, Deadline deadline) {
-    Params params;
-    params.add(std::string(trace_id));
-    params.add(to_signed(version));
-    auto rows = run({{Sql::purge, &params}}, deadline);
-    if (!rows) return std::move(rows).error();
-    return rows->at(0).number(0, 0) > 0;
-}
-
-Result<Leases> Session::leases(Deadline deadline) {
-    auto rows = read({{Sql::leases}}, deadline);
-    if (!rows) return std::move(rows).error();
-    const Rows& counted = rows->at(0);
-    return driver::leases_of(counted.number(0, 0), counted.number(0, 1), counted.number(0, 2));
-}
-
-Result<Backlog> Session::backlog(Deadline deadline) {
-    Params params;
-    params.add(to_signed(most_rows));
-    params.add(std::int64_t{options_.archive.enabled ? options_.archive.after.count() : 0});
-    auto rows = read({{Sql::backlog, &params}}, deadline);
-    if (!rows) return std::move(rows).error();
-    Backlog backlog;
-    const Rows& groups = rows->at(0);
-    for (int row = 0; row < groups.size(); ++row) {
-        if (groups.number(row, 1) >= 0)
-            backlog.open.push_back(driver::open_rows(groups.bytes(row, 0), groups.number(row, 1), groups.number(row, 2),
-                                                     groups.number(row, 3), groups.number(row, 4)));
-        else if (!groups.is_null(row, 3))
-            backlog.cleanup_lag_millis = std::max<std::int64_t>(0, groups.number(row, 3));
-    }
-    return backlog;
 }
 
 Result<StoreMillis> Session::now(Deadline deadline) {

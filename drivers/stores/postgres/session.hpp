@@ -12,12 +12,12 @@
 
 namespace nebis::postgres {
 
-/// One connection of a record table. A batch is one round trip and one commit, finishes and begins together. Begins
-/// that found a row are looked at in a second one; when such a row must change hands it is locked, judged by the rules
-/// in C++ and written in a transaction of its own.
+/// One connection to a record table. A batch of finishes and begins takes one round trip and one commit. Begins whose
+/// key has a row read it in a second round trip. If that row must change, it is locked, judged by the record rules and
+/// written in a separate transaction.
 class Session final : public StoreSession, public RowRewriter, public LeaseCensus, public BacklogCensus {
 public:
-    /// The connection is prepared for that use.
+    /// `connection` must be prepared for `use`.
     Session(Options options, std::string table, Use use, std::unique_ptr<Connection> connection,
             std::shared_ptr<StandbyBarrier> barrier)
         : options_(std::move(options)),
@@ -49,24 +49,26 @@ private:
     using Begun = std::span<Result<BeginOutcome>>;
     using Finished = std::span<Result<FinishOutcome>>;
 
-    /// On a healthy connection, opened anew after a fault that spent the last one.
+    /// Reconnects first if the connection is unusable.
     Result<std::vector<Rows>> run(std::initializer_list<Step> steps, Deadline deadline);
-    /// The same for what changes nothing: a lost answer is no riddle.
+    /// `run` for steps that change nothing. Never returns `maybe_applied`.
     Result<std::vector<Rows>> read(std::initializer_list<Step> steps, Deadline deadline);
 
     Result<void> begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
-    /// After the commit: what became of each, from the rows that `insert_new` returned.
+    /// After the commit, sets each outcome from the rows that `insert_new` returned.
     void settle_begun(std::span<const BeginRequest> in, const Rows& inserted, Begun out, Deadline deadline);
-    /// Those that had a row.
+    /// Reads and judges the rows of the begins that inserted nothing.
     void look_at(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out, Deadline deadline);
-    /// Rows that are there and must be written.
+    /// Locks and updates existing rows that change owner or become UNKNOWN.
     Result<void> take_over(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
                            Deadline deadline);
     Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline);
     void settle_finished(std::span<const FinishRequest> in, const Rows& finished, Finished out, Deadline deadline);
-    /// One batch of upkeep: how many rows. **Errors**: "upkeep-elsewhere".
-    Result<std::size_t> chore(Sql sql, const Params& params, Deadline deadline);
     Result<void> renew_batch(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline);
+
+    /// Runs one clean-up statement and returns the number of rows. **Errors**: "upkeep-elsewhere".
+    Result<std::size_t> remove_rows(Sql sql, const Params& params, Deadline deadline);
+    Result<std::size_t> archive_expired(std::size_t limit, Deadline deadline);
 
     Options options_;
     std::string table_;

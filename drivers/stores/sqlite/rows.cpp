@@ -3,9 +3,7 @@
 
 #include "errors.hpp"
 #include "payload/response_format.hpp"
-#include "sql/lease_counts.hpp"
 #include "sql/record_columns.hpp"
-#include "toolkit/backlog.hpp"
 #include "toolkit/begin_outcomes.hpp"
 
 #include <cstring>
@@ -20,9 +18,6 @@ using protocol::RowHead;
 using protocol::StoreTime;
 
 namespace {
-
-/// Usually more than the requests in flight. A row whose place is forgotten is found through the index.
-constexpr std::size_t places_kept = 1024;
 
 /// The current row of `select_`, which returns every column but the key.
 struct SelectedRow {
@@ -41,111 +36,11 @@ struct SelectedRow {
     static constexpr int index(Column column) { return static_cast<int>(column) - 1; }
 };
 
-std::int64_t signed_version(std::uint64_t version) { return static_cast<std::int64_t>(version); }
-
 BeginOutcome acquired(const RowHead& row, const StoreTime& now) {
     return driver::acquired(row.version, row.attempts, row.owner, now.millis);
 }
 
-std::string with_table(std::string_view sql, std::string_view table) {
-    std::string out;
-    for (const char c : sql) c == '@' ? out.append(table) : out.append(1, c);
-    return out;
-}
-
 }  // namespace
-
-Result<void> Rows::prepare(sqlite3* handle, const std::string& table, Part part) {
-    handle_ = handle;
-    floor_name_ = table + "/version_floor";
-    const struct {
-        Statement& statement;
-        std::string_view sql;
-    } all[] = {
-        {insert_,
-         "INSERT INTO @ (trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, "
-         "expire_time, create_time,"
-         " update_time, instance, request_body) VALUES (?1, ?2, ?3, ?4, ?5, 1, ?6, ?7, ?8, ?9, ?9, ?10, ?11) ON "
-         "CONFLICT (trace_id) DO NOTHING"},
-        {insert_finished_,
-         "INSERT INTO @ (trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, "
-         "expire_time, create_time,"
-         " update_time, instance, request_body, response_body) VALUES (?1, ?2, ?3, ?4, ?5, 1, ?6, ?7, ?8, ?9, ?7, ?10, "
-         "?11, ?12) ON CONFLICT (trace_id) DO NOTHING"},
-        {select_,
-         "SELECT biz_type, status, version, owner, attempts, request_hash, lease_expire_time, expire_time, "
-         "create_time, update_time, instance, outcome_ref, iif(?2 IS NULL OR request_hash = ?2, request_body, NULL),"
-         " iif(?2 IS NULL OR request_hash = ?2, response_body, NULL) FROM @ WHERE trace_id = ?1"},
-        {take_,
-         "UPDATE @ SET biz_type = ?2, status = ?3, version = ?4, owner = ?5, attempts = ?6, request_hash = ?7, "
-         "lease_expire_time = ?8,"
-         " expire_time = ?9, create_time = iif(?6 = 1, ?10, create_time), update_time = ?10, instance = ?11, "
-         "request_body = ?12,"
-         " outcome_ref = '', response_body = NULL WHERE trace_id = ?1"},
-        {lapse_, "UPDATE @ SET status = 4, update_time = ?2 WHERE trace_id = ?1"},
-        // A status that is no number is greater than any: it never passes for the one its text would turn into.
-        {finish_,
-         "UPDATE @ SET status = ?5, response_body = ?6, lease_expire_time = ?7, expire_time = ?8, update_time = ?7"
-         " WHERE trace_id = ?1 AND version = ?2 AND owner = ?3 AND status <= 5 AND (?4 >> status) & 1"},
-        {finish_there_,
-         "UPDATE @ SET status = ?5, response_body = ?6, lease_expire_time = ?7, expire_time = ?8, update_time = ?7"
-         " WHERE rowid = ?9 AND trace_id = ?1 AND version = ?2 AND owner = ?3 AND status <= 5 AND (?4 >> status) & 1"},
-        {finish_more_,
-         "UPDATE @ SET status = ?5, response_body = ?6, lease_expire_time = iif(?5 = 0, lease_expire_time, ?7),"
-         " expire_time = iif(?5 = 0, max(?8, lease_expire_time), ?8), update_time = ?7, owner = ?9,"
-         " outcome_ref = iif(?10 = '', outcome_ref, ?10)"
-         " WHERE trace_id = ?1 AND version = ?2 AND owner = ?3 AND status <= 5 AND (?4 >> status) & 1"},
-        {renew_,
-         "UPDATE @ SET lease_expire_time = ?4, expire_time = max(expire_time, ?4), update_time = ?5"
-         " WHERE trace_id = ?1 AND version = ?2 AND owner = ?3 AND status = 0"},
-        {ask_,
-         "UPDATE @ SET lease_expire_time = ?4, expire_time = max(expire_time, ?4), update_time = ?5"
-         " WHERE trace_id = ?1 AND version = ?2 AND owner = ?3 AND status = 4 AND lease_expire_time <= ?5"},
-        {holds_, "SELECT 1 FROM @ WHERE trace_id = ?1 AND version = ?2 AND owner = ?3 AND (status = 0 OR status = 4)"},
-        // A lease of 0 means "until the retention ends" (C13).
-        {find_overdue_,
-         "SELECT trace_id, lease_expire_time - update_time FROM @ WHERE status = 0 AND lease_expire_time <= ?1"
-         " AND (lease_expire_time > 0 OR (expire_time > 0 AND expire_time <= ?1)) AND update_time <= ?2 AND (?3 = '' "
-         "OR instance = ?3)"
-         " ORDER BY lease_expire_time LIMIT ?4"},
-        {count_leases_,
-         "SELECT count(*), count(CASE WHEN lease_expire_time <= ?1 AND (lease_expire_time > 0 OR (expire_time > 0 AND "
-         "expire_time <= ?1)) THEN 1 END), coalesce(max(CASE WHEN lease_expire_time > 0 THEN lease_expire_time ELSE "
-         "expire_time END) - ?1, 0) FROM @ WHERE status = 0"},
-        {count_open_,
-         "SELECT biz_type, status, count(*), min(version) FROM ("
-         "SELECT * FROM (SELECT biz_type, status, version FROM @ WHERE status = 0 ORDER BY lease_expire_time LIMIT ?1)"
-         " UNION ALL "
-         "SELECT * FROM (SELECT biz_type, status, version FROM @ WHERE status = 4 ORDER BY lease_expire_time LIMIT ?1))"
-         " GROUP BY biz_type, status"},
-        {find_expired_,
-         "SELECT rowid, version, expire_time FROM @ WHERE status != 0 AND status != 4 AND status BETWEEN 0 AND 5 AND "
-         "expire_time <= "
-         "?1 ORDER BY expire_time LIMIT ?2"},
-        {remove_, "DELETE FROM @ WHERE rowid = ?1"},
-        {purge_, "DELETE FROM @ WHERE trace_id = ?1 AND version = ?2"},
-        {list_, "SELECT trace_id FROM @ WHERE trace_id > ?1 ORDER BY trace_id LIMIT ?2"},
-        {rewrite_,
-         "UPDATE @ SET request_body = ?6, response_body = ?7 WHERE trace_id = ?1 AND version = ?2 AND owner = ?3"
-         " AND status = ?4 AND update_time = ?5"},
-        {read_floor_, "SELECT value FROM idempotent_meta WHERE name = ?1"},
-        {raise_floor_,
-         "INSERT INTO idempotent_meta (name, value) VALUES (?1, ?2) ON CONFLICT (name) DO UPDATE SET value = "
-         "max(value, excluded.value)"},
-        {read_rule_, "SELECT digest FROM idempotent_key_rule WHERE operation = ?1"},
-        {keep_rule_,
-         "INSERT INTO idempotent_key_rule (operation, digest, update_time) VALUES (?1, ?2, ?3)"
-         " ON CONFLICT (operation) DO UPDATE SET digest = excluded.digest, update_time = excluded.update_time WHERE "
-         "?4"},
-    };
-    for (const auto& [statement, sql] : all) {
-        if (part == Part::finish && &statement != &finish_ && &statement != &select_) continue;
-        if (code_ = statement.prepare(handle, with_table(sql, table)); code_ != SQLITE_OK)
-            return error_of(handle, "use the record table");
-    }
-    if (part == Part::all) places_.resize(places_kept);
-    return {};
-}
 
 Rows::Place& Rows::place_of(const Owner& owner) {
     std::uint64_t number = 0;
@@ -187,13 +82,6 @@ Result<void> Rows::read_floor() {
     }
 }
 
-int Rows::raise_floor(std::uint64_t version) {
-    const Resetting reset(raise_floor_);
-    raise_floor_.bind_text(1, floor_name_);
-    raise_floor_.bind(2, signed_version(version));
-    return raise_floor_.step();
-}
-
 void Rows::bind_new_row(Statement& statement, const BeginRequest& request, std::span<const unsigned char> hash,
                         const RowHead& row, StoreMillis create_time) {
     statement.bind_blob(1, request.trace_id);
@@ -216,7 +104,7 @@ Result<BeginOutcome> Rows::begin(const BeginRequest& request, const StoreTime& n
 
     const StoredHash hash = stored_hash(request.request_hash);
 
-    // Most keys are new: try that first; the conflict that counts is the one with our own index.
+    // Most keys are new, so try the insert first. It ignores only a conflict on `trace_id`.
     const RowHead row = protocol::begun_row(nullptr, BeginVerdict::counts_as_new, request, floor_, now);
     {
         const Resetting reset(insert_);
@@ -281,7 +169,7 @@ Result<std::optional<BeginOutcome>> Rows::begin_over(const BeginRequest& request
         const Resetting reset(lapse_);
         lapse_.bind_blob(1, request.trace_id);
         lapse_.bind(2, now.millis);
-        if (lapse_.step() != SQLITE_DONE) return failed("end an abandoned attempt");
+        if (lapse_.step() != SQLITE_DONE) return failed("mark an abandoned attempt as UNKNOWN");
         out.record->status = RecordStatus::unknown;
         out.record->update_time = now.millis;
     }
@@ -301,7 +189,7 @@ Result<std::optional<BeginOutcome>> Rows::begin_over(const BeginRequest& request
     take_.bind(10, now.millis);
     take_.bind_text(11, request.instance);
     take_.bind_blob(12, request.request_snapshot);
-    if (take_.step() != SQLITE_DONE) return failed("take a record over");
+    if (take_.step() != SQLITE_DONE) return failed("take over a record");
     out = acquired(row, now);
     out.took_over = verdict == BeginVerdict::take_over;
     out.counts_as_new = verdict == BeginVerdict::counts_as_new;
@@ -380,8 +268,7 @@ Result<FinishOutcome> Rows::finish(const FinishRequest& request, const StoreTime
         out.applied = sqlite3_changes(handle_) == 1;
         return true;
     };
-    // The usual end changes the usual columns; fewer of them and no functions are worth a tenth of a whole begin and
-    // finish.
+    // The common case has a simpler statement, which saves about 10 % of the time of a begin and a finish.
     if (request.status == RecordStatus::processing || request.new_owner || !request.outcome_ref.empty()) {
         if (!update(finish_more_, [&](Statement& statement) {
                 statement.bind_blob(9, request.new_owner ? request.new_owner->bytes : request.owner.bytes);
@@ -389,7 +276,7 @@ Result<FinishOutcome> Rows::finish(const FinishRequest& request, const StoreTime
             }))
             return failed("finish a record");
     } else {
-        // A row begun through this connection most likely still lies where it was put: no search in the index.
+        // A row that this connection inserted most likely still has its rowid, which saves an index search.
         if (const Place* const place = places_.empty() ? nullptr : &place_of(request.owner);
             place && place->owner == request.owner &&
             !update(finish_there_, [&](Statement& statement) { statement.bind(9, place->rowid); }))
@@ -441,169 +328,8 @@ Result<bool> Rows::holds(std::string_view trace_id, std::uint64_t version, const
     switch (holds_.step()) {
         case SQLITE_ROW: return true;
         case SQLITE_DONE: return false;
-        default: return failed("look at a record");
+        default: return failed("read a record");
     }
-}
-
-Result<bool> Rows::anything_to_recover(const RecoverRequest& request, StoreMillis now) {
-    const Resetting reset(find_overdue_);
-    find_overdue_.bind(1, now);
-    find_overdue_.bind(2, now - request.min_age_millis);
-    find_overdue_.bind_text(3, request.own_instance);
-    find_overdue_.bind(4, 1);
-    switch (find_overdue_.step()) {
-        case SQLITE_ROW: return true;
-        case SQLITE_DONE: return false;
-        default: return failed("look for abandoned attempts");
-    }
-}
-
-Result<Leases> Rows::leases(StoreMillis now) {
-    const Resetting reset(count_leases_);
-    count_leases_.bind(1, now);
-    if (count_leases_.step() != SQLITE_ROW) return failed("count the attempts that go on");
-    return driver::leases_of(count_leases_.number(0), count_leases_.number(1), count_leases_.number(2));
-}
-
-Result<Backlog> Rows::backlog(StoreMillis now) {
-    Backlog backlog;
-    {
-        const Resetting reset(count_open_);
-        count_open_.bind(1, static_cast<std::int64_t>(BacklogCensus::most_rows));
-        int code = SQLITE_OK;
-        while ((code = count_open_.step()) == SQLITE_ROW)
-            backlog.open.push_back(driver::open_rows(count_open_.bytes(0), count_open_.number(1), count_open_.number(2),
-                                                     count_open_.number(3), now));
-        if (code != SQLITE_DONE) return failed("count the records that haven't ended");
-    }
-    const Resetting reset(find_expired_);
-    find_expired_.bind(1, now);
-    find_expired_.bind(2, 1);
-    const int code = find_expired_.step();
-    if (code == SQLITE_ROW) backlog.cleanup_lag_millis = now - find_expired_.number(2);
-    if (code != SQLITE_ROW && code != SQLITE_DONE) return failed("look for expired records");
-    return backlog;
-}
-
-Result<std::vector<Record>> Rows::recover(const RecoverRequest& request, StoreMillis now, const Stalls& stalls) {
-    std::vector<std::string> overdue;
-    {
-        const Resetting reset(find_overdue_);
-        find_overdue_.bind(1, now);
-        find_overdue_.bind(2, now - request.min_age_millis);
-        find_overdue_.bind_text(3, request.own_instance);
-        // Rows in grace are passed over, but not too many under the write lock.
-        find_overdue_.bind(4, static_cast<std::int64_t>(request.limit) * 10);
-        int code = SQLITE_ROW;
-        while (overdue.size() < request.limit && (code = find_overdue_.step()) == SQLITE_ROW) {
-            if (stalls.grace_left(find_overdue_.number(1)) == 0) overdue.emplace_back(find_overdue_.bytes(0));
-        }
-        if (code != SQLITE_ROW && code != SQLITE_DONE) return failed("look for abandoned attempts");
-    }
-    std::vector<Record> moved;
-    for (const std::string& trace_id : overdue) {
-        {
-            const Resetting reset(lapse_);
-            lapse_.bind_blob(1, trace_id);
-            lapse_.bind(2, now);
-            if (lapse_.step() != SQLITE_DONE) return failed("end an abandoned attempt");
-        }
-        auto found = find(trace_id, now);
-        // A damaged row is moved like any other, but nobody may act on what can't be read.
-        if (!found && code_ != SQLITE_OK) return std::move(found).error();
-        if (found && found->record) moved.push_back(std::move(*found->record));
-    }
-    return moved;
-}
-
-Result<bool> Rows::anything_to_clean(StoreMillis now) {
-    const Resetting reset(find_expired_);
-    find_expired_.bind(1, now);
-    find_expired_.bind(2, 1);
-    switch (find_expired_.step()) {
-        case SQLITE_ROW: return true;
-        case SQLITE_DONE: return false;
-        default: return failed("look for expired records");
-    }
-}
-
-Result<std::size_t> Rows::clean(std::size_t limit, StoreMillis now) {
-    std::vector<std::int64_t> expired;
-    std::int64_t greatest = 0;
-    {
-        const Resetting reset(find_expired_);
-        find_expired_.bind(1, now);
-        find_expired_.bind(2, static_cast<std::int64_t>(limit));
-        int code = SQLITE_OK;
-        while ((code = find_expired_.step()) == SQLITE_ROW) {
-            expired.push_back(find_expired_.number(0));
-            greatest = std::max(greatest, find_expired_.number(1));
-        }
-        if (code != SQLITE_DONE) return failed("look for expired records");
-    }
-    for (const std::int64_t row : expired) {
-        const Resetting reset(remove_);
-        remove_.bind(1, row);
-        if (remove_.step() != SQLITE_DONE) return failed("remove an expired record");
-    }
-    if (!expired.empty() &&
-        raise_floor(static_cast<std::uint64_t>(std::min(greatest, driver::greatest_version))) != SQLITE_DONE)
-        return failed("raise the version floor");
-    return expired.size();
-}
-
-Result<bool> Rows::purge(std::string_view trace_id, std::uint64_t version) {
-    {
-        const Resetting reset(purge_);
-        purge_.bind_blob(1, trace_id);
-        purge_.bind(2, signed_version(version));
-        if (purge_.step() != SQLITE_DONE) return failed("purge a record");
-    }
-    if (sqlite3_changes(handle_) == 0) return false;
-    const auto floor = std::min(version, static_cast<std::uint64_t>(driver::greatest_version));
-    if (raise_floor(floor) != SQLITE_DONE) return failed("raise the version floor");
-    return true;
-}
-
-Result<RowPage> Rows::page(std::string_view after, std::size_t limit, StoreMillis now) {
-    std::vector<std::string> keys;
-    {
-        const Resetting reset(list_);
-        list_.bind_blob(1, after);
-        list_.bind(2, static_cast<std::int64_t>(limit));
-        int code = SQLITE_OK;
-        while ((code = list_.step()) == SQLITE_ROW) keys.emplace_back(list_.bytes(0));
-        if (code != SQLITE_DONE) return failed("list records");
-    }
-    RowPage page;
-    for (const std::string& key : keys) {
-        auto found = find(key, now);
-        if (!found && code_ != SQLITE_OK) return std::move(found).error();
-        if (!found || !found->record)
-            ++page.unreadable;
-        else
-            page.rows.push_back(std::move(*found->record));
-    }
-    if (keys.size() == limit) page.last = keys.back();
-    return page;
-}
-
-Result<bool> Rows::rewrite(const RewriteRequest& request) {
-    const Record& seen = *request.seen;
-    const std::string response = request.response ? payload::encode_response(*request.response) : std::string();
-    const Resetting reset(rewrite_);
-    rewrite_.bind_blob(1, seen.trace_id);
-    rewrite_.bind(2, signed_version(seen.version));
-    rewrite_.bind_blob(3, seen.owner.bytes);
-    rewrite_.bind(4, static_cast<int>(seen.status));
-    rewrite_.bind(5, seen.update_time);
-    rewrite_.bind_blob(6, request.request_body);
-    if (request.response)
-        rewrite_.bind_blob(7, response);
-    else
-        rewrite_.bind_null(7);
-    if (rewrite_.step() != SQLITE_DONE) return failed("rewrite a record");
-    return sqlite3_changes(handle_) == 1;
 }
 
 Result<std::optional<std::string>> Rows::known_key_rule(std::string_view operation) {
@@ -623,7 +349,7 @@ Result<std::string> Rows::key_rule(std::string_view operation, std::string_view 
         keep_rule_.bind_blob(2, digest);
         keep_rule_.bind(3, now);
         keep_rule_.bind(4, accept ? 1 : 0);
-        if (keep_rule_.step() != SQLITE_DONE) return failed("keep a key rule");
+        if (keep_rule_.step() != SQLITE_DONE) return failed("store a key rule");
     }
     auto known = known_key_rule(operation);
     if (!known) return std::move(known).error();

@@ -15,38 +15,34 @@
 
 namespace nebis::sqlite {
 
-/// What is done to single rows of one record table through one connection. Every call that may write runs inside a
-/// transaction that has begun IMMEDIATE: it holds the file's write lock, so that reading, deciding and writing are one
-/// step.
+/// The operations on one record table through one connection. Every call that may write must run inside a transaction
+/// that began IMMEDIATE. That holds the file's write lock, so reading, deciding and writing are atomic.
 ///
-/// An Error that `only_this_row(code())` explains leaves the transaction as it was; after any other the transaction
-/// must be rolled back.
+/// After an error the transaction must be rolled back, unless `only_this_row(code())` is true.
 class Rows {
 public:
     enum class Part : std::uint8_t { all, finish };
     Result<void> prepare(sqlite3* handle, const std::string& table, Part part = Part::all);
 
-    /// Once for each transaction, before its first begin.
+    /// Call this once in each transaction, before its first begin.
     Result<void> read_floor();
 
-    /// Takes nothing over from an owner that `stalls` may have kept from renewing.
+    /// Does not take a record over from an owner whose renewals `stalls` may have blocked.
     Result<BeginOutcome> begin(const BeginRequest& request, const protocol::StoreTime& now, const Stalls& stalls);
-    /// `begin` for an effect and its record in one transaction: a key that has no row yet gets none now, and
-    /// `unwritten` tells so. The write lock keeps its place free until `insert_finished`. A row that began and ended in
-    /// the same transaction would grow, move, and pass through the index of leases, for nobody to see (measured: a page
-    /// more in each commit and a fifth of its CPU).
+    /// `begin` for `claim: inside`. For a new key it writes no row and sets `unwritten`; the write lock keeps the key
+    /// free until `insert_finished`. Inserting and then updating the row would cost one more page in each commit and a
+    /// fifth of its CPU time.
     Result<BeginOutcome> claim(const BeginRequest& request, const protocol::StoreTime& now, const Stalls& stalls,
                                bool& unwritten);
-    /// The row of an `unwritten` claim, finished. False: something else has written a row of that key meanwhile, in
-    /// this very transaction.
+    /// Inserts the finished row of an `unwritten` claim. False if this transaction has written a row for the key since.
     Result<bool> insert_finished(const BeginRequest& begin, const BeginOutcome& begun, const FinishRequest& finish,
                                  const protocol::StoreTime& now);
-    /// What begin would answer if it needs no write for it; empty when it would have to write.
+    /// The outcome of `begin` if that needs no write; otherwise empty.
     Result<std::optional<BeginOutcome>> peek(const BeginRequest& request, StoreMillis now, bool processing_counts);
     Result<FinishOutcome> finish(const FinishRequest& request, const protocol::StoreTime& now);
     Result<RenewOutcome> renew(const RenewRequest& request, const protocol::StoreTime& now);
     Result<FindOutcome> find(std::string_view trace_id, StoreMillis now);
-    /// Is the record still this attempt's to finish?
+    /// True if this attempt may still finish the record.
     Result<bool> holds(std::string_view trace_id, std::uint64_t version, const Owner& owner);
 
     Result<Leases> leases(StoreMillis now);
@@ -61,7 +57,7 @@ public:
     Result<std::string> key_rule(std::string_view operation, std::string_view digest, bool accept, StoreMillis now);
     Result<std::optional<std::string>> known_key_rule(std::string_view operation);
 
-    /// SQLite's code of the last Error; SQLITE_OK when the Error is our own judgement of a row.
+    /// SQLite's code for the last error; SQLITE_OK if that error was a damaged record.
     int code() const noexcept { return code_; }
     bool in_transaction() const noexcept { return sqlite3_get_autocommit(handle_) == 0; }
 
@@ -70,18 +66,19 @@ private:
     Result<protocol::RowHead> head(std::string_view trace_id);
     Result<Record> record(std::string_view trace_id, StoreMillis now);
     /// SQLITE_ROW with the row in `select_`, SQLITE_DONE when there is none.
-    /// With a request hash the bodies of another request aren't read: a mismatch would take the longer, the larger they
-    /// are, and so tell of them.
+    /// With a request hash, the bodies of a different request are not read, so that the time reveals nothing about
+    /// them.
     int seek(std::string_view trace_id, const unsigned char* request_hash = nullptr);
+    static std::int64_t signed_version(std::uint64_t version) { return static_cast<std::int64_t>(version); }
     int raise_floor(std::uint64_t version);
-    /// The first eleven parameters of both inserts. Views: what is given must outlive the step.
+    /// Binds the first eleven parameters of both inserts. The arguments must outlive the step.
     static void bind_new_row(Statement& statement, const BeginRequest& request, std::span<const unsigned char> hash,
                              const protocol::RowHead& row, StoreMillis create_time);
-    /// Begins over the row that is there; empty when there is none.
+    /// `begin` for a key that has a row. Empty if it has none.
     Result<std::optional<BeginOutcome>> begin_over(const BeginRequest& request, const protocol::StoreTime& now,
                                                    const Stalls& stalls);
 
-    /// Where a row was put. A guess: whoever goes there looks whether it is that row.
+    /// The rowid of a recent insert. It is a hint: the statement that uses it also checks key, version and owner.
     struct Place {
         Owner owner;
         std::int64_t rowid = 0;
