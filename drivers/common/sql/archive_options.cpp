@@ -37,17 +37,18 @@ void add_archive_keys(std::vector<DriverKey>& keys) {
     keys.push_back(driver_key("archive", DriverKey::Kind::flag, "false",
                               "Clean-up moves final records past their retention into the table `<table>_archive` "
                               "instead of deleting them. `nebis migrate up` makes that table."));
-    keys.push_back(driver_number("archive-after-days", "7", 0, most_days,
-                                 "How long past its retention a record stays in the record table. Too low: who looks "
-                                 "for yesterday's record must look in two tables. Too high: the record table, and "
-                                 "with it every index, stays large."));
-    keys.push_back(driver_number("archive-keep-days", "365", 1, most_days,
-                                 "How long past its retention a record is kept at all; then it is deleted from the "
-                                 "archive. Too low: the books have gaps. Too high: disk."));
+    keys.push_back(
+        driver_number("archive-after-days", "7", 0, most_days,
+                      "How long a record stays in the record table after its retention ends. Too low: a search for a "
+                      "recent record must read two tables. Too high: the record table and its indexes stay large."));
+    keys.push_back(
+        driver_number("archive-keep-days", "365", 1, most_days,
+                      "How long after its retention ends a record is deleted from the archive. Too low: records that "
+                      "an audit needs are missing. Too high: the archive uses more disk space."));
 }
 
 Error upkeep_elsewhere() {
-    return Error(ErrorKind::overloaded, "another instance does the upkeep of this table just now")
+    return Error(ErrorKind::overloaded, "another instance is running maintenance on this table")
         .with_code("upkeep-elsewhere");
 }
 

@@ -9,14 +9,14 @@
 #include <string_view>
 #include <vector>
 
-/// What the stores that keep an archive have in common.
+/// Shared by the stores that have an archive table.
 namespace nebis::driver {
 
-/// Where the rows of a record table go. A record table's own name can't end so.
+/// Appended to a record table's name. The name of a record table must not end with it.
 inline constexpr std::string_view archive_suffix = "_archive";
 inline std::string archive_of(const std::string& table) { return table + std::string(archive_suffix); }
 
-/// Where a page of an archive ends: its rows are ordered by trace id and version. As text, for RowPage::last.
+/// The last row of a page of an archive, which is ordered by trace id and version. `to_text` makes `RowPage::last`.
 struct ArchivePlace {
     std::string_view trace_id;
     std::int64_t version = 0;
@@ -28,7 +28,7 @@ ArchivePlace archive_place(std::string_view text) noexcept;
 void read_archive(SettingsReader& read, ArchiveOptions& into);
 void add_archive_keys(std::vector<DriverKey>& keys);
 
-/// Another instance does this table's upkeep just now. Nothing was done; come again.
+/// Another instance holds the table's maintenance lock. Nothing was done; retry later.
 Error upkeep_elsewhere();
 
 /// One clean-up batch with an archive. `move_rows` moves expired records into it, and `delete_rows` spends the rest of

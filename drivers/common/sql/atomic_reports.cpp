@@ -39,13 +39,13 @@ Error body_ended_it() {
 
 Error body_ignored_an_error() {
     return Error(ErrorKind::misconfigured, "the `atomic` body returned although one of its statements had failed", {},
-                 "throw, or go back to a savepoint of the body's own")
+                 "throw after a failed statement, or roll back to a savepoint that the body has set")
         .with_code("transaction-aborted");
 }
 
 Error body_left_it_unusable() {
     return Error(ErrorKind::unavailable, "the `atomic` body left its connection broken or busy", {},
-                 "read every answer before returning")
+                 "read the results of all statements before the body returns")
         .with_code("transaction-lost");
 }
 
@@ -104,7 +104,8 @@ void set_fencing_token(const Execution& execution, const BeginOutcome& begun) {
 
 Result<void> check(const FinishIn& how) {
     if (how.status == RecordStatus::success || how.status == RecordStatus::rejected) return {};
-    return Error(ErrorKind::misconfigured, "finish_in writes SUCCESS or REJECTED", {}, "to fail, roll back and throw")
+    return Error(ErrorKind::misconfigured, "finish_in accepts only the statuses SUCCESS and REJECTED", {},
+                 "to report a failure, roll back and throw")
         .with_code("finish-status");
 }
 
@@ -132,14 +133,14 @@ Error no_transaction(const char* begin) {
 }
 
 Error not_read_committed() {
-    return Error(ErrorKind::misconfigured, "finish_in needs a transaction that is READ COMMITTED", {},
-                 "run SET TRANSACTION ISOLATION LEVEL READ COMMITTED at its beginning")
+    return Error(ErrorKind::misconfigured, "finish_in needs a transaction with the isolation level READ COMMITTED", {},
+                 "run SET TRANSACTION ISOLATION LEVEL READ COMMITTED at the start of the transaction")
         .with_code("isolation-level");
 }
 
 Error taken_over() {
-    return Error(ErrorKind::unavailable, "another attempt has taken this record over", {},
-                 "roll back: this attempt's effect must not count")
+    return Error(ErrorKind::unavailable, "another attempt has taken over this record", {},
+                 "roll the transaction back, so that the effect is not applied twice")
         .with_code("fenced-off");
 }
 

@@ -14,21 +14,19 @@
 
 namespace nebis::driver {
 
-/// A bounded number of connections, each good for one kind of work (a record table). `Connection` tells by `usable()`
-/// whether it may be used again, and by `in_transaction()` whether something was left open on it. **Threads**: safe.
-/// **Lifetime**: what is lent keeps it alive.
+/// A bounded pool of connections, each prepared for one kind of work (a record table). `Connection` must provide
+/// `usable()` and `in_transaction()`. **Threads**: safe. **Lifetime**: a lent connection keeps the pool alive.
 template <class Connection>
 class ConnectionPool : public std::enable_shared_from_this<ConnectionPool<Connection>> {
 public:
     using Open = std::function<Result<std::unique_ptr<Connection>>(const std::string& kind, Deadline deadline)>;
 
-    /// `full` is told when no connection came free within `wait`.
+    /// `full` is returned if no connection becomes free within `wait`.
     ConnectionPool(std::size_t most, std::chrono::milliseconds wait, Error full, Open open)
         : most_(most), wait_(wait), full_(std::move(full)), open_(std::move(open)) {}
 
-    /// One of that kind; back in the pool when the pointer goes, if it is healthy and outside of a transaction.
-    /// **Time**: `wait` at most for a free one, and what `open` takes where one must be opened. **Errors**: `full`, or
-    /// those of `open`.
+    /// The connection returns to the pool with the pointer's destruction, if it is usable and not in a transaction.
+    /// **Time**: at most `wait`, plus that of `open` if one must be opened. **Errors**: `full`, or those of `open`.
     Result<std::shared_ptr<Connection>> lend(const std::string& kind, Deadline deadline) {
         std::unique_ptr<Connection> connection;
         {
@@ -58,13 +56,13 @@ private:
         std::unique_ptr<Connection> connection;
     };
 
-    /// One that is idle, of that kind; of another it makes room.
+    /// An idle connection of that kind. If there is none and the pool is full, closes the oldest idle one.
     std::unique_ptr<Connection> pick(const std::string& kind) {
         for (auto one = idle_.end(); one != idle_.begin();) {
             if ((--one)->kind != kind) continue;
             auto connection = std::move(one->connection);
             one = idle_.erase(one);
-            if (connection->usable()) return connection;  // a system call: not for those that stay
+            if (connection->usable()) return connection;  // a system call, so only for the chosen one
         }
         if (lent_ + idle_.size() > most_) idle_.erase(idle_.begin());
         return nullptr;
@@ -88,7 +86,7 @@ private:
     std::mutex mutex_;
     std::condition_variable returned_;
     std::size_t lent_ = 0;
-    std::vector<Idle> idle_;  ///< the one used last at the end
+    std::vector<Idle> idle_;  ///< most recently used last
 };
 
 }  // namespace nebis::driver

@@ -8,7 +8,7 @@
 
 namespace nebis::driver {
 
-/// From what a table counts: all PROCESSING rows, those that recovery moves, and the rest of the last lease.
+/// From the number of PROCESSING rows, the number of those that are due for recovery, and the longest remaining lease.
 inline Leases leases_of(std::int64_t processing, std::int64_t overdue, std::int64_t longest) {
     Leases leases;
     leases.live = static_cast<std::size_t>(std::max<std::int64_t>(0, processing - overdue));

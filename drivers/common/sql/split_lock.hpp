@@ -9,10 +9,10 @@
 #include <string>
 #include <thread>
 
-/// One split of a table at a time, by a lock that ends with the connection that holds it.
+/// Allows one split of a table at a time. The server releases the lock when its connection ends.
 namespace nebis::driver {
 
-/// `lock` tries once and says whether it has it. A split that was killed is gone as soon as its server has noticed.
+/// `lock` tries once and returns whether it got the lock. The retries give the server time to notice a killed split.
 /// **Errors**: those of `lock`; `overloaded` "split-elsewhere".
 template <class Lock>
 Result<void> take_split_turn(const std::string& table, Deadline deadline, Lock lock) {
@@ -23,17 +23,17 @@ Result<void> take_split_turn(const std::string& table, Deadline deadline, Lock l
         if (!had) return had.error();
         if (*had) return {};
         if (std::chrono::steady_clock::now() >= until)
-            return Error(ErrorKind::overloaded, "somebody else splits the table '" + table + "'", {},
-                         "wait until that `nebis split` has ended")
+            return Error(ErrorKind::overloaded, "another process is splitting the table '" + table + "'", {},
+                         "wait until that `nebis split` has finished")
                 .with_code("split-elsewhere");
         std::this_thread::sleep_for(milliseconds(50));
     }
 }
 
-/// The connection with the lock is gone: another split may have come.
+/// The connection that held the lock was lost, so another split may have started.
 inline Error split_turn_lost(const std::string& table) {
-    return Error(ErrorKind::unavailable, "the connection that splits the table '" + table + "' was lost", {},
-                 "run `nebis split` again: it goes on")
+    return Error(ErrorKind::unavailable, "the connection was lost during the split of the table '" + table + "'", {},
+                 "run `nebis split` again; it continues where it stopped")
         .with_code("split-interrupted");
 }
 

@@ -150,7 +150,8 @@ private:
         // Checked first: after COMMIT is sent on a broken connection, the outcome is unknown.
         if (!connection_->usable())
             return surely_not_applied(lost("the connection ended"))
-                .with_hint("the server also ends a transaction that is idle for 10 s");
+                .with_hint(
+                    "the server ends a transaction that is idle for 10 s; avoid long pauses in the `atomic` body");
         const Params row = finished_row(request.status, payload::encode_response(*request.response));
         auto committed = commit(request.status == RecordStatus::rejected ? Sql::undo_body : Sql::release_body, row);
         if (committed) return true;

@@ -36,7 +36,9 @@ Result<Rows> ask(PGconn* connection, const char* sql, const Params& params, Form
     }
     PGresult* const result = PQexecParams(connection, sql, static_cast<int>(values.size()), nullptr, values.data(),
                                           lengths.data(), formats.data(), static_cast<int>(format));
-    if (!result) return Error(ErrorKind::unavailable, "out of memory").with_code("postgres-memory");
+    if (!result)
+        return Error(ErrorKind::unavailable, "the PostgreSQL client library ran out of memory")
+            .with_code("postgres-memory");
     Rows rows(result);
     if (PQresultStatus(result) != PGRES_TUPLES_OK) return answered(result);
     return rows;

@@ -20,7 +20,8 @@ using Kind = AtomicReport::Kind;
 constexpr std::chrono::milliseconds short_wait{5};
 constexpr int tries_to_settle = 3;
 
-/// One attempt in one transaction. The order of the steps is the protocol's, "Rules of every atomic transaction".
+/// One attempt in one transaction. It does not use `driver::AtomicAttempt`, because the file's write lock replaces
+/// row locks and a new key's row is written only once, at the end.
 class Attempt {
 public:
     Attempt(detail::File& file, const AtomicClaim& claim, std::string table, Execution& execution, Deadline deadline)
@@ -52,8 +53,8 @@ public:
 private:
     static Error nested() {
         return Error(ErrorKind::unsupported,
-                     "an `atomic` operation inside the body of another one on the same SQLite file", {},
-                     "do it after the body has returned")
+                     "an `atomic` operation was called inside the body of another one on the same SQLite file", {},
+                     "call it after the body has returned")
             .with_code("nested-atomic");
     }
 
@@ -100,7 +101,7 @@ private:
         connection_->forget_rollback();
         connection_->allow_commit(false);
         if (connection_->begin_body() != SQLITE_OK)
-            return ended(Kind::rolled_back, error_of(connection_->get(), "begin the body"));
+            return ended(Kind::rolled_back, error_of(connection_->get(), "set the savepoint for the `atomic` body"));
 
         auto [report, threw] = driver::run_body(body, connection_->get());
         if (threw)

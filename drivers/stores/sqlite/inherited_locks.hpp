@@ -59,7 +59,7 @@ inline Result<void> restore_inherited_locks(const std::string& path) {
     if (usable) return {};
     return Error(ErrorKind::misconfigured,
                  "this SQLite file was open during fork(), and the parent has closed it since", file,
-                 "open the engine only after fork(), or destroy it before")
+                 "create the engine after fork(), or destroy it before fork()")
         .with_code("forked");
 }
 

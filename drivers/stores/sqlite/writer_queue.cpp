@@ -63,12 +63,13 @@ Result<void> Turn::check() const {
     switch (taken_) {
         case WriterQueue::Taken::yes: return {};
         case WriterQueue::Taken::too_late:
-            return error_of(SQLITE_BUSY, "begin a transaction", "waited for another of this process");
+            return error_of(SQLITE_BUSY, "begin a transaction",
+                            "timed out waiting for another transaction of this process");
         case WriterQueue::Taken::by_this_thread: break;
     }
     return Error(ErrorKind::unsupported,
-                 "a protected call inside the `atomic` body of another one on the same SQLite file", {},
-                 "do it after the body has returned, or put the second operation's records into another file")
+                 "a protected call was made inside an `atomic` body that uses the same SQLite file", {},
+                 "make the call after the body has returned, or store the second operation's records in another file")
         .with_code("nested-atomic");
 }
 
