@@ -1,9 +1,10 @@
-# The program `nebis`: main.cpp and one file a subcommand.
+# The program `nebis`: main.cpp and one file for each subcommand.
 set(v1 v1.cpp)
 if(NOT NEBIS_WITH_REDIS)
     set(v1 v1_stub.cpp)
 endif()
-nebis_program(nebis SOURCES doctor.cpp drain.cpp main.cpp migrate.cpp reseal.cpp selftest.cpp split.cpp doctor_tables.cpp selftest_cases.cpp ${v1} atomic_runner.cpp LINK Nebis::starter Nebis::core CLI11::CLI11)
+nebis_program(nebis SOURCES doctor.cpp drain.cpp main.cpp migrate.cpp reseal.cpp selftest.cpp split.cpp suggestion.cpp
+                            doctor_tables.cpp selftest_cases.cpp ${v1} atomic_runner.cpp LINK Nebis::starter Nebis::core CLI11::CLI11)
 foreach(driver IN ITEMS mysql postgres sqlite)
     if(TARGET Nebis::${driver})
         string(TOUPPER "NEBIS_WITH_${driver}" definition)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "doctor.hpp"
 
+#include "common_flags.hpp"
 #include "doctor_tables.hpp"
 #include "nebis/lease_advice.hpp"
 
@@ -16,31 +17,28 @@
 #include <utility>
 #include <vector>
 
-// stdout is data, stderr is talk.
 namespace nebis::app {
 namespace {
 
-constexpr const char* about_doctor =
-    "Examples:\n"
-    "  nebis doctor --config nebis.yaml                              whether the record tables can be trusted\n"
-    "  curl -s http://host:8080/metrics | nebis doctor --metrics -   whether leases are long enough\n"
-    "  nebis doctor --metrics a.prom b.prom                          of two instances together\n"
-    "  nebis doctor --metrics a.prom --json                          for programs\n\n"
-    "Of each record table: what a start checks, the store's clock, and whether the unique key leads to every record; "
-    "one\n"
-    "that is damaged lets requests run twice. Reads the whole table, beside a running fleet, and changes nothing.\n"
-    "Of each operation: compares its lease (lock-expire-millis) with three times the p99 of its handlers, as "
-    "instances\n"
-    "measured it since their start, and says what to set.\n\n"
-    "Exit codes: 0 all is well, or too little was measured; 1 a key is damaged or a lease too short; 2 usage; 5 a "
-    "file\n"
-    "can't be read, or a table isn't as it must be; 6 the store can't be reached.";
+constexpr const char* doctor_help =
+    R"(With --config, checks each record table: the start-up checks, the store's clock, and whether the
+unique index finds every record. It reads the whole table, changes nothing, and is safe while
+instances run. With --metrics, compares each operation's lease (lock-expire-millis) with three
+times the p99 of its handler, and prints the value to set.
 
-/// A scrape of one instance is some hundred kilobytes.
+Examples:
+  nebis doctor --config nebis.yaml
+  curl -s http://localhost:8080/metrics | nebis doctor --metrics -
+  nebis doctor --metrics first.prom second.prom --json
+
+Exit codes: 0 no problem, or too few measurements; 1 damaged index or lease too short; 2 usage;
+5 unreadable file or invalid table; 6 store unavailable.)";
+
+/// A scrape of one instance has a few hundred kilobytes.
 constexpr std::size_t most_bytes = 64u << 20;
 
 struct DoctorFlags {
-    TableFlags tables;
+    CheckFlags tables;
     std::vector<std::string> metrics;
     bool json = false;
 };
@@ -59,10 +57,10 @@ Result<std::string> read(const std::string& file) {
     std::ifstream opened;
     if (file != "-") {
         opened.open(file, std::ios::binary);
-        if (!opened) return Error(ErrorKind::misconfigured, file + " can't be read");
+        if (!opened) return Error(ErrorKind::misconfigured, "cannot read " + file);
     }
     auto text = all_of(file == "-" ? std::cin : opened);
-    if (!text) return Error(ErrorKind::misconfigured, file + " is larger than 64 MiB: no scrape is");
+    if (!text) return Error(ErrorKind::misconfigured, file + " is larger than 64 MiB, the limit for a metrics file");
     return *std::move(text);
 }
 
@@ -124,8 +122,8 @@ ExitCode check_leases(const DoctorFlags& flags, boost::json::object* json) {
     const auto advice = lease_advice(scrapes);
     if (!advice) return report(advice.error());
     if (advice->empty())
-        return report(Error(ErrorKind::misconfigured, "no operation of Nebis is in it", {},
-                            "give it what /metrics answers, after the service has registered its operations"));
+        return report(Error(ErrorKind::misconfigured, "the metrics contain no Nebis operation", {},
+                            "pass the output of /metrics, taken after the service has registered its operations"));
     if (json)
         (*json)["leases"] = json_of(*advice);
     else
@@ -147,17 +145,16 @@ ExitCode doctor(const DoctorFlags& flags) {
 
 void add_doctor(CLI::App& app, ExitCode& code) {
     const auto flags = std::make_shared<DoctorFlags>();
-    CLI::App* const command = app.add_subcommand("doctor", about_doctor);
-    CLI::App* const subject = command->add_option_group("What to look at")->require_option(1, 2);
-    subject->add_option("--config", flags->tables.config, "the configuration file, read as services read it");
-    subject->add_option("--metrics", flags->metrics, "what instances answered at /metrics; - is standard input");
-    command->add_option("--set", flags->tables.sets, "a.b=c: a setting above the file and the environment");
-    command->add_option("--data-source", flags->tables.data_source, "which of its data sources")->capture_default_str();
-    command->add_option("--table", flags->tables.table, "this record table alone (default: all that the file names)");
-    command->add_option("--timeout-seconds", flags->tables.timeout_seconds, "give up after so long")
-        ->check(CLI::Range(1, 604'800))
-        ->capture_default_str();
-    command->add_flag("--json", flags->json, "one JSON object on stdout");
+    flags->tables.config.clear();  // tables are checked only if --config is given
+    CLI::App* const command =
+        app.add_subcommand("doctor", "Check record tables and lease lengths")->footer(doctor_help);
+    CLI::App* const subject = command->add_option_group("What to check")->require_option(1, 2);
+    subject->add_option("--config", flags->tables.config, "The configuration file");
+    subject->add_option("--metrics", flags->metrics, "Files with the output of /metrics; - is standard input");
+    add_set_flag(*command, flags->tables);
+    add_table_flags(*command, flags->tables);
+    add_timeout_flag(*command, flags->tables.timeout_seconds);
+    command->add_flag("--json", flags->json, "Print JSON");
     command->callback([flags, &code] { code = doctor(*flags); });
 }
 

@@ -37,18 +37,17 @@ void print(const Checkup& one) {
         std::printf("%s: ok\n", one.table.c_str());
     for (const std::string& caution : one.cautions) std::fprintf(stderr, "note: %s\n", caution.c_str());
     if (std::chrono::abs(one.ahead) > odd_clock)
-        std::fprintf(stderr, "note: the store's clock is %lld ms %s this machine's; leases and retention go by it\n",
-                     static_cast<long long>(std::abs(one.ahead.count())),
-                     one.ahead.count() > 0 ? "ahead of" : "behind");
+        std::fprintf(
+            stderr,
+            "note: the store's clock is %lld ms %s this machine's; leases and retention use the store's clock\n",
+            static_cast<long long>(std::abs(one.ahead.count())), one.ahead.count() > 0 ? "ahead of" : "behind");
 }
 
 }  // namespace
 
-ExitCode check_tables(const TableFlags& flags, boost::json::object* json) {
-    OpenOptions options;
-    options.sets = flags.sets;
-    const auto all = check_up(flags.config, standard_drivers(), options, flags.data_source, flags.table,
-                              std::chrono::steady_clock::now() + std::chrono::seconds(flags.timeout_seconds));
+ExitCode check_tables(const CheckFlags& flags, boost::json::object* json) {
+    const auto all = check_up(flags.config, standard_drivers(), flags.open_options(), flags.data_source, flags.table,
+                              deadline_in(flags.timeout_seconds));
     if (!all) return report(all.error());
     ExitCode code = ExitCode::done;
     boost::json::array rows;

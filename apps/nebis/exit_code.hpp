@@ -3,20 +3,20 @@
 
 #include "nebis/error.hpp"
 
-/// What every subcommand ends with. Scripts rely on the numbers; docs/operate/migrate.md lists them.
+/// The exit codes of all subcommands. Scripts rely on the numbers; docs/reference/cli.md lists them.
 namespace nebis::app {
 
 enum class ExitCode : int {
     done = 0,
-    failed = 1,         ///< anything else went wrong
-    usage = 2,          ///< the command line
-    needs_up = 3,       ///< `migrate status`: `up` has something to do
-    refused = 4,        ///< somebody must decide or mend something first
-    configuration = 5,  ///< the file, or what it says about the store
-    unreachable = 6,    ///< the store is away, too slow or busy: try later
+    failed = 1,         ///< any other failure
+    usage = 2,          ///< invalid command line
+    needs_up = 3,       ///< `migrate status`: `up` is needed
+    refused = 4,        ///< an operator must decide or repair something first
+    configuration = 5,  ///< invalid configuration, or missing privileges
+    unreachable = 6,    ///< the store is unavailable or busy; retry later
 };
 
-/// Says the error on stderr.
+/// Prints the error to stderr and returns its exit code.
 ExitCode report(const Error& error);
 
 }  // namespace nebis::app

@@ -7,6 +7,7 @@
 #include "reseal.hpp"
 #include "selftest.hpp"
 #include "split.hpp"
+#include "suggestion.hpp"
 #include "v1.hpp"
 
 #include <cstdio>
@@ -32,21 +33,10 @@ int main(int argc, char** argv) {
     using nebis::app::ExitCode;
     try {
         ExitCode code = ExitCode::done;
-        CLI::App app{
-            "Examples:\n"
-            "  nebis migrate status --config nebis.yaml   what the record tables lack\n"
-            "  nebis migrate up --config nebis.yaml       bring it\n"
-            "  nebis reseal --config nebis.yaml           bring stored snapshots under a new key\n"
-            "  nebis drain --config nebis.yaml            no attempt is left half-way, before going back\n"
-            "  nebis split --config nebis.yaml --operation pay   half of the keys of each table to a new one\n"
-            "  nebis selftest --config nebis.yaml         whether store and lock service keep their promises\n"
-            "  nebis doctor --config nebis.yaml           whether the record tables can be trusted\n"
-            "  nebis doctor --metrics scrape.prom         whether leases fit what handlers take\n"
-            "  nebis v1 scan --config nebis.yaml          what version 1 left in Redis\n\n"
-            "Idempotency for a fleet of services: tools for operators."};
-        app.name("nebis");
+        CLI::App app("Operator tools for services that use Nebis.", "nebis");
         app.set_version_flag("--version", std::string(nebis::version()));
         app.require_subcommand(1);
+        app.get_formatter()->column_width(24);
         nebis::app::add_doctor(app, code);
         nebis::app::add_drain(app, code);
         nebis::app::add_migrate(app, code);
@@ -54,9 +44,14 @@ int main(int argc, char** argv) {
         nebis::app::add_selftest(app, code);
         nebis::app::add_split(app, code);
         nebis::app::add_v1(app, code);
+        app.footer("Run `nebis SUBCOMMAND --help` for options, examples and exit codes.");  // last, or it is inherited
         try {
             app.parse(argc, argv);
         } catch (const CLI::ParseError& error) {
+            if (const auto message = nebis::app::unknown_subcommand(app)) {
+                std::fprintf(stderr, "nebis: %s\n", message->c_str());
+                return static_cast<int>(ExitCode::usage);
+            }
             return app.exit(error) == 0 ? 0 : static_cast<int>(ExitCode::usage);
         }
         return static_cast<int>(code);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "reseal.hpp"
 
+#include "common_flags.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/reseal.hpp"
 #include "nebis/starter.hpp"
@@ -10,34 +11,30 @@
 #include <string>
 #include <vector>
 
-// stdout is data, stderr is talk.
 namespace nebis::app {
 namespace {
 
-constexpr const char* about_reseal =
-    "Examples:\n"
-    "  nebis reseal --config nebis.yaml   every stored snapshot comes under seal.current\n\n"
-    "The end of a rotation of keys: after every instance seals with the new one, and before the old one is dropped.\n"
-    "Runs beside the fleet and may be killed and run again.\n\n"
-    "Exit codes: 0 all records are under the current key, 1 failed, 2 usage, 4 some don't open (their key is gone, or\n"
-    "they are damaged), 5 configuration or rights, 6 some were in use, or the store can't be reached: run it again.";
+constexpr const char* reseal_help =
+    R"(Run it when every instance seals with the new key (seal.current), before you remove the old key.
+It is safe while instances run, and can be interrupted and run again.
 
-struct ResealFlags {
-    std::string config = "nebis.yaml";
-    std::string data_source = "primary";
-    std::string table;
-    std::vector<std::string> sets;
+Example:
+  nebis reseal --config nebis.yaml
+
+Exit codes: 0 all records use the current key; 1 failed; 2 usage; 4 some records are damaged or
+their key is missing; 5 configuration or privileges; 6 some records were in use or the store is
+unavailable (run it again).)";
+
+struct ResealFlags : TableFlags {
     std::size_t batch = 50;
     std::int64_t timeout_seconds = 3600;
 };
 
 ExitCode reseal(const ResealFlags& flags) {
-    OpenOptions options;
-    options.sets = flags.sets;
     ResealOptions how;
     how.batch = flags.batch;
-    const auto done = nebis::reseal(flags.config, standard_drivers(), options, flags.data_source, flags.table, how,
-                                    std::chrono::steady_clock::now() + std::chrono::seconds(flags.timeout_seconds));
+    const auto done = nebis::reseal(flags.config, standard_drivers(), flags.open_options(), flags.data_source,
+                                    flags.table, how, deadline_in(flags.timeout_seconds));
     if (!done) return report(done.error());
     ExitCode code = ExitCode::done;
     for (const Resealed& one : *done) {
@@ -55,18 +52,12 @@ ExitCode reseal(const ResealFlags& flags) {
 
 void add_reseal(CLI::App& app, ExitCode& code) {
     const auto flags = std::make_shared<ResealFlags>();
-    CLI::App* const command = app.add_subcommand("reseal", about_reseal);
-    command->add_option("--config", flags->config, "the configuration file, read as services read it")
-        ->capture_default_str();
-    command->add_option("--set", flags->sets, "a.b=c: a setting above the file and the environment");
-    command->add_option("--data-source", flags->data_source, "which of its data sources")->capture_default_str();
-    command->add_option("--table", flags->table, "this record table alone (default: all that the file names)");
-    command->add_option("--batch", flags->batch, "rows of one commit")
-        ->check(CLI::Range(1, 1000))
-        ->capture_default_str();
-    command->add_option("--timeout-seconds", flags->timeout_seconds, "give up after so long; what is done stays")
-        ->check(CLI::Range(1, 604'800))
-        ->capture_default_str();
+    CLI::App* const command =
+        app.add_subcommand("reseal", "Encrypt stored bodies with the current key")->footer(reseal_help);
+    add_config_flags(*command, *flags);
+    add_table_flags(*command, *flags);
+    command->add_option("--batch", flags->batch, "Rows per commit")->check(CLI::Range(1, 1000))->capture_default_str();
+    add_timeout_flag(*command, flags->timeout_seconds);
     command->callback([flags, &code] { code = reseal(*flags); });
 }
 

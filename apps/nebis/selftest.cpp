@@ -2,6 +2,7 @@
 #include "selftest.hpp"
 
 #include "atomic_runner.hpp"
+#include "common_flags.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/migrate.hpp"
 #include "nebis/starter.hpp"
@@ -14,32 +15,27 @@
 #include <string>
 #include <vector>
 
-// stdout is data, stderr is talk.
 namespace nebis::app {
 namespace {
 
-constexpr const char* examples_selftest =
-    "Examples:\n"
-    "  nebis selftest --config nebis.yaml         checks against the store and lock service that services use\n"
-    "  nebis selftest --config nebis.yaml --json  for programs\n\n"
-    "Five typical operations (create order, payment callback, refund, stock, points) in six situations: normal, "
-    "double\n"
-    "click, retry after a failure, retry after a time-out, several at once, after a restart. Two instances are opened\n"
-    "on what the configuration names; keys are new ones, and the records made are removed again. Safe while services\n"
-    "run: their operations are not touched. On an SQL store, ten more checks run `atomic` operations with both "
-    "claims.\n\n"
-    "Exit codes: 0 all passed, 1 a check failed, 2 usage, 4 refused, 5 configuration, 6 the store can't be reached.";
+constexpr const char* selftest_help =
+    R"(Opens two engines and runs five sample operations in six situations: a normal request, a double
+click, a retry after a failure, a retry after a timeout, concurrent requests, and a restart. On an
+SQL store, ten more checks cover `atomic` operations. It uses new keys and deletes its records, so
+it is safe while instances run.
 
-struct SelftestFlags {
-    std::string config = "nebis.yaml";
-    std::vector<std::string> sets;
+Example:
+  nebis selftest --config nebis.yaml
+
+Exit codes: 0 all passed; 1 a check failed; 2 usage; 4 refused; 5 configuration; 6 store unavailable.)";
+
+struct SelftestFlags : ConfigFlags {
     bool json = false;
 };
 
-/// The services' own settings, but for what would hide the store from the checks or leave something of them behind.
+/// The service's settings, without those that would hide the store from the checks or leave data behind.
 OpenOptions options_of(const SelftestFlags& flags) {
-    OpenOptions options;
-    options.sets = flags.sets;
+    OpenOptions options = flags.open_options();
     for (const char* set : {"local-cache-millis=0", "scheduler-enabled=false", "key-rule-guard=false",
                             "check-previous-keys=false", "quota.new-keys=0"})
         options.sets.emplace_back(set);
@@ -71,7 +67,7 @@ void print(const std::vector<Finding>& findings, bool json) {
 
 ExitCode selftest(const SelftestFlags& flags) {
     const OpenOptions options = options_of(flags);
-    // Only a store that other processes see can be asked what is there after a restart.
+    // The restart check does not apply to the memory store.
     const auto tables = record_tables(flags.config, standard_drivers(), options, "primary");
     Stage stage;
     stage.kept = !tables || tables->empty() || tables->front().driver != "memory";
@@ -93,11 +89,10 @@ ExitCode selftest(const SelftestFlags& flags) {
 
 void add_selftest(CLI::App& app, ExitCode& code) {
     const auto flags = std::make_shared<SelftestFlags>();
-    CLI::App* const command = app.add_subcommand("selftest", examples_selftest);
-    command->add_option("--config", flags->config, "the configuration file, read as services read it")
-        ->capture_default_str();
-    command->add_option("--set", flags->sets, "a.b=c: a setting above the file and the environment");
-    command->add_flag("--json", flags->json, "for programs");
+    CLI::App* const command =
+        app.add_subcommand("selftest", "Run sample requests against your store and lock")->footer(selftest_help);
+    add_config_flags(*command, *flags);
+    command->add_flag("--json", flags->json, "Print JSON");
     command->callback([flags, &code] { code = selftest(*flags); });
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "v1.hpp"
 
+#include "common_flags.hpp"
 #include "nebis/redis_v1.hpp"
 #include "nebis/starter.hpp"
 
@@ -12,26 +13,23 @@
 #include <string>
 #include <vector>
 
-// What version 1 of the article's component left in Redis. stdout is data, stderr is talk.
 namespace nebis::app {
 namespace {
 
-constexpr const char* examples_v1 =
-    "Examples:\n"
-    "  nebis v1 scan --config nebis.yaml               count the locks that version 1 left in Redis\n"
-    "  nebis v1 scan --config nebis.yaml --list        each of them, by a digest of its name\n"
-    "  nebis v1 clean --config nebis.yaml              dry run: how many it would delete; exit 4 if any\n"
-    "  nebis v1 clean --config nebis.yaml --delete 12  delete them, 12 at most\n"
-    "  nebis v1 clean --config nebis.yaml --no-v1-runs --delete 15\n"
-    "                                                  those that would end by themselves, too\n\n"
-    "Leftover locks `idempotent:<trace id>` of version 1. Nebis' own names and values that aren't strings are never\n"
-    "touched. The Redis is the one of the configuration's `lock`.\n\n"
-    "Exit codes: 0 done, 1 failed, 2 usage, 4 refused: not so many accepted, 5 configuration or rights,\n"
-    "6 Redis can't be reached or is busy.";
+constexpr const char* v1_help =
+    R"(Version 1, the original Java component, leaves locks named `idempotent:<trace id>` in Redis. These
+commands use the Redis of the `lock` settings. They never touch Nebis' own keys, or values that are
+not strings.
 
-struct V1Flags {
-    std::string config = "nebis.yaml";
-    std::vector<std::string> sets;
+Examples:
+  nebis v1 scan --config nebis.yaml --list
+  nebis v1 clean --config nebis.yaml               (a dry run)
+  nebis v1 clean --config nebis.yaml --delete 12
+
+Exit codes: 0 done; 1 failed; 2 usage; 4 more locks found than --delete allows; 5 configuration or
+privileges; 6 Redis unavailable or busy.)";
+
+struct V1Flags : ConfigFlags {
     std::int64_t timeout_seconds = 600;
     bool json = false;
     bool list = false;
@@ -39,18 +37,12 @@ struct V1Flags {
     std::uint64_t accepted = 0;
 };
 
-Deadline deadline_of(const V1Flags& flags) {
-    return std::chrono::steady_clock::now() + std::chrono::seconds(flags.timeout_seconds);
-}
-
 Result<redis::Options> redis_of(const V1Flags& flags) {
-    OpenOptions options;
-    options.sets = flags.sets;
-    const auto lock = lock_service(flags.config, options);
+    const auto lock = lock_service(flags.config, flags.open_options());
     if (!lock) return lock.error();
     if (lock->driver != "redis")
         return Error(ErrorKind::misconfigured, "the configuration's lock.driver is '" + lock->driver + "', not redis",
-                     {}, "name version 1's Redis: --set lock.driver=redis --set lock.address=host:port");
+                     {}, "point it at version 1's Redis: --set lock.driver=redis --set lock.address=host:port");
     return redis::options_of(lock->settings);
 }
 
@@ -79,7 +71,7 @@ ExitCode scan(const V1Flags& flags) {
         keys.push_back(
             boost::json::object{{"key", key.shown}, {"kind", word(key.kind)}, {"rest_millis", key.rest_millis}});
     };
-    const auto count = redis::v1_scan(*redis, {}, each, deadline_of(flags));
+    const auto count = redis::v1_scan(*redis, {}, each, deadline_in(flags.timeout_seconds));
     if (!count) return report(count.error());
     if (flags.json) {
         boost::json::object all{{"left_behind", count->left_behind},
@@ -92,30 +84,31 @@ ExitCode scan(const V1Flags& flags) {
                     count->foreign);
     }
     if (count->limited > 0)
-        std::fprintf(stderr, "what ends by itself may be the lock of a request that version 1 is working on\n");
-    if (count->foreign > 0) std::fprintf(stderr, "what isn't a string is somebody else's; clean leaves it\n");
+        std::fprintf(stderr, "an expiring lock may belong to a request that version 1 is still running\n");
+    if (count->foreign > 0)
+        std::fprintf(stderr, "keys that are not strings belong to another program; `clean` skips them\n");
     return ExitCode::done;
 }
 
 ExitCode clean(const V1Flags& flags) {
     const auto redis = redis_of(flags);
     if (!redis) return report(redis.error());
-    const Deadline deadline = deadline_of(flags);
+    const Deadline deadline = deadline_in(flags.timeout_seconds);
     const auto found = redis::v1_scan(*redis, {}, {}, deadline);
     if (!found) return report(found.error());
     const std::size_t would = found->left_behind + (flags.no_v1_runs ? found->limited : 0);
     if (would == 0) {
         std::fprintf(stderr, "nothing to delete\n");
         if (found->limited > 0)
-            std::fprintf(stderr, "%zu locks end by themselves; with --no-v1-runs they would go now\n", found->limited);
+            std::fprintf(stderr, "%zu locks will expire; add --no-v1-runs to delete them now\n", found->limited);
         std::printf("deleted: 0\n");
         return ExitCode::done;
     }
     if (would > flags.accepted) {
         std::printf("would delete: %zu\n", would);
         std::fprintf(stderr,
-                     "nebis: clean would delete %zu locks of version 1; accepted are %llu. If that is meant, "
-                     "say `--delete %zu`\n",
+                     "nebis: clean would delete %zu locks of version 1, but only %llu are allowed. To confirm, "
+                     "pass `--delete %zu`\n",
                      would, static_cast<unsigned long long>(flags.accepted), would);
         return ExitCode::refused;
     }
@@ -132,26 +125,22 @@ ExitCode clean(const V1Flags& flags) {
 
 void add_v1(CLI::App& app, ExitCode& code) {
     const auto flags = std::make_shared<V1Flags>();
-    CLI::App* const v1 = app.add_subcommand("v1", examples_v1);
+    CLI::App* const v1 = app.add_subcommand("v1", "Find and delete locks left in Redis by version 1")->footer(v1_help);
     v1->require_subcommand(1);
     const auto add = [&](const char* name, const char* about, ExitCode (*run)(const V1Flags&)) {
-        CLI::App* const command = v1->add_subcommand(name, about);
-        command->add_option("--config", flags->config, "the configuration file, read as services read it")
-            ->capture_default_str();
-        command->add_option("--set", flags->sets, "a.b=c: a setting above the file and the environment");
-        command->add_option("--timeout-seconds", flags->timeout_seconds, "give up after so long; what is done stays")
-            ->check(CLI::Range(1, 86'400))
-            ->capture_default_str();
+        CLI::App* const command = v1->add_subcommand(name, about)->footer("");
+        add_config_flags(*command, *flags);
+        add_timeout_flag(*command, flags->timeout_seconds, 86'400);
         command->callback([flags, run, &code] { code = run(*flags); });
         return command;
     };
-    CLI::App* const scanned = add("scan", "Count what there is; changes nothing.", &scan);
-    scanned->add_flag("--json", flags->json, "for programs");
-    scanned->add_flag("--list", flags->list, "each key, by a digest of its name");
-    CLI::App* const cleaned = add("clean", "Delete what was left behind, when so many are accepted.", &clean);
-    cleaned->add_option("--delete", flags->accepted, "accept that so many are deleted");
+    CLI::App* const scanned = add("scan", "Count the locks without changing them", &scan);
+    scanned->add_flag("--json", flags->json, "Print JSON");
+    scanned->add_flag("--list", flags->list, "List each key, by a digest of its name");
+    CLI::App* const cleaned = add("clean", "Delete the locks that never expire", &clean);
+    cleaned->add_option("--delete", flags->accepted, "Allow up to this many locks to be deleted");
     cleaned->add_flag("--no-v1-runs", flags->no_v1_runs,
-                      "no instance of version 1 runs any more: locks that would end by themselves may go, too");
+                      "Delete expiring locks too; only if no version 1 instance runs");
 }
 
 }  // namespace nebis::app

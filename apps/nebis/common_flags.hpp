@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/engine.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// Flags that several subcommands share. Every subcommand prints results to stdout and messages to stderr.
+namespace nebis::app {
+
+struct ConfigFlags {
+    std::string config = "nebis.yaml";
+    std::vector<std::string> sets;
+
+    OpenOptions open_options() const { return {.sets = sets}; }
+};
+
+struct TableFlags : ConfigFlags {
+    std::string data_source = "primary";
+    std::string table;
+};
+
+inline void add_set_flag(CLI::App& command, ConfigFlags& flags) {
+    command.add_option("--set", flags.sets, "Override a setting: a.b=c");
+}
+
+inline void add_config_flags(CLI::App& command, ConfigFlags& flags) {
+    command.add_option("--config", flags.config, "The configuration file")->capture_default_str();
+    add_set_flag(command, flags);
+}
+
+inline void add_table_flags(CLI::App& command, TableFlags& flags) {
+    command.add_option("--data-source", flags.data_source, "The data source")->capture_default_str();
+    command.add_option("--table", flags.table, "Only this record table (default: all of the data source)");
+}
+
+inline void add_timeout_flag(CLI::App& command, std::int64_t& seconds, int most = 604'800) {
+    command.add_option("--timeout-seconds", seconds, "Stop after this time; completed work remains")
+        ->check(CLI::Range(1, most))
+        ->capture_default_str();
+}
+
+inline Deadline deadline_in(std::int64_t seconds) {
+    return std::chrono::steady_clock::now() + std::chrono::seconds(seconds);
+}
+
+}  // namespace nebis::app
