@@ -12,12 +12,12 @@
 
 namespace nebis::app {
 
-/// What `nebis doctor` looks at when it is given a configuration.
+/// The flags of `nebis doctor --config`.
 struct CheckFlags : TableFlags {
     std::int64_t timeout_seconds = 3600;
 };
 
-/// Says of each record table whether it can be trusted: on stdout, or into `json` if that isn't null.
+/// Checks each record table. Writes the results to `json`, or to stdout if that is null.
 ExitCode check_tables(const CheckFlags& flags, boost::json::object* json);
 
 }  // namespace nebis::app

@@ -94,10 +94,10 @@ TEST_F(Doctor, what_is_no_scrape_is_refused_with_its_line) {
     EXPECT_THAT(words.err, HasSubstr("line 3"));
     const Ended others = doctor({file("b.prom", "up{instance=\"a\"} 1\n")});
     EXPECT_EQ(others.code, 5);
-    EXPECT_THAT(others.err, HasSubstr("no operation of Nebis"));
+    EXPECT_THAT(others.err, HasSubstr("no Nebis operation"));
     const Ended none = doctor({folder_.file("none.prom")});
     EXPECT_EQ(none.code, 5);
-    EXPECT_THAT(none.err, HasSubstr("none.prom can't be read"));
+    EXPECT_THAT(none.err, testing::ContainsRegex("cannot read .*none.prom"));
     EXPECT_EQ(Program(folder_.path(), {"doctor"}).wait().code, 2);
 }
 

@@ -50,7 +50,7 @@ TEST_P(Draining, S40_waits_for_the_leases_of_those_that_died_and_settles_more_th
     const Ended done = drain("60");
     EXPECT_EQ(done.code, 0) << done.err;
     EXPECT_EQ(done.out, name_ + ": 121 settled as UNKNOWN, 0 at work, 0 abandoned\n");
-    EXPECT_THAT(done.err, HasSubstr("1 at work, for ")) << "whoever waits is told for what";
+    EXPECT_THAT(done.err, HasSubstr("1 in progress, for ")) << "whoever waits is told for what";
     EXPECT_EQ(status("died just now"), RecordStatus::unknown);
 }
 

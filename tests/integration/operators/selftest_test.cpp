@@ -152,7 +152,7 @@ TEST_F(Selftest, what_is_wrong_has_its_exit_code) {
         "    limits: {start-timeout-millis: 500}\n");
     EXPECT_EQ(selftest().code, 6);
     EXPECT_EQ(selftest({"--wipe"}).code, 2);
-    EXPECT_THAT(selftest({"--help"}).out, StartsWith("Examples:"));
+    EXPECT_THAT(selftest({"--help"}).out, HasSubstr("Example:\n  nebis selftest"));
 }
 
 }  // namespace

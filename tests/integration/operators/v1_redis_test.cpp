@@ -199,7 +199,7 @@ TEST_F(V1Redis, what_is_wrong_is_said_and_has_its_exit_code) {
     EXPECT_EQ(nebis({"wipe"}).code, 2);
     EXPECT_EQ(nebis({"scan", "--delete", "3"}).code, 2);
     EXPECT_EQ(Program(folder_.path(), {"v1", "scan", "--config", "/nowhere.yaml"}).wait().code, 5);
-    EXPECT_THAT(Program(folder_.path(), {"v1", "--help"}).wait().out, StartsWith("Examples:"));
+    EXPECT_THAT(Program(folder_.path(), {"v1", "--help"}).wait().out, HasSubstr("Examples:\n  nebis v1 scan"));
 }
 
 TEST_F(V1Redis, a_Redis_that_hangs_is_given_up_in_time) {
