@@ -346,7 +346,7 @@ TEST_F(SqliteMigrate, json_for_programs) {
 TEST_F(SqliteMigrate, golden_help_and_plan) {
     const auto of = [&](std::vector<std::string> all) { return Program(folder_.path(), std::move(all)).wait().out; };
     const std::string help = of({"migrate", "--help"});
-    EXPECT_TRUE(help.starts_with("Examples:\n"));
+    EXPECT_TRUE(help.find("\nExamples:\n") != std::string::npos);
     EXPECT_EQ(golden("help.txt", help), help);
     sql(article);
     const std::string plan = run("plan").out;

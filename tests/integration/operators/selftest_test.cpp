@@ -18,7 +18,6 @@ namespace {
 using namespace nebis::test;
 using testing::HasSubstr;
 using testing::Not;
-using testing::StartsWith;
 
 class Selftest : public testing::Test {
 protected:

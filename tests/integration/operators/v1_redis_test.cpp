@@ -17,7 +17,6 @@ using namespace nebis;
 using namespace nebis::test;
 using testing::HasSubstr;
 using testing::Not;
-using testing::StartsWith;
 
 /// What the article's first version does with Redis, word for word: SETNX with a time limit (§2.1).
 class FirstVersion {
