@@ -30,12 +30,20 @@ deps:      ## install the Debian 12 packages that the tests need; asks first on 
 build: deps  ## build everything into build/dev/ (PRESET=release, asan, …: into build/PRESET/)
 	$(call BUILD,$(PRESET))
 
-# It has a build folder of its own, because it is configured without the parts that need more packages.
+# `run` and `example` have a build folder of their own, configured without the parts that need more packages.
+BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run $(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null \
+	&& cmake --build build/$(PRESET)-run -j$(JOBS)
+
 run:       ## the order service, shown on real HTTP; ONCE=1 ends after the show
 	@tools/deps run
-	cmake --preset $(PRESET) -B build/$(PRESET)-run $(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null
-	cmake --build build/$(PRESET)-run -j$(JOBS) --target nebis-order-show
+	$(BUILD_RUN) --target nebis-order-show
 	$(SHOW)
+
+example:   ## the README's example, run in an empty folder
+	@tools/deps run
+	$(BUILD_RUN) --target charge
+	rm -rf build/example && mkdir build/example
+	cd build/example && touch nebis.yaml && ../$(PRESET)-run/bin/charge
 
 run-cluster: deps  ## three of them, Redis with Sentinels and a database, killed again and again (STORE=postgres, mysql)
 	$(call BUILD,$(PRESET)) --target nebis-order-cluster

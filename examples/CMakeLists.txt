@@ -3,3 +3,17 @@ add_subdirectory(02_http_server)
 add_subdirectory(03_custom_key_generator)
 add_subdirectory(04_asio_coroutine)
 add_subdirectory(order_service)
+add_subdirectory(guide)
+
+# The tutorial is a project of its own that calls find_package(Nebis). An empty package leaves it this build's targets.
+set(Nebis_DIR "${CMAKE_CURRENT_BINARY_DIR}/empty_package")
+file(CONFIGURE OUTPUT "${Nebis_DIR}/NebisConfig.cmake" CONTENT "")
+add_subdirectory(tutorial)
+foreach(program IN ITEMS charge server orders)
+    target_link_libraries(${program} PRIVATE nebis_flags)
+endforeach()
+nebis_script_test(example.tutorial
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check"
+            $<TARGET_FILE_DIR:charge>
+    LABELS integration TIMEOUT 120 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+nebis_script_test(example.snippets COMMAND "${Nebis_SOURCE_DIR}/tools/snippets" LABELS golden)

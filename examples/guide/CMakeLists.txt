@@ -1,0 +1,2 @@
+nebis_test(guide_test SOURCES guide_test.cpp LINK Nebis::starter Nebis::http Nebis::conformance nebis_order_call
+           LABELS integration TOGETHER)

@@ -1,0 +1,20 @@
+# [function]
+cmake_minimum_required(VERSION 3.25)
+project(shop LANGUAGES CXX)
+
+find_package(Nebis CONFIG REQUIRED)
+
+add_executable(charge charge.cpp)
+target_link_libraries(charge PRIVATE Nebis::starter)
+# [/function]
+
+# [http]
+add_executable(server server.cpp)
+target_link_libraries(server PRIVATE Nebis::starter Nebis::http)
+# [/http]
+
+# [postgres]
+find_package(PostgreSQL REQUIRED)
+add_executable(orders orders.cpp)
+target_link_libraries(orders PRIVATE Nebis::starter Nebis::http PostgreSQL::PostgreSQL)
+# [/postgres]

@@ -1,0 +1,3 @@
+nebis:
+  idempotent:
+    record-expire-hours: 24   # how long a repeated request gets the stored result
