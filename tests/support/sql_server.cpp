@@ -1,23 +1,48 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql_server.hpp"
 
-#include "mariadb_server.hpp"
-#include "postgres_server.hpp"
+#include "mysql_transaction.hpp"
+#include "postgres_transaction.hpp"
 
-#include <mysql.h>
 #include <pwd.h>
 #include <unistd.h>
 
+#include <map>
 #include <stdexcept>
 
 namespace nebis::test {
 namespace {
+
+using Pairs = std::vector<std::pair<std::string, std::string>>;
+
+Pairs pairs_of(pg_conn* connection, const std::string& sql) {
+    const std::unique_ptr<PGresult, void (*)(PGresult*)> rows(PQexec(connection, sql.c_str()), PQclear);
+    if (PQresultStatus(rows.get()) != PGRES_TUPLES_OK) throw std::runtime_error(PQerrorMessage(connection));
+    Pairs all;
+    for (int i = 0; i < PQntuples(rows.get()); ++i)
+        all.emplace_back(PQgetvalue(rows.get(), i, 0), PQgetvalue(rows.get(), i, 1));
+    return all;
+}
+
+Pairs pairs_of(st_mysql* connection, const std::string& sql) {
+    if (mysql_query(connection, sql.c_str()) != 0) throw std::runtime_error(mysql_error(connection));
+    const std::unique_ptr<MYSQL_RES, void (*)(MYSQL_RES*)> rows(mysql_store_result(connection), mysql_free_result);
+    if (!rows) throw std::runtime_error(mysql_error(connection));
+    Pairs all;
+    while (MYSQL_ROW row = mysql_fetch_row(rows.get())) all.emplace_back(row[0], row[1]);
+    return all;
+}
 
 template <class Foreign>
 class Session final : public SqlSession {
 public:
     explicit Session(const std::string& address) : foreign_(address) {}
     std::string run(const std::string& sql) override { return foreign_.run(sql); }
+    Pairs pairs(const std::string& sql) override { return pairs_of(foreign_.get(), sql); }
+    Result<void> finish_in(const Execution& execution, const Response& response, const FinishIn& how) override {
+        using mysql::finish_in, postgres::finish_in;
+        return finish_in(execution, foreign_.get(), response, how);
+    }
 
 private:
     Foreign foreign_;
@@ -40,9 +65,22 @@ std::shared_ptr<Store> made(Options options, const std::string& table,
     return store(std::move(options), table);
 }
 
+template <class Options>
+Options changed(Options options, const SqlOptions& changes) {
+    if (!changes.address.empty()) options.addresses = {changes.address};
+    if (!changes.database.empty()) options.database = changes.database;
+    if (!changes.ca_file.empty()) options.tls = {.enabled = true, .ca_file = changes.ca_file};
+    options.statement_timeout = changes.statement_timeout.value_or(options.statement_timeout);
+    options.connections = changes.connections.value_or(options.connections);
+    options.connection_wait = changes.connection_wait.value_or(options.connection_wait);
+    options.archive = changes.archive;
+    options.create_schema = changes.create_schema;
+    return options;
+}
+
 class Postgres final : public SqlServer {
 public:
-    explicit Postgres(bool clocks) : server_("postgres", clocks) {}
+    Postgres(const std::string& kind, bool clocks) : server_(kind, clocks) {}
     Server& server() noexcept override { return server_; }
     std::shared_ptr<Store> store(const std::string& address, const std::string& table) const override {
         auto options = server_.options();
@@ -59,6 +97,19 @@ public:
         foreign.run("ALTER TABLE " + table + " SET TABLESPACE elsewhere");
         foreign.run("ALTER INDEX " + table + "_pkey SET TABLESPACE elsewhere");
     }
+    std::shared_ptr<Store> store_with(const SqlOptions& changes, const std::string& table) const override {
+        return postgres::store(changed(server_.options(), changes), table);
+    }
+    SqlDatabase database(const SqlOptions& changes) const override {
+        const postgres::Database pool(changed(server_.options(), changes));
+        return {[pool](const std::string& table) { return postgres::store(pool, table); }, postgres::runner(pool)};
+    }
+    std::string error_of(void* transaction, const std::string& sql) const override {
+        return sql_state(transaction, sql);
+    }
+    void terminate(void* transaction) const override { terminate_backend(server_.address(), transaction); }
+    bool is_postgres() const noexcept override { return true; }
+    bool is_mysql() const override { return false; }
 
 private:
     PostgresServer server_;
@@ -66,7 +117,7 @@ private:
 
 class Mariadb final : public SqlServer {
 public:
-    explicit Mariadb(bool clocks) : server_("mariadb", true, clocks) {}
+    Mariadb(const std::string& kind, bool quick, bool clocks) : server_(kind, quick, clocks) {}
     Server& server() noexcept override { return server_; }
     std::shared_ptr<Store> store(const std::string& address, const std::string& table) const override {
         auto options = server_.options();
@@ -89,17 +140,51 @@ public:
         foreign.run("DROP TABLE " + table);
         foreign.run(text + " DATA DIRECTORY='" + folder + "'");
     }
+    std::shared_ptr<Store> store_with(const SqlOptions& changes, const std::string& table) const override {
+        return mysql::store(changed(server_.options(), changes), table);
+    }
+    SqlDatabase database(const SqlOptions& changes) const override {
+        const mysql::Database pool(changed(server_.options(), changes));
+        return {[pool](const std::string& table) { return mysql::store(pool, table); }, mysql::runner(pool)};
+    }
+    std::string error_of(void* transaction, const std::string& sql) const override {
+        const unsigned number = sql_error(transaction, sql);
+        return number == 0 ? std::string() : std::to_string(number);
+    }
+    void terminate(void* transaction) const override { kill_connection(server_.address(), transaction); }
+    bool is_postgres() const noexcept override { return false; }
+    bool is_mysql() const override { return server_.is_mysql(); }
 
 private:
     MariadbServer server_;
 };
 
+/// A quick PostgreSQL keeps its commits when it is killed, so `quick` matters to MariaDB only.
+std::unique_ptr<SqlServer> start_server(const std::string& kind, const std::string& suffix, bool quick, bool clocks) {
+    if (kind == "postgres") return std::make_unique<Postgres>(kind + suffix, clocks);
+    if (kind == "mariadb") return std::make_unique<Mariadb>(kind + suffix, quick, clocks);
+    throw std::runtime_error("no SQL server is called " + kind);
+}
+
 }  // namespace
 
 std::unique_ptr<SqlServer> SqlServer::start(const std::string& kind, bool clocks) {
-    if (kind == "postgres") return std::make_unique<Postgres>(clocks);
-    if (kind == "mariadb") return std::make_unique<Mariadb>(clocks);
-    throw std::runtime_error("no SQL server is called " + kind);
+    return start_server(kind, "", true, clocks);
+}
+
+std::unique_ptr<SqlServer> SqlServer::start_durable(const std::string& kind) {
+    return start_server(kind, "", false, false);
+}
+
+std::unique_ptr<SqlServer> SqlServer::start_with_tls(const std::string& kind) {
+    return start_server(kind, "-tls", true, false);
+}
+
+SqlServer& SqlServer::shared(const std::string& kind) {
+    static std::map<std::string, std::unique_ptr<SqlServer>> servers;
+    auto& server = servers[kind];
+    if (!server) server = start(kind);
+    return *server;
 }
 
 }  // namespace nebis::test

@@ -7,7 +7,7 @@ mysql_server="NEBIS_MYSQLD=$mysql_bin/mysqld"
 
 # The two cases left out hold back a commit with BACKUP STAGE, which only MariaDB has.
 run_tests "MySQL 8.4" "$mysql_server" \
-    'GTEST_FILTER=-*server_killed_while_it_commits*:*a_commit_that_the_server_gives_up*' \
-    -- -R '^(mysql_(conformance|setups|atomic)_test|Mysql(Login|Replication|Schema)\..*)$'
+    'GTEST_FILTER=-*server_killed_while_it_commits*:*a_commit_that_the_server_gives_up*:*postgres' \
+    -- -R '^(mysql_(conformance|setups|atomic)_test|sql_atomic_test|Mysql(Login|Replication|Schema)\..*)$|Sql(Login|Schema)\..*/mariadb'
 run_tests "MySQL 8.4, Group Replication with two primaries" "$mysql_server" -- -R '^mysql_cluster_test$'
 run_tests "MariaDB, Galera with two nodes" NEBIS_MYSQLD= -- -R '^mysql_cluster_test$'

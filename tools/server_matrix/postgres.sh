@@ -25,7 +25,7 @@ pgbouncer_new=$(newer_pgbouncer)
 pgbouncer_name=$("$pgbouncer_new" --version | sed -n 1p)
 
 run_tests "PostgreSQL 18, directly and behind $pgbouncer_name" \
-    NEBIS_POSTGRES_BIN="$postgres_18" NEBIS_PGBOUNCER="$pgbouncer_new" -- \
-    -R '^postgres_(conformance|pooled_conformance|setups|atomic)_test$|^PostgresMigrate\.nothing_there|PostgresPlans'
+    NEBIS_POSTGRES_BIN="$postgres_18" NEBIS_PGBOUNCER="$pgbouncer_new" 'GTEST_FILTER=-*mariadb' -- \
+    -R '^(postgres_(conformance|pooled_conformance|setups|atomic)|sql_atomic)_test$|^PostgresMigrate\.nothing_there|PostgresPlans'
 run_tests "PostgreSQL 14, directly and behind the system's PgBouncer" NEBIS_POSTGRES_BIN="$postgres_14" -- \
     -R '^postgres_(conformance|setups)_test$'

@@ -1,25 +1,13 @@
 # A server takes its time on a busy machine, and some tests start one of their own.
 nebis_test(mysql_conformance_test SOURCES conformance_mysql.cpp LINK nebis_test_mariadb Nebis::conformance
            LABELS integration TIMEOUT 300 TOGETHER)
-nebis_test(mysql_faults_test SOURCES faults_mysql_test.cpp LINK nebis_test_mariadb
+nebis_test(mysql_faults_test SOURCES faults_mysql_test.cpp refusals_mysql_test.cpp LINK nebis_test_mariadb nebis_test_sql
            LABELS integration kill TIMEOUT 300)
 nebis_test(mysql_replication_test SOURCES replication_mysql_test.cpp LINK nebis_test_mariadb LABELS integration TIMEOUT 300)
 nebis_test(mysql_race_test SOURCES race_mysql_test.cpp LINK nebis_test_mariadb
            LABELS integration kill TIMEOUT 300)
-nebis_test(mysql_refusals_test SOURCES refusals_mysql_test.cpp LINK nebis_test_mariadb
-           LABELS integration kill TIMEOUT 300)
-nebis_test(mysql_archive_test SOURCES archive_mysql_test.cpp LINK nebis_test_mariadb Nebis::core
-           LABELS integration kill TIMEOUT 300)
-nebis_test(mysql_sealed_test SOURCES sealed_mysql_test.cpp LINK nebis_test_mariadb Nebis::core Nebis::local
-           LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(mysql_atomic_test SOURCES atomic_mysql_test.cpp atomic_inside_mysql_test.cpp LINK nebis_test_mariadb
            nebis_faultproxy Nebis::core LABELS integration kill TIMEOUT 300 TOGETHER)
-nebis_test(mysql_atomic_race_test SOURCES atomic_race_mysql_test.cpp LINK nebis_test_mariadb
-           nebis_faultproxy nebis_checker LABELS integration kill TIMEOUT 300)
-nebis_test(mysql_cut_test SOURCES cut_mysql_test.cpp LINK nebis_test_mariadb nebis_faultproxy Nebis::core
-           LABELS integration kill TIMEOUT 300)
-nebis_test(mysql_altered_test SOURCES altered_mysql_test.cpp LINK nebis_test_mariadb nebis_checker
-           LABELS integration TIMEOUT 300)
 nebis_test(mysql_plans_test SOURCES plans_mysql_test.cpp LINK nebis_test_mariadb LABELS integration TIMEOUT 300)
 add_library(stalled_disk MODULE stalled_disk.cpp)
 target_compile_options(stalled_disk PRIVATE -fno-sanitize=all)  # it runs in the server

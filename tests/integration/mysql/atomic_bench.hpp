@@ -2,11 +2,10 @@
 #pragma once
 
 #include "support/atomic_bench.hpp"
+#include "support/mysql_transaction.hpp"
 #include "table.hpp"
 
 #include <gtest/gtest.h>
-
-#include <mysql.h>
 
 /// What the tests of `atomic` on MariaDB share: one record table, one business table.
 namespace nebis::test {
@@ -15,19 +14,6 @@ namespace nebis::test {
 inline MariadbServer& server() {
     static MariadbServer one;
     return one;
-}
-
-/// The error's number, 0 when it went well.
-inline unsigned sql_error(void* transaction, const std::string& sql) {
-    auto* const connection = static_cast<MYSQL*>(transaction);
-    if (mysql_real_query(connection, sql.data(), sql.size()) != 0) return mysql_errno(connection);
-    for (;;) {
-        mysql_free_result(mysql_store_result(connection));
-        if (mysql_errno(connection) != 0) return mysql_errno(connection);
-        const int more = mysql_next_result(connection);
-        if (more < 0) return 0;
-        if (more > 0) return mysql_errno(connection);
-    }
 }
 
 struct MysqlParts {
@@ -64,14 +50,7 @@ public:
     }
     int count() const { return std::stoi(ForeignMysql(address()).run("SELECT count(*) FROM " + orders_)); }
     /// Ends the connection that is in a transaction of ours, from outside.
-    void terminate(void* transaction) const {
-        const auto number = std::to_string(mysql_thread_id(static_cast<MYSQL*>(transaction)));
-        ForeignMysql foreign(address());
-        foreign.run("KILL " + number);
-        eventually([&] {
-            return foreign.run("SELECT count(*) FROM information_schema.processlist WHERE id=" + number) == "0";
-        });
-    }
+    void terminate(void* transaction) const { kill_connection(address(), transaction); }
 
 private:
     std::string orders_;

@@ -5,7 +5,7 @@
 #include <future>
 #include <thread>
 
-// The rules of every `atomic` transaction on a real MariaDB, each with both claims.
+// The rules of `atomic` that are specific to MariaDB, each with both claims. The common ones are in ../sql.
 namespace {
 
 using namespace nebis;
@@ -41,56 +41,6 @@ protected:
     }
 };
 
-TEST_P(MysqlAtomic, S46_effect_and_record_commit_together) {
-    const AtomicBench bench(server());
-    const auto report = bench.run(claim(bench, "k"), [&](void* tx) {
-        const Response response = bench.place(tx);
-        EXPECT_EQ(bench.count(), 0) << "nobody sees it before the commit";
-        expect_untouched(bench, "k");
-        return response;
-    });
-    EXPECT_EQ(report.kind, Kind::committed) << (report.error ? report.error->text() : "");
-    EXPECT_EQ(report.status, RecordStatus::success);
-    EXPECT_EQ(bench.count(), 1);
-    EXPECT_EQ(bench.row("k").status, RecordStatus::success);
-    EXPECT_EQ(bench.row("k").response->body, "o1");
-    EXPECT_EQ(bench.table().begin("k", 2)->kind, BeginOutcome::Kind::finished) << "a duplicate replays";
-}
-
-TEST_P(MysqlAtomic, thrown_failure_rolls_back_and_is_handed_on) {
-    const AtomicBench bench(server());
-    const auto mine = claim(bench, "k");
-    const auto report = bench.run(mine, [&](void* tx) -> Response {
-        bench.place(tx);
-        throw NotExecuted("no stock");
-    });
-    EXPECT_EQ(report.kind, Kind::rolled_back);
-    ASSERT_TRUE(report.failure);
-    EXPECT_THROW(std::rethrow_exception(report.failure), NotExecuted);
-    EXPECT_EQ(bench.count(), 0);
-    expect_untouched(bench, "k");
-    EXPECT_EQ(bench.run(mine, bench.placing()).kind, Kind::committed) << "nothing is left open";
-}
-
-TEST_P(MysqlAtomic, refusal_rolls_the_business_back_and_keeps_the_record_even_after_an_SQL_error) {
-    const AtomicBench bench(server());
-    for (const bool with_error : {false, true}) {
-        const std::string key = with_error ? "b" : "a";
-        const auto report = bench.run(claim(bench, key), [&](void* tx) -> Response {
-            bench.place(tx);
-            if (with_error) {
-                EXPECT_EQ(sql_error(tx, bench.insert("o1")), 1062U);
-            }
-            throw Rejected("insufficient balance", 402);
-        });
-        EXPECT_EQ(report.kind, Kind::committed) << (report.error ? report.error->text() : "");
-        EXPECT_EQ(report.status, RecordStatus::rejected);
-        EXPECT_EQ(bench.count(), 0);
-        EXPECT_EQ(bench.row(key).status, RecordStatus::rejected);
-        EXPECT_EQ(bench.row(key).response->body, "insufficient balance");
-    }
-}
-
 TEST_P(MysqlAtomic, the_server_gives_up_a_session_that_is_idle_while_it_holds_something_and_no_other) {
     const AtomicBench bench(server());
     MYSQL* session = nullptr;
@@ -110,16 +60,6 @@ TEST_P(MysqlAtomic, the_server_gives_up_a_session_that_is_idle_while_it_holds_so
         });
         EXPECT_EQ(patience(), 28'800) << "back in the pool";
     }
-}
-
-TEST_P(MysqlAtomic, S53_large_answer_leaves_a_tombstone) {
-    const AtomicBench bench(server());
-    auto mine = claim(bench, "k");
-    mine.max_response_bytes = 10;
-    const auto report = bench.run(mine, bench.placing(std::string(11, 'x')));
-    EXPECT_EQ(report.kind, Kind::committed);
-    EXPECT_EQ(report.response.body.size(), 11U);
-    EXPECT_TRUE(bench.row("k").response->tombstone);
 }
 
 TEST_P(MysqlAtomic, body_that_would_end_the_transaction_is_refused_by_the_server_and_told) {
@@ -337,17 +277,6 @@ TEST_P(MysqlAtomic, F28_lock_wait_timeout_in_the_body_did_not_happen) {
     expect_untouched(bench, "k");
 }
 
-TEST_P(MysqlAtomic, body_that_deletes_its_own_record_is_fenced_off) {
-    const AtomicBench bench(server());
-    const auto report = bench.run(claim(bench, "k"), [&](void* tx) {
-        EXPECT_EQ(sql_error(tx, "DELETE FROM " + bench.table().name()), 0U);
-        return bench.place(tx);
-    });
-    EXPECT_EQ(report.kind, Kind::fenced_off);
-    EXPECT_EQ(bench.count(), 0);
-    expect_untouched(bench, "k");
-}
-
 TEST_P(MysqlAtomic, body_that_leaves_answers_unread_has_committed_nothing) {
     const AtomicBench bench(server());
     const std::string what = "SELECT 1";
@@ -369,31 +298,6 @@ TEST_P(MysqlAtomic, body_that_leaves_answers_unread_has_committed_nothing) {
     EXPECT_EQ(bench.count(), 0);
 }
 
-TEST_P(MysqlAtomic, the_deadline_ends_a_statement_of_the_body_and_nothing_is_committed_after_it) {
-    const AtomicBench bench(server());
-    auto report = bench.run(
-        claim(bench, "a"),
-        [&](void* tx) -> Response {
-            bench.place(tx);
-            EXPECT_EQ(sql_error(tx, "SELECT 1 FROM " + bench.orders() + " WHERE SLEEP(60)"),
-                      server().is_mysql() ? 3024U : 1969U);
-            throw std::runtime_error("too slow");
-        },
-        in(seconds(3)));
-    EXPECT_EQ(report.kind, Kind::rolled_back);
-    report = bench.run(
-        claim(bench, "b"),
-        [&](void* tx) {
-            const Response response = bench.place(tx);
-            std::this_thread::sleep_until(in(seconds(3)));
-            return response;
-        },
-        in(seconds(3)));
-    EXPECT_EQ(report.kind, Kind::rolled_back);
-    EXPECT_EQ(code_of(report), "mysql-slow");
-    EXPECT_TRUE(eventually([&] { return bench.count() == 0; }));
-}
-
 TEST_P(MysqlAtomic, F28_killed_connection_in_the_body_rolls_back_and_the_next_gets_another) {
     const AtomicBench bench(server());
     const auto mine = claim(bench, "k");
@@ -404,22 +308,6 @@ TEST_P(MysqlAtomic, F28_killed_connection_in_the_body_rolls_back_and_the_next_ge
     });
     EXPECT_EQ(report.kind, Kind::rolled_back);
     EXPECT_EQ(report.error->kind(), ErrorKind::unavailable);
-    EXPECT_EQ(bench.count(), 0);
-    expect_untouched(bench, "k");
-    EXPECT_EQ(bench.run(mine, bench.placing()).kind, Kind::committed);
-}
-
-TEST_P(MysqlAtomic, F27_server_killed_in_the_body_has_committed_nothing) {
-    DurableServer own;
-    const AtomicBench bench(own);
-    const auto mine = claim(bench, "k");
-    const auto report = bench.run(mine, [&](void* tx) {
-        const Response response = bench.place(tx);
-        own.kill();
-        return response;
-    });
-    EXPECT_EQ(report.kind, Kind::rolled_back);
-    own.start();
     EXPECT_EQ(bench.count(), 0);
     expect_untouched(bench, "k");
     EXPECT_EQ(bench.run(mine, bench.placing()).kind, Kind::committed);
@@ -474,40 +362,6 @@ TEST_P(MysqlAtomic, a_commit_that_the_server_gives_up_did_not_happen) {
         << "as soon as the server has noticed that the connection is gone";
 }
 
-TEST_P(MysqlAtomic, F5_F27_server_killed_when_it_has_committed_is_ambiguous_and_a_write_tells_that_it_happened) {
-    DurableServer own;
-    FaultProxy proxy(own.port());
-    auto options = own.options();
-    options.addresses = {proxy.address()};
-    options.statement_timeout = seconds(60);
-    const AtomicBench bench(options, own.address());
-    const auto mine = claim(bench, "k");
-    auto running = std::async(std::launch::async, [&] {
-        return bench.run(
-            mine,
-            [&](void* tx) {
-                proxy.lose_reply_to("XA COMMIT", After::keep);
-                return bench.place(tx);
-            },
-            in(seconds(60)));
-    });
-    EXPECT_TRUE(proxy.wait_until([](const faultproxy::Counts& counts) { return counts.lost_replies == 1; }));
-    EXPECT_EQ(bench.count(), 1);
-    own.kill();
-    EXPECT_EQ(running.get().kind, Kind::ambiguous);
-    own.start();
-    EXPECT_EQ(bench.row("k").status, RecordStatus::success);
-    if (inside()) {
-        EXPECT_EQ(bench.table().begin("k")->kind, BeginOutcome::Kind::finished) << "what the engine asks";
-    } else {
-        const Response none;
-        auto disprove = finish_of("k", mine.version, none);
-        disprove.status = RecordStatus::fail;
-        EXPECT_FALSE(bench.table().finish(disprove)->applied);
-    }
-    EXPECT_EQ(bench.count(), 1);
-}
-
 TEST_P(MysqlAtomic, F5_a_lost_reply_to_the_commit_is_ambiguous_within_the_deadline) {
     FaultProxy proxy(server().port());
     auto options = server().options();
@@ -530,26 +384,6 @@ TEST_P(MysqlAtomic, F5_a_lost_reply_to_the_commit_is_ambiguous_within_the_deadli
     EXPECT_EQ(bench.count(), 3);
 }
 
-TEST_P(MysqlAtomic, F38_a_connection_is_waited_for_a_bounded_time) {
-    auto options = server().options();
-    options.connections = 1;
-    options.connection_wait = milliseconds(50);
-    const AtomicBench bench(options, server().address());
-    const auto inner = claim(bench, "inner");
-    const auto report = bench.run(claim(bench, "outer"), [&](void* tx) {
-        bool ran = false;
-        const auto nested = bench.run(inner, [&](void*) { return ran = true, Response(); });
-        EXPECT_EQ(nested.kind, Kind::rolled_back);
-        EXPECT_EQ(nested.error->kind(), ErrorKind::overloaded);
-        EXPECT_EQ(code_of(nested), "mysql-pool");
-        EXPECT_FALSE(ran);
-        return bench.place(tx);
-    });
-    EXPECT_EQ(report.kind, Kind::committed);
-    EXPECT_EQ(bench.run(inner, bench.placing("o2")).kind, Kind::committed);
-    EXPECT_EQ(mysql::Options().connection_wait, milliseconds(800));
-}
-
 TEST_P(MysqlAtomic, a_bodys_settings_do_not_reach_the_next_claim_and_the_servers_own_are_its) {
     const AtomicBench bench(server());
     auto options = server().options();
@@ -568,62 +402,7 @@ TEST_P(MysqlAtomic, a_bodys_settings_do_not_reach_the_next_claim_and_the_servers
     EXPECT_LT(std::abs(bench.row("b").update_time - before), 60'000) << "the clock knows no time zone";
 }
 
-TEST_P(MysqlAtomic, unprotected_is_a_plain_transaction) {
-    const AtomicBench bench(server());
-    auto plain = inside() ? bench.inside("k") : bench.before("k", 0);
-    plain.unprotected = true;
-    EXPECT_EQ(bench.run(plain, bench.placing()).kind, Kind::committed);
-    EXPECT_EQ(bench.count(), 1);
-    EXPECT_FALSE(bench.there("k"));
-}
-
 INSTANTIATE_TEST_SUITE_P(Claim, MysqlAtomic, testing::Bool(),
                          [](const auto& chosen) { return chosen.param ? "inside" : "before"; });
-
-// ---- claim before alone
-
-TEST(MysqlAtomicBefore, fenced_off_attempt_does_not_run) {
-    const AtomicBench bench(server());
-    const auto version = bench.acquire("k");
-    bool ran = false;
-    const auto body = [&](void* tx) { return ran = true, bench.place(tx); };
-    EXPECT_EQ(bench.run(bench.before("k", version + 1), body).kind, Kind::fenced_off);
-    EXPECT_EQ(bench.run(bench.before("k", version, 2), body).kind, Kind::fenced_off);
-    EXPECT_EQ(bench.run(bench.before("other", version), body).kind, Kind::fenced_off);
-    EXPECT_FALSE(ran);
-    EXPECT_EQ(bench.count(), 0);
-}
-
-TEST(MysqlAtomicBefore, F9_F43_a_slow_owner_is_alive_and_one_that_lost_its_connection_is_fenced_off) {
-    const AtomicBench bench(server());
-    auto slow = begin_of("k");
-    slow.lease_millis = 1;
-    const auto version = bench.table().begin({slow}).front()->version;
-    auto successor = begin_of("k", 2);
-    successor.take_over_lease = true;
-    const auto take_over = [&] { return bench.table().begin({successor}).front(); };
-    auto report = bench.run(bench.before("k", version), [&](void* tx) {
-        const Response response = bench.place(tx);
-        EXPECT_EQ(take_over()->kind, BeginOutcome::Kind::in_progress) << "its lease is over, but it holds the row";
-        bench.terminate(tx);
-        EXPECT_TRUE(eventually([&] { return take_over()->kind == BeginOutcome::Kind::acquired; }));
-        return response;
-    });
-    EXPECT_EQ(report.kind, Kind::rolled_back);
-    EXPECT_EQ(bench.count(), 0) << "its effect went with its connection";
-    report = bench.run(bench.before("k", version), bench.placing());
-    EXPECT_EQ(report.kind, Kind::fenced_off);
-    EXPECT_EQ(bench.run(bench.before("k", bench.row("k").version, 2), bench.placing()).kind, Kind::committed);
-    EXPECT_EQ(bench.count(), 1);
-}
-
-TEST(MysqlAtomicBefore, S15_serves_every_table_of_its_own_database_only) {
-    const AtomicBench bench(server());
-    EXPECT_TRUE(bench.runner().serves(bench.table().store()));
-    EXPECT_TRUE(bench.runner().serves(*mysql::store(bench.database(), "another_table")));
-    auto options = server().options();
-    options.database = "else";
-    EXPECT_FALSE(bench.runner().serves(*mysql::store(options)));
-}
 
 }  // namespace

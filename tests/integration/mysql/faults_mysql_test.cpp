@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/rewrite.hpp"
 #include "support/eventually.hpp"
-#include "support/other_host.hpp"
 #include "table.hpp"
 #include "table_lock.hpp"
 
@@ -14,7 +13,7 @@
 #include <fstream>
 #include <future>
 
-// What a real MariaDB does when it is in trouble, and what the store makes of it.
+// What a real MariaDB does when it is in trouble, and what the store makes of it. See also ../sql.
 namespace {
 
 using namespace nebis;
@@ -40,26 +39,6 @@ const Response made{201, {}, "made", false};
 
 bool acquired(const Result<BeginOutcome>& out) { return out && out->kind == Kind::acquired; }
 bool in_progress(const Result<BeginOutcome>& out) { return out && out->kind == Kind::in_progress; }
-
-TEST(MysqlFaults, killed_and_restarted_it_has_what_was_reported_and_serves_again) {
-    MariadbServer own;
-    const Table table(own.options());
-    const auto begun = table.begin("k");
-    ASSERT_TRUE(acquired(begun));
-    ASSERT_TRUE(table.finish(finish_of("k", begun->version, made)).value().applied);
-    ForeignMysql(own.address()).run("SET GLOBAL innodb_flush_log_at_trx_commit=1");
-    ASSERT_TRUE(acquired(table.begin("flushes what came before"))) << "a quick server writes its log now and then";
-    own.kill();
-    const auto down = table.begin("other", 1, nebis::test::in(seconds(5)));
-    ASSERT_FALSE(down);
-    EXPECT_TRUE(down.error().kind() == ErrorKind::unavailable || down.error().kind() == ErrorKind::maybe_applied);
-    own.start();
-    ASSERT_TRUE(eventually([&] { return table.find("k").has_value(); }));
-    const auto again = table.begin("k", 2);
-    ASSERT_TRUE(again && again->record);
-    EXPECT_EQ(again->kind, Kind::finished);
-    EXPECT_EQ(again->record->response->body, "made");
-}
 
 // `require-durable-commits: false` on a server that flushes later: what it forgets may run again, under a token that is
 // greater than the forgotten one.
@@ -90,33 +69,6 @@ TEST(MysqlFaults, fault_31_what_a_server_that_flushes_later_forgets_runs_again_u
     EXPECT_FALSE(late->applied) << "the forgotten owner overwrites nothing";
 }
 
-TEST(MysqlFaults, paused_beyond_the_deadline_a_batch_is_maybe_applied_in_time) {
-    MariadbServer own;
-    const Table table(own.options()), other(own.options(), table.name());
-    const auto before = other.begin("before");
-    ASSERT_TRUE(acquired(before) && acquired(table.begin("connected")));
-    own.pause();
-    const auto started = std::chrono::steady_clock::now();
-    const auto out = table.begin({begin_of("a"), begin_of("b")}, nebis::test::in(milliseconds(300)));
-    const auto finished = other.finish(finish_of("before", before->version, made), nebis::test::in(milliseconds(300)));
-    const auto took = std::chrono::steady_clock::now() - started;
-    const auto connecting = table.begin("c", 1, nebis::test::in(milliseconds(300)));
-    own.resume();
-    EXPECT_LT(took, seconds(10));
-    for (const auto& one : out) {
-        ASSERT_FALSE(one);
-        EXPECT_EQ(one.error().kind(), ErrorKind::maybe_applied);
-    }
-    ASSERT_FALSE(finished);
-    EXPECT_EQ(finished.error().kind(), ErrorKind::maybe_applied) << "it may be recorded, so it didn't fail";
-    ASSERT_FALSE(connecting) << "a new connection can't come about either";
-    EXPECT_EQ(connecting.error().kind(), ErrorKind::unavailable);
-    EXPECT_TRUE(eventually([&] {
-        const auto own_row = table.begin("a");
-        return acquired(own_row) || (in_progress(own_row) && own_row->owner == owner_of(1));
-    })) << "the same owner finds out what became of it";
-}
-
 TEST(MysqlFaults, an_idle_session_that_was_killed_costs_no_answer) {
     const Table table(server().options());
     ASSERT_TRUE(acquired(table.begin("a")));
@@ -127,52 +79,6 @@ TEST(MysqlFaults, an_idle_session_that_was_killed_costs_no_answer) {
     ASSERT_TRUE(eventually(
         [&] { return foreign.run("SELECT COUNT(*) FROM information_schema.processlist WHERE id=" + id) == "0"; }));
     EXPECT_TRUE(acquired(table.begin("b")));
-}
-
-TEST(MysqlFaults, a_row_locked_by_a_foreign_transaction_harms_no_other_and_is_answered_at_once) {
-    const Table table(server().options());
-    const auto begun = table.begin({begin_of("a"), begin_of("b"), begin_of("c")});
-    for (const auto& one : begun) ASSERT_TRUE(acquired(one));
-    auto back = finish_of("b", begun[1]->version, made);
-    back.status = RecordStatus::fail;
-    ASSERT_TRUE(table.finish(back).value().applied);
-    // One lock that only locks, one of an update under way: an INSERT would wait for the second.
-    for (const std::string how :
-         {"SELECT 1 FROM @ WHERE trace_id = 'b' FOR UPDATE", "UPDATE @ SET outcome_ref = 'x' WHERE trace_id = 'b'"}) {
-        ForeignMysql foreign(server().address());
-        foreign.run("BEGIN");
-        std::string sql = how;
-        foreign.run(sql.replace(sql.find('@'), 1, table.name()));
-        const auto started = std::chrono::steady_clock::now();
-        const auto out =
-            table.begin({begin_of("a", 7), begin_of("b", 7), begin_of("d" + std::to_string(sql.size()), 7)});
-        EXPECT_LT(std::chrono::steady_clock::now() - started, milliseconds(900)) << "no lock was waited for";
-        EXPECT_TRUE(in_progress(out[0])) << "somebody's lease";
-        EXPECT_TRUE(in_progress(out[1])) << "locked: somebody is alive";
-        EXPECT_TRUE(acquired(out[2]));
-        foreign.run("ROLLBACK");
-    }
-    EXPECT_TRUE(acquired(table.begin("b", 7)));
-}
-
-TEST(MysqlFaults, renewal_counts_a_locked_row_as_alive_and_a_finish_says_that_it_came_to_nothing) {
-    const Table table(server().options());
-    const auto begun = table.begin({begin_of("a"), begin_of("b"), begin_of("c")});
-    ForeignMysql foreign(server().address());
-    foreign.run("BEGIN");
-    foreign.run("SELECT 1 FROM " + table.name() + " WHERE trace_id = 'b' FOR UPDATE");
-    const auto out = table.renew({{"a", begun[0]->version, owner_of(1), 90'000, false},
-                                  {"b", begun[1]->version, owner_of(1), 90'000, false},
-                                  {"c", begun[2]->version + 1, owner_of(1), 90'000, false}});
-    EXPECT_EQ(out[0].value().kind, RenewOutcome::Kind::renewed);
-    EXPECT_EQ(out[1].value().kind, RenewOutcome::Kind::locked);
-    EXPECT_EQ(out[2].value().kind, RenewOutcome::Kind::lost);
-    const auto held = table.finish(finish_of("b", begun[1]->version, made));
-    ASSERT_FALSE(held);
-    EXPECT_EQ(held.error().kind(), ErrorKind::overloaded);
-    EXPECT_EQ(held.error().code(), "mysql-lock-timeout");
-    foreign.run("ROLLBACK");
-    EXPECT_TRUE(table.finish(finish_of("b", begun[1]->version, made)).value().applied);
 }
 
 // As that of an `atomic` body is, for as long as it runs. Small tables are read otherwise than large ones.
@@ -296,39 +202,6 @@ TEST(MysqlFaults, a_read_only_server_is_named_and_left_for_a_writable_one) {
         << "the same session, after the failover";
 }
 
-TEST(MysqlFaults, S12_a_foreign_constraint_is_no_duplicate_and_harms_its_own_row_only) {
-    const Table table(server().options());
-    ForeignMysql(server().address()).run("ALTER TABLE " + table.name() + " ADD UNIQUE (instance)");
-    auto first = begin_of("a"), second = begin_of("secret-key"), third = begin_of("z");
-    first.instance = second.instance = "twice";
-    const auto out = table.begin({first, second, third});
-    EXPECT_TRUE(acquired(out[0]));
-    ASSERT_FALSE(out[1]);
-    EXPECT_EQ(out[1].error().kind(), ErrorKind::misconfigured);
-    EXPECT_EQ(out[1].error().code(), "mysql-duplicate");
-    EXPECT_EQ(out[1].error().text().find("twice"), std::string::npos) << "the server's words hold the row's values";
-    EXPECT_TRUE(acquired(out[2]));
-}
-
-TEST(MysqlFaults, a_damaged_row_runs_nothing_and_harms_no_other) {
-    const Table table(server().options());
-    const auto begun = table.begin({begin_of("a"), begin_of("b"), begin_of("c")});
-    ForeignMysql foreign(server().address());
-    for (const std::string damage : {"status = 77", "status = -1", "request_hash = ''", "version = -1", "attempts = 0",
-                                     "status = 1, response_body = 'no'"}) {
-        foreign.run("UPDATE " + table.name() + " SET " + damage + " WHERE trace_id = 'b'");
-        const auto out = table.begin({begin_of("a", 2), begin_of("b", 2), begin_of("c", 2)});
-        EXPECT_TRUE(in_progress(out[0])) << damage;
-        ASSERT_FALSE(out[1]) << damage;
-        EXPECT_EQ(out[1].error().kind(), ErrorKind::corrupt) << damage;
-        EXPECT_TRUE(in_progress(out[2])) << damage;
-        foreign.run("UPDATE " + table.name() + " b JOIN " + table.name() +
-                    " a ON a.trace_id='a' SET b.status=a.status, b.request_hash=a.request_hash, b.version=a.version, "
-                    "b.attempts=a.attempts, b.response_body=a.response_body WHERE b.trace_id='b'");
-    }
-    EXPECT_EQ(begun.size(), 3U);
-}
-
 TEST(MysqlFaults, a_request_snapshot_larger_than_the_servers_packet_is_left_out) {
     const Table table(server().options());
     const std::string body(server().is_mysql() ? 40 << 20 : 20 << 20, 'x');
@@ -377,13 +250,6 @@ TEST(MysqlSchema, a_server_that_forgets_commits_is_refused) {
     const auto fits = mysql::store(options, table.name())->verify(soon());
     ASSERT_FALSE(fits);
     EXPECT_EQ(fits.error().code(), "mysql-not-durable") << "a quick server doesn't flush";
-}
-
-TEST(MysqlSchema, S15_two_tables_are_worlds_of_their_own) {
-    const Table one(server().options()), two(server().options());
-    EXPECT_TRUE(acquired(one.begin("k")));
-    EXPECT_TRUE(acquired(two.begin("k")));
-    EXPECT_TRUE(in_progress(one.begin("k", 2)));
 }
 
 TEST(MysqlLogin, passwords_rights_and_limits_of_a_user) {
@@ -437,12 +303,6 @@ TEST(MysqlLogin, passwords_rights_and_limits_of_a_user) {
     }
 }
 
-TEST(MysqlLogin, unix_sockets) {
-    auto options = server().options();
-    options.addresses = {"unix:" + ForeignMysql(server().address()).run("SELECT @@socket")};
-    EXPECT_TRUE(acquired(Table(options).begin("k")));
-}
-
 TEST(MysqlLogin, TLS_is_verified) {
     MariadbServer own("mariadb-tls");
     auto options = own.options();
@@ -461,16 +321,6 @@ TEST(MysqlLogin, TLS_is_verified) {
     // A write to a connection that died under TLS must be an error, not a signal.
     own.kill();
     for (int i = 0; i < 3; ++i) EXPECT_FALSE(table.begin("later", 1, nebis::test::in(seconds(1))));
-}
-
-TEST(MysqlLogin, TLS_with_a_certificate_for_another_host_is_refused) {
-    MariadbServer own("mariadb-tls");
-    nebis::test::certify_for_another_host(own);
-    auto options = own.options();
-    options.tls = {.enabled = true, .ca_file = own.ca()};
-    const Error refused = mysql::store(options)->verify(soon()).error();
-    EXPECT_EQ(refused.code(), "mysql-tls");
-    EXPECT_NE(refused.hint().find("`address`"), std::string::npos) << refused.text();
 }
 
 }  // namespace

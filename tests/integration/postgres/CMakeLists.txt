@@ -1,7 +1,7 @@
 # A server takes its time on a busy machine, and some tests start one of their own.
 nebis_test(postgres_conformance_test SOURCES conformance_postgres.cpp LINK nebis_test_postgres Nebis::conformance
            LABELS integration TIMEOUT 300 TOGETHER)
-nebis_test(postgres_faults_test SOURCES faults_postgres_test.cpp LINK nebis_test_postgres
+nebis_test(postgres_faults_test SOURCES faults_postgres_test.cpp refusals_postgres_test.cpp LINK nebis_test_postgres nebis_test_sql
            LABELS integration kill TIMEOUT 300)
 nebis_test(postgres_race_test SOURCES race_postgres_test.cpp LINK nebis_test_postgres
            LABELS integration kill TIMEOUT 300)
@@ -9,20 +9,8 @@ nebis_test(postgres_plans_test SOURCES plans_postgres_test.cpp LINK nebis_test_p
            LABELS integration TIMEOUT 300)
 nebis_test(postgres_failover_test SOURCES failover_postgres_test.cpp LINK nebis_test_postgres Nebis::core
            LABELS integration kill TIMEOUT 300)
-nebis_test(postgres_refusals_test SOURCES refusals_postgres_test.cpp LINK nebis_test_postgres
-           LABELS integration kill TIMEOUT 300)
 nebis_test(postgres_atomic_test SOURCES atomic_postgres_test.cpp atomic_inside_postgres_test.cpp LINK nebis_test_postgres
            nebis_faultproxy Nebis::core LABELS integration kill TIMEOUT 300 TOGETHER)
-nebis_test(postgres_atomic_race_test SOURCES atomic_race_postgres_test.cpp LINK nebis_test_postgres
-           nebis_faultproxy nebis_checker LABELS integration kill TIMEOUT 300)
-nebis_test(postgres_archive_test SOURCES archive_postgres_test.cpp LINK nebis_test_postgres Nebis::core
-           LABELS integration kill TIMEOUT 300)
-nebis_test(postgres_sealed_test SOURCES sealed_postgres_test.cpp LINK nebis_test_postgres Nebis::core Nebis::local
-           LABELS integration kill TIMEOUT 300 TOGETHER)
-nebis_test(postgres_cut_test SOURCES cut_postgres_test.cpp LINK nebis_test_postgres nebis_faultproxy Nebis::core
-           LABELS integration kill TIMEOUT 300)
-nebis_test(postgres_altered_test SOURCES altered_postgres_test.cpp LINK nebis_test_postgres nebis_checker
-           LABELS integration TIMEOUT 300)
 nebis_test(postgres_starved_test SOURCES starved_postgres_test.cpp LINK nebis_test_postgres nebis_checker
            LABELS integration long TIMEOUT 300 SERIAL)
 

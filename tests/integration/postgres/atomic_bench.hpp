@@ -2,11 +2,10 @@
 #pragma once
 
 #include "support/atomic_bench.hpp"
+#include "support/postgres_transaction.hpp"
 #include "table.hpp"
 
 #include <gtest/gtest.h>
-
-#include <libpq-fe.h>
 
 /// What the tests of `atomic` on PostgreSQL share: one record table, one business table.
 namespace nebis::test {
@@ -15,17 +14,6 @@ namespace nebis::test {
 inline PostgresServer& server() {
     static PostgresServer one;
     return one;
-}
-
-/// The SQLSTATE, empty when it went well.
-inline std::string sql_state(void* transaction, const std::string& sql) {
-    PGresult* const result = PQexec(static_cast<PGconn*>(transaction), sql.c_str());
-    const char* const state = PQresultErrorField(result, PG_DIAG_SQLSTATE);
-    const auto status = PQresultStatus(result);
-    std::string text = state ? state : "";
-    if (text.empty() && status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) text = "lost";
-    PQclear(result);
-    return text;
 }
 
 struct PostgresParts {
@@ -63,10 +51,7 @@ public:
     }
     int count() const { return std::stoi(ForeignSession(address()).run("SELECT count(*) FROM " + orders_)); }
     /// Ends the connection that is in a transaction of ours, from outside.
-    void terminate(void* transaction) const {
-        ForeignSession(address()).run("SELECT pg_terminate_backend(" +
-                                      std::to_string(PQbackendPID(static_cast<PGconn*>(transaction))) + ", 10000)");
-    }
+    void terminate(void* transaction) const { terminate_backend(address(), transaction); }
 
 private:
     std::string orders_;

@@ -7,24 +7,40 @@
 
 #include <gtest/gtest.h>
 
-#include <map>
-#include <memory>
+#include <ostream>
 #include <string>
 
 namespace nebis::test {
 
 inline const Response made{201, {}, "made", false};
 
+/// One session of a table that the store creates when it connects.
+inline RecordTable open_table(const SqlServer& server, const SqlOptions& options = {},
+                              const std::string& name = RecordTable::fresh_name()) {
+    return {server.store_with(options, name), name};
+}
+
+/// The parameter of a test that runs with each server and each `claim`.
+struct ServerAndClaim {
+    const char* kind;
+    bool inside;
+};
+
+/// Prints "inside_postgres". Every parameter name ends in the server's kind, so `--gtest_filter=*postgres` selects one.
+inline std::ostream& operator<<(std::ostream& out, const ServerAndClaim& param) {
+    return out << (param.inside ? "inside_" : "before_") << param.kind;
+}
+
+inline auto all_servers_and_claims() {
+    return testing::Values(ServerAndClaim{"postgres", false}, ServerAndClaim{"postgres", true},
+                           ServerAndClaim{"mariadb", false}, ServerAndClaim{"mariadb", true});
+}
+
 /// A test that is run on each database.
 class OnSql : public testing::TestWithParam<const char*> {
 protected:
     /// Shared by the tests of this process.
-    static SqlServer& database() {
-        static std::map<std::string, std::unique_ptr<SqlServer>> servers;
-        auto& server = servers[GetParam()];
-        if (!server) server = SqlServer::start(GetParam());
-        return *server;
-    }
+    static SqlServer& database() { return SqlServer::shared(GetParam()); }
     static bool postgres() { return std::string(GetParam()) == "postgres"; }
     static RecordTable table(const std::string& name = RecordTable::fresh_name()) {
         return table_at(database().server().address(), name);
