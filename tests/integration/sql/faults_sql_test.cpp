@@ -29,8 +29,7 @@ TEST_P(SqlFaults, killed_and_restarted_it_has_what_was_reported_and_serves_again
     own->server().kill();
     const auto down = table.begin("other", 1, in(seconds(5)));
     ASSERT_FALSE(down);
-    EXPECT_TRUE(down.error().kind() == ErrorKind::unavailable ||
-                down.error().kind() == ErrorKind::maybe_applied);
+    EXPECT_TRUE(down.error().kind() == ErrorKind::unavailable || down.error().kind() == ErrorKind::maybe_applied);
     own->server().start();
     ASSERT_TRUE(eventually([&] { return table.find("k").has_value(); }));
     const auto again = table.begin("k", 2);
