@@ -53,7 +53,7 @@ servers: deps  ## real servers on free loopback ports, addresses printed; until 
 	@tools/servers up $(SERVERS)
 
 test: build  ## all tests but the long ones; then a search for planted secrets in all that they wrote
-	ctest --preset $(PRESET) -j$(TESTS)
+	tools/run-ctest $(PRESET) -j$(TESTS)
 	build/$(PRESET)/bin/nebis-find-secrets build/$(PRESET)/Testing/Temporary/LastTest.log
 
 test-mysql: build  ## MariaDB's tests on a real MySQL (MYSQLD=/path/to/mysqld, 8.0.30 or newer)
@@ -71,15 +71,15 @@ crowded: build  ## each test as several copies at once, to find those that pass 
 
 sanitize: deps  ## unit, race and kill tests under ThreadSanitizer, then Address- and UndefinedBehaviorSanitizer
 	$(call BUILD,tsan)
-	$(FIXED) ctest --preset tsan -j$(TESTS)
+	$(FIXED) tools/run-ctest tsan -j$(TESTS)
 	$(call BUILD,asan)
-	$(FIXED) ctest --preset asan -j$(TESTS)
+	$(FIXED) tools/run-ctest asan -j$(TESTS)
 
 sanitize-quick: deps  ## what CI runs of that: race tests under ThreadSanitizer, parsers and codecs under the other two
 	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
-	$(FIXED) ctest --preset tsan-race -j$(TESTS)
+	$(FIXED) tools/run-ctest tsan-race -j$(TESTS)
 	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)
-	$(FIXED) ctest --preset asan-parser -j$(TESTS)
+	$(FIXED) tools/run-ctest asan-parser -j$(TESTS)
 
 explore: deps  ## every interleaving of the protocol's machines; a violation prints its shortest trace
 	$(call BUILD,release) --target nebis-explore

@@ -61,11 +61,13 @@ constinit thread_local Place last_refusal;
 bool none_left() noexcept {
     if (left.load(std::memory_order_relaxed) == 0 || plenty > 0) return false;
     if (failed.load(std::memory_order_acquire)) return Clock::now() < back.load(std::memory_order_relaxed);
-    if (left.fetch_sub(1, std::memory_order_relaxed) != 1) return false;
-    left.store(1, std::memory_order_relaxed);
-    first_refusal.note();
+    // The count stops at 1: only the destructor sets it to 0, and no thread may undo that.
+    int count = left.load(std::memory_order_relaxed);
+    while (count > 1 && !left.compare_exchange_weak(count, count - 1, std::memory_order_relaxed)) {}
+    if (count != 1) return false;
     back.store(Clock::now() + lasts.load(std::memory_order_relaxed), std::memory_order_relaxed);
-    failed.store(true, std::memory_order_release);
+    if (failed.exchange(true, std::memory_order_acq_rel)) return Clock::now() < back.load(std::memory_order_relaxed);
+    first_refusal.note();  // last, because it is slow
     return true;
 }
 

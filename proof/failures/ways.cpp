@@ -90,9 +90,11 @@ Handler Journey::slowly(Handler pays) {
     return Handler([this, pays = std::move(pays)](const Request& request, Execution& execution) {
         const Plenty plenty;
         slow_ = execution;
+        const auto first_end = std::chrono::steady_clock::now() + payments_lease;
         Response receipt = pays.blocking()(request, execution);
         beside_.pay("a");
-        renewed_ = execution.holds_lease();
+        // If the duplicate returned early, the first lease may still last without any renewal.
+        renewed_ = std::chrono::steady_clock::now() > first_end && execution.holds_lease();
         return receipt;
     });
 }
