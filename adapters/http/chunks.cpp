@@ -33,16 +33,16 @@ std::variant<std::size_t, Fault> ChunkScanner::scan(std::string_view bytes) {
 std::optional<Fault> ChunkScanner::take(char c) {
     if (after_cr_) {
         after_cr_ = false;
-        return c == '\n' ? end_line() : bad_framing("a CR without LF in the framing of the chunked body");
+        return c == '\n' ? end_line() : bad_framing("the chunked body has a CR without LF in its framing");
     }
     if (c == '\r') {
         after_cr_ = true;
         return std::nullopt;
     }
-    if (state_ == State::data_end) return bad_framing("a chunk is longer than its size");
+    if (state_ == State::data_end) return bad_framing("a chunk is longer than its declared size");
     const auto byte = static_cast<unsigned char>(c);
     if ((byte < 0x20 && c != '\t') || byte == 0x7F)
-        return bad_framing("a bare LF or another control character in the framing of the chunked body");
+        return bad_framing("the chunked body has a bare LF or another control character in its framing");
     ++line_bytes_;
     return state_ == State::trailer ? take_in_trailer(c) : take_in_chunk_line(c);
 }
@@ -75,7 +75,7 @@ std::optional<Fault> ChunkScanner::take_in_chunk_line(char c) {
 
 std::optional<Fault> ChunkScanner::take_in_trailer(char c) {
     if (line_bytes_ == 1 && (c == ' ' || c == '\t'))
-        return bad_framing("a trailer line begins with a blank: folded lines are not accepted");
+        return bad_framing("a trailer line begins with whitespace: folded lines are not accepted");
     if (++trailer_bytes_ > limits_.max_bytes || line_bytes_ > max_field_line)
         return Fault{"headers-too-large", "the trailer is larger than " +
                                               std::to_string(std::min(limits_.max_bytes, max_field_line)) + " bytes"};

@@ -28,8 +28,8 @@ std::string duplicates_get(OnDuplicate what, const Presentation& presentation) {
     std::string refusal = std::to_string(presentation.in_progress_status) + " with Retry-After";
     switch (what) {
         case OnDuplicate::refuse: return refusal;
-        case OnDuplicate::give: return "an answer that says so";
-        case OnDuplicate::wait: return "the answer, if it comes soon; else " + refusal;
+        case OnDuplicate::give: return "the value of the response producer";
+        case OnDuplicate::wait: return "the response if it is ready in time, otherwise " + refusal;
     }
     return {};
 }
@@ -103,7 +103,7 @@ std::optional<Response> Dispatcher::admit(Incoming& incoming) {
     if (found.route == nullptr) {
         if (found.allowed.empty()) return refused("not-found", {}, request);
         if (request.method == "OPTIONS") {
-            // Preflight requests carry no key and change nothing (B055).
+            // Preflight requests carry no key and change nothing.
             Response allowed{
                 204, {{"Allow", std::move(found.allowed)}, {"X-Request-Id", request_id_of(request)}}, {}, false};
             return allowed;
@@ -113,10 +113,10 @@ std::optional<Response> Dispatcher::admit(Incoming& incoming) {
         return response;
     }
     const auto& route = *found.route;
-    // A proxy behind which the method is another one would let a write slip past its protection (B056).
+    // A proxy behind which the method is another one would let a write slip past its protection.
     for (const std::string_view name : {"X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"})
         if (find_header(request.headers, name) != nullptr)
-            return refused("bad-request", std::string(name) + " isn't taken: send the request with its own method",
+            return refused("bad-request", std::string(name) + " is not accepted: send the request with the actual method",
                            request);
     request.parameters = std::move(found.parameters);
     incoming.route = found.route;
@@ -132,7 +132,7 @@ std::optional<Response> Dispatcher::identify_caller(const Route& route, Request&
             return options_.principal(request);
         } catch (...) {
             thrown = std::current_exception();
-            return Error(ErrorKind::internal, "the check of the caller failed");
+            return Error(ErrorKind::internal, "the caller could not be authenticated because of an internal error");
         }
     }();
     if (!found) {
@@ -201,7 +201,7 @@ Response Dispatcher::passed(const Route& route, const Request& request) const {
         const std::string request_id = request_id_of(request);
         handler_failures_.write(route_label(route), request_id, request, std::current_exception());
         return problem_response(
-            {.word = "handler-failed", .detail = "The application failed while it answered.", .request_id = request_id},
+            {.word = "handler-failed", .detail = "The application failed while handling the request.", .request_id = request_id},
             *presentation_);
     }
     if (find_header(response.headers, "X-Request-Id") == nullptr)
@@ -212,9 +212,7 @@ Response Dispatcher::passed(const Route& route, const Request& request) const {
 /// The draft asks a resource to publish its rules: which keys, for how long, and what happens to duplicates.
 Reply Dispatcher::documentation() const {
     std::string table =
-        "<h2>Operations</h2>\n<table><tr><th>Request<th>Operation<th>Key from<th>Remembered for<th>While the first is "
-        "in progress, "
-        "duplicates get</tr>\n";
+        "<h2>Operations</h2>\n<table><tr><th>Request<th>Operation<th>Key from<th>Retention<th>Response to a duplicate in progress</tr>\n";
     for (const auto& route : router_.routes()) {
         if (!route->operation) continue;
         const auto header = route->operation.key_header();
@@ -224,11 +222,9 @@ Reply Dispatcher::documentation() const {
                  duration_text(route->operation.retention()) + "<td>" +
                  duplicates_get(route->operation.on_duplicate(), *presentation_) + "</tr>\n";
     }
-    table += "</table>\n<p>A repeated request gets the first answer again, with <code>" +
+    table += "</table>\n<p>A repeated request receives the first response again, with <code>" +
              html_escaped(presentation_->replayed_header) +
-             ": true</code>. A key is a quoted string of up to 255 printable ASCII characters; bare text is taken too, "
-             "unless the operation is "
-             "strict. It belongs to one request: method, path, query, Content-Type and body.</p>\n";
+             ": true</code>. A key is a quoted string of up to 255 printable ASCII characters. Unquoted text is also accepted, unless the operation is strict. A key belongs to one request: method, path, query, Content-Type and body.</p>\n";
     return {200, problems_html(table), {{"Content-Type", "text/html; charset=utf-8"}}};
 }
 

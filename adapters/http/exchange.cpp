@@ -148,7 +148,7 @@ Certainty certainty_of(const Reply& reply) noexcept {
 /// FAIL or UNKNOWN.
 Response Exchange::State::keep(Response reply) {
     if (reply.status < 200 || reply.status > 599)
-        throw std::logic_error("an HTTP handler answered status " + std::to_string(reply.status) + ", which is none");
+        throw std::logic_error("the handler returned the invalid status " + std::to_string(reply.status));
     reply.headers = end_to_end(std::move(reply.headers));
     remove_reserved_headers(reply.headers, presentation->replayed_header);
     Reply seen{reply.status, std::move(reply.body), std::move(reply.headers)};
@@ -160,8 +160,8 @@ Response Exchange::State::keep(Response reply) {
     unkept.reset();  // an atomic body may be run again after a deadlock
     if (certainty != Certainty::not_executed && certainty != Certainty::unknown) return reply;
     unkept = std::move(reply);
-    if (certainty == Certainty::not_executed) throw NotExecuted("the handler answered that nothing happened");
-    throw OutcomeUnknown("the handler answered that the outcome is unknown");
+    if (certainty == Certainty::not_executed) throw NotExecuted("the handler reported that the request was not executed");
+    throw OutcomeUnknown("the handler reported that the outcome is unknown");
 }
 
 Response problem_for(const Error& error, const Presentation& presentation, std::string_view request_id) {
@@ -176,8 +176,8 @@ Exchange::Exchange(std::shared_ptr<const Presentation> presentation)
 
 Handler Exchange::wrap(std::shared_ptr<const Handler> handler) const {
     if (handler->later())
-        throw IdempotentException(Error(ErrorKind::misconfigured, "an HTTP route can't have a Handler::later", {},
-                                        "answer from the handler itself; it runs on a thread of its own"));
+        throw IdempotentException(Error(ErrorKind::misconfigured, "an HTTP route cannot use Handler::later", {},
+                                        "return the response from the handler, which runs on its own thread"));
     if (handler->in_transaction())
         return Handler::atomic(handler->runner(), [state = state_, handler](const Request& request, void* transaction,
                                                                             Execution& execution) {

@@ -42,7 +42,7 @@ Result<std::string> normalised_segment(std::string_view segment) {
             out.push_back(c);
             continue;
         }
-        if (c == ';') return refused("the path has parameters after ';', which this server doesn't know");
+        if (c == ';') return refused("the path has parameters after ';', which are not supported");
         if (c != '%') return refused("the path has a character that must be escaped");
         const int byte = escaped_byte(segment.substr(i));
         if (byte < 0) return refused("the path has a '%' without two hexadecimal digits");
@@ -101,7 +101,7 @@ Result<Target> parse_target(std::string_view target) {
         std::string scheme(target.substr(0, colon));
         std::transform(scheme.begin(), scheme.end(), scheme.begin(),
                        [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-        if (scheme != "http" && scheme != "https") return refused("the request target has another scheme than http");
+        if (scheme != "http" && scheme != "https") return refused("the scheme of the request target is not http or https");
         target.remove_prefix(colon + 3);
         const auto end = std::min(target.find_first_of("/?"), target.size());
         parsed.authority = std::string(target.substr(0, end));

@@ -16,12 +16,12 @@ struct Target {
     std::string authority;  ///< of an absolute target ("http://host:80/x"); empty otherwise
 };
 
-/// Several spellings of a path must never be several operations (N28, B067): `//`, `/./`, `%70`, a last `/` become one;
+/// Several spellings of a path must never be several operations: `//`, `/./`, `%70`, a last `/` become one;
 /// what other servers read in different ways (`..`, `;x=1`, `%2F`, `%5C`, `\`, control characters) is refused.
 /// **Errors**: `rejected_input` with the rule that was broken.
 Result<Target> parse_target(std::string_view target);
 
-/// `host[:port]` and nothing else (B065).
+/// `host[:port]` and nothing else.
 bool valid_authority(std::string_view text) noexcept;
 
 /// `%XX` of one segment undone.

@@ -73,10 +73,10 @@ Result<void> Router::add(Route route) {
     }
     const auto normal = parse_target(sample.empty() ? "/" : sample);
     if (!normal || normal->path != (sample.empty() ? "/" : sample) || !normal->query.empty())
-        return misconfigured(route, "isn't in normal form, so no request could meet it");
+        return misconfigured(route, "is not a normalized path, so it can never match a request");
     for (const auto& other : routes_)
         if (other->method == route.method && same_shape(*other, route))
-            return misconfigured(route, "is there already as '" + other->pattern + "'");
+            return misconfigured(route, "is already registered as '" + other->pattern + "'");
     const auto place =
         std::find_if(routes_.begin(), routes_.end(), [&](const auto& other) { return before(route, *other); });
     routes_.insert(place, std::make_shared<const Route>(std::move(route)));

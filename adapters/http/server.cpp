@@ -90,8 +90,8 @@ Operation Server::protect(std::string_view method, std::string_view route, Polic
     if (policy.operation.empty()) policy.operation = std::string(method) + ' ' + std::string(route);
     if (handler.later())
         throw IdempotentException(Error(ErrorKind::misconfigured,
-                                        "route '" + policy.operation + "' can't have a Handler::later", {},
-                                        "answer from the handler itself; it runs on a thread of its own"));
+                                        "route '" + policy.operation + "' cannot use Handler::later", {},
+                                        "return the response from the handler, which runs on its own thread"));
     auto operation = impl_->service->engine().operation(policy, handler).value();
     Route added;
     added.method = std::string(method);
@@ -134,7 +134,7 @@ void Server::alive(std::string_view route) {
 
 Result<void> Server::start() {
     auto& impl = *impl_;
-    if (impl.started) return Error(ErrorKind::misconfigured, "the server was started before");
+    if (impl.started) return Error(ErrorKind::misconfigured, "the server has already been started");
     const auto& page = impl.service->options().documentation_path;
     if (!page.empty() && impl.service->router().find("GET", page).route == nullptr) {
         Route route;

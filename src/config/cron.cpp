@@ -67,7 +67,7 @@ std::optional<int> number(const FieldRule& rule, std::string_view text) {
 template <class Mark>
 Result<void> read_field(const FieldRule& rule, std::string_view text, Mark mark) {
     const auto limits = " (" + std::to_string(rule.min) + " to " + std::to_string(rule.max) + ")";
-    if (text == "?" && !rule.may_be_open) return fault(rule, "can't be ?; only the two day fields can");
+    if (text == "?" && !rule.may_be_open) return fault(rule, "cannot be ?; only the two day fields can");
     for (const auto item : split(text, ',')) {
         const auto slash = item.find('/');
         const auto range = item.substr(0, slash);
@@ -75,7 +75,7 @@ Result<void> read_field(const FieldRule& rule, std::string_view text, Mark mark)
         if (slash != std::string_view::npos) {
             const auto given = number({.name = rule.name, .min = 1, .max = rule.max}, item.substr(slash + 1));
             if (!given || *given < 1)
-                return fault(rule, "has a step that is no number from 1 on: '" + std::string(item) + "'");
+                return fault(rule, "has a step that is not a positive number: '" + std::string(item) + "'");
             step = *given;
         }
         int from = rule.min;
@@ -84,12 +84,12 @@ Result<void> read_field(const FieldRule& rule, std::string_view text, Mark mark)
             const auto dash = range.find('-');
             const auto first = number(rule, range.substr(0, dash));
             const auto last = dash == std::string_view::npos ? first : number(rule, range.substr(dash + 1));
-            if (!first || !last) return fault(rule, "can't be '" + std::string(item) + "'" + limits);
+            if (!first || !last) return fault(rule, "cannot be '" + std::string(item) + "'" + limits);
             from = *first;
             to = dash == std::string_view::npos && slash != std::string_view::npos ? rule.max : *last;
             if (from < rule.min || *last > rule.max)
                 return fault(rule, "is out of range: '" + std::string(item) + "'" + limits);
-            if (from > to) return fault(rule, "has a range that runs backwards: '" + std::string(item) + "'");
+            if (from > to) return fault(rule, "has a range that ends before it starts: '" + std::string(item) + "'");
         }
         for (int value = from; value <= to; value += step) mark(static_cast<std::size_t>(value));
     }
@@ -102,7 +102,7 @@ Result<Cron> Cron::parse(std::string_view text) {
     const auto fields = words(text);
     if (fields.size() != 6) {
         std::string what = "a schedule has six fields, this one has " + std::to_string(fields.size());
-        if (fields.size() == 5) what += " (put the second first: '0 " + std::string(text) + "')";
+        if (fields.size() == 5) what += " (add a field for the seconds: '0 " + std::string(text) + "')";
         return Error(ErrorKind::rejected_input, what, {},
                      "second minute hour day-of-month month day-of-week, UTC, such as 0 0 2 * * ?");
     }

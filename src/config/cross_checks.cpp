@@ -26,7 +26,7 @@ void lease_and_retention(const Checked& c, Found& found) {
     found.push_back({{retention_key(c), "lock-expire-millis"},
                      {"the retention (" + millis(op.retention) +
                           ") must be longer than the lease (lock-expire-millis, " + millis(op.lease) + ")",
-                      "make lock-expire-millis smaller or record-expire-hours greater"}});
+                      "lower lock-expire-millis or raise record-expire-hours"}});
 }
 
 // A retry that comes when its record is forgotten runs a second time.
@@ -34,9 +34,9 @@ void retention_and_retries(const Checked& c, Found& found) {
     const auto& op = c.operation;
     if (!op.longest_retry || op.retention > *op.longest_retry) return;
     found.push_back({{"longest-retry-millis", retention_key(c)},
-                     {"retries may come after " + millis(*op.longest_retry) + ", but the retention is " +
-                          millis(op.retention) + ": a late one would run a second time",
-                      "make " + std::string(retention_key(c)) + " greater"}});
+                     {"retries may arrive after " + millis(*op.longest_retry) + ", but the retention is " +
+                          millis(op.retention) + ": a late retry would run a second time",
+                      "raise " + std::string(retention_key(c))}});
 }
 
 // A general value bends to a more specific lease (see resolve); what was written for this very lease must fit it.
@@ -51,13 +51,13 @@ void renewal(const Checked& c, Found& found) {
         found.push_back({{"lock-renew.renew-interval-millis", "lock-expire-millis"},
                          {"the renewal interval (" + millis(op.renew_interval) +
                               ") must be shorter than the lease (lock-expire-millis, " + millis(op.lease) + ")",
-                          "a third of the lease is right: " + millis(op.lease / 3)}});
+                          "use a third of the lease: " + millis(op.lease / 3)}});
     }
     if (meant_for_this_lease(c, "lock-renew.max-expire-millis") && op.lease_max < op.lease) {
         found.push_back({{"lock-renew.max-expire-millis", "lock-expire-millis"},
-                         {"the longest life of an attempt (" + millis(op.lease_max) +
+                         {"the maximum duration of an attempt (" + millis(op.lease_max) +
                               ") is shorter than its first lease (lock-expire-millis, " + millis(op.lease) + ")",
-                          "make it greater, or set lock-renew.enabled: false"}});
+                          "raise it, or set lock-renew.enabled: false"}});
     }
 }
 
@@ -67,15 +67,15 @@ void budget(const Checked& c, Found& found) {
     found.push_back({{"budget-millis", "lock-expire-millis"},
                      {"the time budget (" + millis(op.budget) +
                           ") must be shorter than the lease (lock-expire-millis, " + millis(op.lease) + ")",
-                      "half of the lease is plenty: " + millis(op.lease / 2)}});
+                      "use at most half of the lease: " + millis(op.lease / 2)}});
 }
 
 void noise(const Checked& c, Found& found) {
     const auto& op = c.operation;
     if (!op.raw_bodies || op.noise.empty() || c.layer("noise") < c.layer("raw-bodies")) return;
     found.push_back({{"noise", "raw-bodies"},
-                     {"'noise' says nothing with 'raw-bodies: true'",
-                      "bodies are compared byte for byte: leave one of the two out"}});
+                     {"'noise' has no effect with 'raw-bodies: true'",
+                      "raw bodies are compared byte for byte: remove one of the two keys"}});
 }
 
 void effect(const Checked& c, Found& found) {
@@ -87,8 +87,8 @@ void effect(const Checked& c, Found& found) {
     }
     if (op.mode == Mode::mark && op.on_duplicate == OnDuplicate::wait) {
         found.push_back({{"duplicate-handler", "mode"},
-                         {"'duplicate-handler: wait' makes no sense with 'mode: mark'",
-                          "a mark keeps no answer to wait for: use throw or return"}});
+                         {"'duplicate-handler: wait' cannot be used with 'mode: mark'",
+                          "this mode stores no response to wait for: use throw or return"}});
     }
 }
 
@@ -99,12 +99,12 @@ void extensions(const Checked& c, Found& found) {
     if (op.on_unknown == OnUnknown::ask && op.mode != Mode::hooked && !op.outcome_resolver.given()) {
         found.push_back({{"on-unknown"},
                          {"'on-unknown: ask' needs an outcome resolver",
-                          "name one with outcome-resolver, or give one in the policy"}});
+                          "set outcome-resolver, or pass a resolver in the policy"}});
     }
     if (op.mode == Mode::hooked && !op.transaction_hooks.given()) {
         found.push_back({{"mode"},
                          {"'mode: hooked' needs transaction hooks",
-                          "name them with transaction-hooks, or give them in the policy"}});
+                          "set transaction-hooks, or pass hooks in the policy"}});
     }
 }
 
@@ -114,7 +114,7 @@ void exception_lists(const Checked& c, Found& found) {
         for (const auto& type : op.retryable_exceptions) {
             if (!leaves_outcome_open(type)) continue;
             found.push_back({{"retryable-exceptions"},
-                             {"'" + type + "' leaves open whether the effect happened, so it can't be retryable",
+                             {"'" + type + "' does not show whether the effect happened, so it cannot be retryable",
                               "list it under unknown-exceptions, or accept running twice with on-unknown: retry"}});
         }
     }
@@ -131,8 +131,8 @@ void exception_lists(const Checked& c, Found& found) {
                 if (std::ranges::find(lists[b].types, type) == lists[b].types.end()) continue;
                 found.push_back(
                     {{lists[a].key, lists[b].key},
-                     {"'" + type + "' stands in " + std::string(lists[a].key) + " and in " + std::string(lists[b].key),
-                      "keep it in the list that tells the truth about it"}});
+                     {"'" + type + "' is listed in " + std::string(lists[a].key) + " and in " + std::string(lists[b].key),
+                      "keep it in only one of the lists"}});
             }
         }
     }
@@ -150,9 +150,9 @@ void tokens(const Checked& c, Found& found) {
     if ((must || may) && !token.keys.empty() && token.lifetime >= op.retention) {
         found.push_back({{"token.lifetime-millis", retention_key(c)},
                          {"one-time tokens (token.lifetime-millis, " + millis(token.lifetime) +
-                              ") would outlive the record that remembers them (" + millis(op.retention) +
-                              ") and could be spent twice",
-                          "make token.lifetime-millis smaller or the retention greater"}});
+                              ") would outlive their record (" + millis(op.retention) +
+                              ") and could be used twice",
+                          "lower token.lifetime-millis or raise the retention"}});
     }
 }
 
@@ -188,7 +188,7 @@ void spilling(const Checked& c, Found& found) {
     const auto& op = c.operation;
     if (op.spilled_max == 0 || !c.settings.spill.folder.empty()) return;
     found.push_back({{"max-spilled-bytes"},
-                     {"there is no folder for large answers", "set spill.folder to one that all instances share"}});
+                     {"no folder is configured for large responses", "set spill.folder to a folder that all instances share"}});
 }
 
 }  // namespace
@@ -217,8 +217,8 @@ void shards(const Checked& c, Found& found) {
     for (auto one = tables.begin(); one != tables.end(); ++one)
         if (std::find(tables.begin(), one, *one) != one)
             found.push_back({{"shards"},
-                             {"the table " + one->data_source + "/" + one->table + " is named twice",
-                              "each share of the keys needs a table of its own"}});
+                             {"the table " + one->data_source + "/" + one->table + " is listed twice",
+                              "each shard needs its own table"}});
 }
 
 std::vector<Contradiction> contradictions(const Checked& checked) {

@@ -22,7 +22,7 @@ Error to_error(std::span<const Diagnostic> faults) {
         auto where = faults[0].at.text();
         return {ErrorKind::misconfigured, where + (where.empty() ? "" : ": ") + faults[0].what, {}, faults[0].hint};
     }
-    std::string text = std::to_string(faults.size()) + " faults in the configuration";
+    std::string text = std::to_string(faults.size()) + " errors in the configuration";
     for (const auto& fault : faults.subspan(0, std::min(faults.size(), most_faults))) text += "\n" + fault.text();
     if (faults.size() > most_faults) text += "\n… and " + std::to_string(faults.size() - most_faults) + " more";
     return {ErrorKind::misconfigured, std::move(text)};

@@ -170,7 +170,7 @@ json::object root_section(bool other_keys) {
 }  // namespace
 
 std::string json_schema(const Drivers& drivers) {
-    json::object root{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", "Configuration of Nebis"}};
+    json::object root{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", "Nebis configuration"}};
     root["type"] = json::array{"object", "null"};
     root["properties"] = json::object{{"nebis", root_section(false)}, {"forgeadmin", root_section(true)}};
     root["$defs"] = json::object{{"settings", Maker(drivers).of_slot(slots(), "")}};

@@ -8,13 +8,14 @@
 namespace nebis::config {
 
 std::vector<Row> operation_rows();
+std::vector<Row> storage_rows();
 std::vector<Row> instance_rows();
 std::vector<Row> cors_and_log_rows();
 
 std::span<const Row> table() {
     static const std::vector<Row> rows = [] {
         auto all = operation_rows();
-        for (const auto& more : {instance_rows(), cors_and_log_rows()}) all.insert(all.end(), more.begin(), more.end());
+        for (const auto& more : {storage_rows(), instance_rows(), cors_and_log_rows()}) all.insert(all.end(), more.begin(), more.end());
         return all;
     }();
     return rows;

@@ -39,10 +39,10 @@ Result<File> read_file(const std::string& path, std::size_t largest) {
     if (fd < 0) {
         const int fault = errno;
         if (fault == ENOENT)
-            return unreadable(path, "there is no such file",
-                              "check the path, or make the file; an empty one means all defaults");
+            return unreadable(path, "the file does not exist",
+                              "check the path, or create the file; an empty file selects all defaults");
         if (fault == EACCES)
-            return unreadable(path, "no permission to read this file", "let the user that runs this program read it");
+            return unreadable(path, "no permission to read this file", "give read permission to the user that runs this program");
         return unreadable(path, std::strerror(fault), "check the path");
     }
     struct Closer {
@@ -51,11 +51,11 @@ Result<File> read_file(const std::string& path, std::size_t largest) {
     } closer{fd};
     struct stat info {};
     if (::fstat(fd, &info) != 0) return unreadable(path, std::strerror(errno), "check the path");
-    if (S_ISDIR(info.st_mode)) return unreadable(path, "this is a directory", "name the file in it");
+    if (S_ISDIR(info.st_mode)) return unreadable(path, "this is a directory", "give the path of the file, not of its directory");
     if (!S_ISREG(info.st_mode)) return unreadable(path, "this is not a regular file", "write the text to a file first");
     if (static_cast<std::uint64_t>(info.st_size) > largest) {
         return unreadable(path, "the file is larger than " + std::to_string(largest) + " bytes",
-                          "this must be another file than meant");
+                          "check that the path names the intended file");
     }
     File file;
     file.others_can_read = (info.st_mode & S_IROTH) != 0;
@@ -67,7 +67,7 @@ Result<File> read_file(const std::string& path, std::size_t largest) {
         if (got == 0) return file;
         file.text.append(buffer.data(), static_cast<std::size_t>(got));
         if (file.text.size() > largest)
-            return unreadable(path, "the file grows while it is read", "write it elsewhere and rename it");
+            return unreadable(path, "the file grew while it was being read", "write to a temporary file, then rename it");
     }
 }
 
@@ -189,8 +189,8 @@ private:
             if (failed || relative.empty() || *relative.begin() != "..") continue;
             warn(place(key),
                  key + ": the new record file " + file.string() + " is outside the configuration's folder " +
-                     folder.string() + ", because a relative path counts from the working directory",
-                 "write an absolute path, so that every start uses the same file");
+                     folder.string() + ", because a relative path starts at the working directory",
+                 "write an absolute path, so that the program always uses the same file");
         }
     }
 
@@ -204,7 +204,7 @@ private:
 
     void put_driver_key(const std::string& path, const Written& written) {
         if (written.value.list)
-            return blame(written.at, path, {"must be one value, not a list", "a driver's keys take plain values"});
+            return blame(written.at, path, {"must be one value, not a list", "a driver's keys accept only single values"});
         auto& source = written.path[0] == "lock"    ? settings_.lock
                        : written.path[0] == "locks" ? settings_.locks[written.path[1]]
                                                     : settings_.data_sources[written.path[1]];
@@ -269,7 +269,7 @@ private:
                 names.push_back(name);
                 list += (list.empty() ? "" : ", ") + name;
             }
-            const std::string has = "it has: " + (list.empty() ? "none" : list);
+            const std::string has = "available drivers: " + (list.empty() ? "none" : list);
             // The starter names those that it was built without, too: with neither factory nor keys.
             if (const auto known = keys.find(source.driver); known != keys.end() && known->second.empty())
                 return blame(place(section + ".driver"), section + ".driver",
@@ -292,7 +292,7 @@ private:
                 const auto near = nearest(key, names);
                 blame(place(path), path,
                       {"driver '" + source.driver + "' has no such key",
-                       near ? "did you mean '" + std::string(*near) + "'?" : "see its README"});
+                       near ? "did you mean '" + std::string(*near) + "'?" : "docs/reference/configuration.md lists the keys of each driver"});
                 continue;
             }
             if (all.contains(path)) check_driver_value(path, *found, value);
@@ -343,9 +343,9 @@ private:
         const SchedulerSettings& scheduler = settings_.scheduler;
         if (!scheduler.own_rows_only) return;
         warn(place("own-rows-only"),
-             "own-rows-only: records of an instance that doesn't come back stay in progress for " +
-                 std::to_string(scheduler.own_rows_for.count()) + " ms, or until a duplicate meets them",
-             "leave it off: whoever recovers, a lease protects the living");
+             "own-rows-only: records of an instance that does not restart stay in progress for " +
+                 std::to_string(scheduler.own_rows_for.count()) + " ms, or until a duplicate arrives",
+             "turn it off: leases already protect running attempts from recovery by other instances");
     }
 
     void read_secrets(bool others_can_read) {
@@ -354,12 +354,12 @@ private:
         read_keys("seal.keys", settings_.seal.keys, others_can_read);
         if (settings_.seal.keys.contains(std::string(payload::no_key)))
             blame(first_place("seal.keys.none"), "seal.keys.none",
-                  {"is the word for no key", "give the key another id"});
+                  {"is reserved and means \"no key\"", "give the key another id"});
         if (settings_.seal.current != payload::no_key)
             check_current("seal", "seals", settings_.seal);
         else if (settings_.seal.required)
             blame(place("seal.required"), "seal.required",
-                  {"would refuse what this instance writes", "name a key in seal.current first, on every instance"});
+                  {"would reject the unsealed records that this instance writes", "set seal.current to a key on every instance first"});
         if (settings_.seal.required && settings_.seal.keys.empty())
             blame(place("seal.required"), "seal.required",
                   {"sealed snapshots need a key", "set seal.keys.<id>.secret-file"});
@@ -372,7 +372,7 @@ private:
             if (key.file.empty()) {
                 if (others_can_read && place(path + ".secret").source == name_ &&
                     !expanded_.contains(path + ".secret")) {
-                    warn(place(path + ".secret"), "everybody on this machine can read this file, and it holds a secret",
+                    warn(place(path + ".secret"), "this file contains a secret, and every user of this machine can read it",
                          "chmod o-r " + name_ + ", or use secret-file");
                 }
                 continue;
@@ -384,7 +384,7 @@ private:
                 continue;
             }
             if (file->others_can_read)
-                warn(at, "everybody on this machine can read the secret in " + key.file, "chmod o-r " + key.file);
+                warn(at, "every user of this machine can read the secret in " + key.file, "chmod o-r " + key.file);
             auto secret = std::move(file->text);
             if (secret.ends_with('\n')) secret.pop_back();
             if (secret.ends_with('\r')) secret.pop_back();
@@ -406,7 +406,7 @@ private:
         }
         if (section.current.empty() && section.keys.size() > 1) {
             blame(first_place(name + ".keys"), name + ".keys",
-                  {"holds several keys", "say with " + name + ".current which one " + does});
+                  {"has several keys", "set " + name + ".current to the key that " + does});
         }
     }
 

@@ -18,7 +18,6 @@ unsigned char* choice(E& field) {
 constexpr std::int64_t day_hours = 24;
 constexpr std::int64_t year_hours = 365 * day_hours;
 constexpr std::int64_t year_millis = year_hours * 3'600'000;
-constexpr std::int64_t mebibyte = 1024 * 1024;
 
 }  // namespace
 
@@ -31,11 +30,7 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .choices = {"strict", "article"},
          .fleet = true,
-         .about = "A set of defaults. `strict` never runs a request again while its outcome is unknown. `article` "
-                  "takes the defaults of the "
-                  "original component: an owner that died is run again, unlisted exceptions may run again, no renewal, "
-                  "no fail-open. Every "
-                  "single key still overrides it."},
+         .about = "A set of defaults. `strict` never runs a request again while its outcome is unknown. `article` uses the defaults of the original design: the request of a crashed owner runs again, unlisted exceptions allow a retry, leases are not renewed, and `fail-open` is off. Any key that you set overrides the profile."},
         {.path = "enabled",
          .field = [](T& t) -> Field { return &t.operation.enabled; },
          .kind = Kind::flag,
@@ -46,9 +41,7 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"enforce", "observe", "off"},
-         .about = "`observe` counts what would have been refused or replayed and lets every request run; nothing is "
-                  "stored. `off` lets requests "
-                  "through untouched."},
+         .about = "`observe` runs every request, stores nothing, and counts the requests that would have been rejected or replayed. `off` passes requests through unchanged."},
 
         // ---- which request is it
         {.path = "key-expression",
@@ -62,10 +55,8 @@ std::vector<Row> operation_rows() {
          .check = check_key_expression,
          .alternative = "key",
          .fleet = true,
-         .unset = "the rule given in code, else by priority: header or one-time token, all parameters",
-         .about = "The key is what this expression gives, such as `#request.orderId + ':' + #request.userId`. Null or "
-                  "blank is an error, never "
-                  "a key. Changing it makes new keys for old requests: see `key-rule-guard`."},
+         .unset = "the rule set in code; otherwise the header or one-time token if present, otherwise all parameters",
+         .about = "An expression that computes the key, such as `#request.orderId + ':' + #request.userId`. A null or blank result is an error. Changing the expression gives old requests new keys; see `key-rule-guard`."},
         {.path = "key-from-header",
          .field = [](T& t) -> Field {
              return KeyField{&t.operation.key, KeyRule::Kind::header};
@@ -78,7 +69,7 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "The key is the value of this header, `Idempotency-Key` in the IETF draft."},
+         .about = "The header that contains the key. The IETF draft uses `Idempotency-Key`."},
         {.path = "key-from-token",
          .field = [](T& t) -> Field {
              return KeyField{&t.operation.key, KeyRule::Kind::token};
@@ -91,8 +82,7 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "The key is a one-time token from this header, else from this JSON pointer of the body: "
-                  "`[X-Idempotent-Token, /token]`."},
+         .about = "Use a one-time token as the key. It is read from this header or, if the header is missing, from this JSON pointer in the body: `[X-Idempotent-Token, /token]`."},
         {.path = "key-fields",
          .field = [](T& t) -> Field {
              return KeyField{&t.operation.key, KeyRule::Kind::fields};
@@ -105,7 +95,7 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "The key is made of these fields of the request, as JSON pointers: `[/orderId, /userId]`."},
+         .about = "The request fields that form the key, as JSON pointers: `[/orderId, /userId]`."},
         {.path = "key-generator",
          .field = [](T& t) -> Field {
              return KeyField{&t.operation.key, KeyRule::Kind::generator};
@@ -118,7 +108,7 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "The key comes from the KeyGenerator registered under this name."},
+         .about = "The registered name of the KeyGenerator that computes the key."},
         {.path = "key-rule",
          .field = [](T& t) -> Field {
              return KeyField{&t.operation.key, KeyRule::Kind::automatic};
@@ -129,8 +119,7 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "`automatic` chooses by priority even where code gives a rule; `all-parameters` hashes the whole "
-                  "request without noise."},
+         .about = "`automatic` chooses the key source by priority, even if the code sets a rule. `all-parameters` hashes the whole request except its noise fields."},
         {.path = "accept-key-rule",
          .field = [](T& t) -> Field { return &t.operation.accept_key_rule; },
          .kind = Kind::text,
@@ -138,10 +127,7 @@ std::vector<Row> operation_rows() {
          .max = 64,
          .check = check_digest_start,
          .unset = "no change of the rule is accepted",
-         .about = "The key rule of this digest may replace the one that the fleet agreed on: see `key-rule-guard`. The "
-                  "refusal of a changed rule shows its digest. The first instance to start with it moves the fleet; "
-                  "one with the old rule, started later, is refused. Keys of the old rule find no record any more: let "
-                  "its retries run out first."},
+         .about = "The digest of a new key rule that may replace the stored one; see `key-rule-guard`. The error for a changed rule shows this digest. The first instance that starts with the new rule stores it, and instances that start later with the old rule are rejected. Records created under the old rule can no longer be found, so wait until their retries have ended."},
         {.path = "key-required",
          .field = [](T& t) -> Field { return &t.operation.key_required; },
          .kind = Kind::flag,
@@ -151,8 +137,7 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.strict_key_header; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "`true` accepts the key header only as a quoted Structured Field String, as the IETF draft asks; "
-                  "`false` accepts bare text too."},
+         .about = "`true` accepts the key header only as a quoted Structured Field String, as the IETF draft requires. `false` also accepts unquoted text."},
         {.path = "noise",
          .field = [](T& t) -> Field { return &t.operation.noise; },
          .kind = Kind::list,
@@ -160,35 +145,26 @@ std::vector<Row> operation_rows() {
          .max = 256,
          .check = check_json_pointer,
          .fleet = true,
-         .about = "Fields that change with each try and are left out of the request hash, as exact JSON pointers; `*` "
-                  "stands for one level. `/nonce` also names the query parameter and the form or multipart field "
-                  "`nonce`. In a function call the first level is the argument: `/request/nonce`. An operation's list "
-                  "is added to the general one."},
+         .about = "Fields that change with each retry and are excluded from the request hash, as exact JSON pointers. `*` matches one level. `/nonce` also matches the query parameter and the form or multipart field `nonce`. In a function call, the first level is the argument: `/request/nonce`. An operation's list is added to the global list."},
         {.path = "default-noise",
          .field = [](T& t) -> Field { return &t.operation.default_noise; },
          .kind = Kind::flag,
          .operation = true,
          .fleet = true,
-         .unset = "only `clientRequestTime` is left out; for an operation that release 0.1.0 registered, `true`",
-         .about = "`true` leaves `clientRequestTime`, `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId` "
-                  "out of the request hash, at the top level of the body or of each argument. Two requests that differ "
-                  "only in such a field then count as one. `false` leaves out nothing but `noise`."},
+         .unset = "only `clientRequestTime` is excluded; `true` for an operation that release 0.1.0 registered",
+         .about = "`true` excludes `clientRequestTime`, `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId` from the request hash, at the top level of the body or of each argument. Two requests that differ only in these fields then count as the same. `false` excludes only the fields in `noise`."},
         {.path = "check-previous-keys",
          .field = [](T& t) -> Field { return &t.operation.check_previous_keys; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "For an operation that release 0.1.0 registered, and for any with `key-rule-guard: false`: if 0.1.0 "
-                  "gives a request another key, look for a record under that key too and reserve it. This costs one "
-                  "more write for such a request. Set `false` once no instance of 0.1.0 can come back and its records "
-                  "have expired; see docs/operate/upgrade.md."},
+         .about = "Applies to operations that release 0.1.0 registered, and to all operations with `key-rule-guard: false`. If 0.1.0 would give a request a different key, Nebis also looks for a record under that key and reserves it, which costs one more write. Set `false` once you will not roll back to 0.1.0 and its records have expired; see docs/operate/upgrade.md."},
         {.path = "compare",
          .field = [](T& t) -> Field { return choice(t.operation.compare); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"request", "key"},
          .fleet = true,
-         .about = "`request` refuses a known key that comes with a different request. `key` treats every request with "
-                  "a known key as a retry; use it for callbacks whose body is encrypted or signed anew on each try."},
+         .about = "`request` rejects a known key that arrives with a different request. `key` treats every request with a known key as a retry; use it for callbacks whose body is encrypted or signed again for each retry."},
         {.path = "hash-headers",
          .field = [](T& t) -> Field { return &t.operation.hash_headers; },
          .kind = Kind::list,
@@ -210,18 +186,14 @@ std::vector<Row> operation_rows() {
          .kind = Kind::flag,
          .operation = true,
          .fleet = true,
-         .about = "`true` compares requests by the bytes of their body, for what calls itself JSON or a form and isn't "
-                  "quite. Members in another order, other blanks or another time stamp then make another request, and "
-                  "noise paths say nothing."},
+         .about = "`true` compares request bodies byte for byte. Use it for bodies that are declared as JSON or a form but are not valid. A different member order, whitespace or timestamp then makes a different request, and noise paths have no effect."},
         {.path = "scope",
          .field = [](T& t) -> Field { return choice(t.operation.scope); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"caller", "tenant", "public"},
          .fleet = true,
-         .about = "Who shares a key. `caller`: tenant and principal, so that one caller never meets another's record; "
-                  "`tenant`: all callers of a "
-                  "tenant; `public`: everybody."},
+         .about = "Which callers share a key. `caller`: each tenant and principal has its own keys, so a caller never sees another caller's record. `tenant`: all callers of a tenant share keys. `public`: all callers share keys."},
         {.path = "scope-header",
          .field = [](T& t) -> Field { return &t.operation.scope_header; },
          .kind = Kind::text,
@@ -237,7 +209,7 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.caller_required; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "`true` refuses requests without a verified principal."},
+         .about = "`true` rejects requests without a verified principal."},
 
         // ---- effect and lease
         {.path = "mode",
@@ -246,53 +218,45 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .choices = {"execute", "atomic", "hooked", "mark"},
          .fleet = true,
-         .about = "How effect and record meet. `execute`: separate commits; `atomic`: the record is finished inside "
-                  "the handler's own transaction; "
-                  "`hooked`: a transaction coordinator decides; `mark`: duplicates inside the retention are refused, "
-                  "nothing is replayed. A handler bound to a database (`nebis::sqlite::atomic`) means `atomic` where "
-                  "neither its policy nor its operation here names a mode."},
+         .about = "How the handler's effect and the record are committed. `execute`: in separate commits. `atomic`: the record is finished inside the handler's transaction. `hooked`: a transaction coordinator decides the outcome. `mark`: duplicates within the retention are rejected, and nothing is replayed. A handler that is bound to a database (`nebis::sqlite::atomic`) uses `atomic` unless its policy or its section under `operations` sets a mode."},
         {.path = "claim",
          .field = [](T& t) -> Field { return choice(t.operation.claim); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"before", "inside"},
          .fleet = true,
-         .about = "`atomic` only. `before` commits the record first: duplicates see it at once, right for long "
-                  "handlers. `inside` makes it a part "
-                  "of the handler's transaction: one commit in all, right for short ones."},
+         .about = "Applies to `atomic` only. `before` commits the record first, so duplicates see it immediately; use it for long handlers. `inside` inserts the record in the handler's transaction, so there is only one commit; use it for short handlers."},
         {.path = "lock-expire-millis",
          .field = [](T& t) -> Field { return &t.operation.lease; },
          .kind = Kind::millis,
          .operation = true,
          .min = 10,
          .max = 60'000,
-         .about = "The lease: how long an attempt that stops renewing keeps its right to execute.",
-         .too_low = "a pause or a slow database loses the lease of a live attempt, and its outcome becomes unknown or "
-                    "is fenced off",
-         .too_high = "duplicates wait that long after an instance died"},
+         .about = "The lease: how long an attempt keeps its right to execute without a renewal.",
+         .too_low = "a pause or a slow database makes a running attempt lose its lease, so its outcome becomes unknown or it is fenced off",
+         .too_high = "duplicates wait that long after an instance crashes"},
         {.path = "lock-renew.enabled",
          .field = [](T& t) -> Field { return &t.operation.renew; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "Prolong the lease while the handler runs. Without it every handler must end within "
-                  "`lock-expire-millis`."},
+         .about = "Renew the lease while the handler runs. Without renewal, every handler must finish within `lock-expire-millis`."},
         {.path = "lock-renew.renew-interval-millis",
          .field = [](T& t) -> Field { return &t.operation.renew_interval; },
          .kind = Kind::millis,
          .operation = true,
          .min = 3,
          .max = 60'000,
-         .about = "How often leases are renewed; never less often than every third of the lease.",
-         .too_low = "needless writes",
-         .too_high = "fewer tries before a lease ends; beyond a third of the lease it has no effect"},
+         .about = "How often leases are renewed. Nebis uses at most a third of the lease.",
+         .too_low = "unnecessary writes",
+         .too_high = "fewer renewal attempts before a lease expires; values above a third of the lease have no effect"},
         {.path = "lock-renew.max-expire-millis",
          .field = [](T& t) -> Field { return &t.operation.lease_max; },
          .kind = Kind::millis,
          .operation = true,
          .min = 10,
          .max = 3'600'000,
-         .about = "The longest an attempt may live, renewals included.",
-         .too_low = "long handlers lose their lease although they are well",
+         .about = "The maximum duration of an attempt, including renewals.",
+         .too_low = "slow but healthy handlers lose their lease",
          .too_high = "a handler that hangs blocks its key that long"},
 
         // ---- retention
@@ -303,9 +267,7 @@ std::vector<Row> operation_rows() {
          .min = 1,
          .max = year_hours,
          .alternative = "retention",
-         .about = "How long a final record counts; after that the same key may run again. Make it longer than the "
-                  "longest time after which a "
-                  "client or broker may still repeat a request.",
+         .about = "The retention: how long a finished record prevents duplicates. After it, the same key may run again. Set it longer than the time within which a client or broker may retry a request.",
          .too_low = "a late retry runs a second time",
          .too_high = "the table grows"},
         {.path = "record-expire-millis",
@@ -316,7 +278,7 @@ std::vector<Row> operation_rows() {
          .max = year_millis,
          .alternative = "retention",
          .unset = "`record-expire-hours`",
-         .about = "The same in milliseconds, for windows of minutes.",
+         .about = "The retention in milliseconds, for windows shorter than an hour.",
          .too_low = "a late retry runs a second time",
          .too_high = "the table grows"},
         {.path = "longest-retry-millis",
@@ -325,12 +287,10 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .min = 1,
          .max = year_millis,
-         .unset = "not known, not checked",
-         .about = "The longest time after a request at which its client or broker may still send it again: its retry "
-                  "queue, its redelivery, an outage of all instances. A retention that isn't longer is refused at the "
-                  "start.",
-         .too_low = "a retry that comes later than said runs a second time, unnoticed",
-         .too_high = "a retention that would do is refused"},
+         .unset = "none, so the retention is not checked",
+         .about = "The longest time after which a client or broker may still retry a request, including retry queues, redelivery and an outage of all instances. At start-up, Nebis rejects a retention that is not longer than this.",
+         .too_low = "a later retry may run a second time without a warning",
+         .too_high = "a sufficient retention is rejected"},
         {.path = "unknown-retention-hours",
          .field = [](T& t) -> Field { return &t.operation.unknown_retention; },
          .kind = Kind::hours,
@@ -339,11 +299,9 @@ std::vector<Row> operation_rows() {
          .max = year_hours,
          .alternative = "unknown-retention",
          .unset = "until settled",
-         .about = "How long past its retention a record of unknown outcome still holds its key back. When it ends the "
-                  "request may run again although "
-                  "nobody knows whether it happened: at-least-once.",
+         .about = "How long a record with an unknown outcome blocks its key after its retention has ended. After that, the request may run again although its effect may already have happened (at-least-once).",
          .too_low = "a request whose effect happened runs a second time",
-         .too_high = "keys of unknown outcome stay blocked until somebody settles them"},
+         .too_high = "keys with an unknown outcome stay blocked until they are settled"},
         {.path = "unknown-retention-millis",
          .field = [](T& t) -> Field { return &t.operation.unknown_retention; },
          .kind = Kind::millis,
@@ -352,9 +310,9 @@ std::vector<Row> operation_rows() {
          .max = year_millis,
          .alternative = "unknown-retention",
          .unset = "until settled",
-         .about = "The same in milliseconds.",
+         .about = "The retention of unknown outcomes in milliseconds.",
          .too_low = "a request whose effect happened runs a second time",
-         .too_high = "keys of unknown outcome stay blocked until somebody settles them"},
+         .too_high = "keys with an unknown outcome stay blocked until they are settled"},
 
         // ---- what duplicates get
         {.path = "duplicate-handler",
@@ -362,44 +320,37 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"throw", "return", "wait"},
-         .about = "What a duplicate gets while the first attempt is in progress, its outcome unknown, or the record "
-                  "marked. `throw`: "
-                  "RepeatSubmitException (HTTP 409); `return`: the value of the response producer; `wait`: wait for "
-                  "the answer at most "
-                  "`wait-millis`, then as `throw`."},
+         .about = "What a duplicate receives while the first attempt is in progress, while its outcome is unknown, or when the record is marked. `throw`: a RepeatSubmitException (HTTP 409). `return`: the value of the response producer. `wait`: the response if it is ready within `wait-millis`, otherwise the same as `throw`."},
         {.path = "wait-millis",
          .field = [](T& t) -> Field { return &t.operation.wait; },
          .kind = Kind::millis,
          .operation = true,
          .min = 1,
          .max = 3'600'000,
-         .about = "The longest wait of `duplicate-handler: wait`, and of a duplicate that meets an uncommitted `claim: "
-                  "inside`.",
-         .too_low = "duplicates are refused that could have had the answer",
+         .about = "How long a duplicate waits with `duplicate-handler: wait`, or for an uncommitted attempt with `claim: inside`.",
+         .too_low = "duplicates are rejected although they could have received the response",
          .too_high = "waiting duplicates hold memory and their callers' connections"},
         {.path = "on-finished",
          .field = [](T& t) -> Field { return choice(t.operation.on_finished); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"replay", "refuse"},
-         .about = "What a duplicate of a finished request gets: the kept answer again, or a refusal."},
+         .about = "What a duplicate of a finished request receives: the stored response or a rejection."},
         {.path = "on-unknown",
          .field = [](T& t) -> Field { return choice(t.operation.on_unknown); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"hold", "ask", "retry"},
          .fleet = true,
-         .about = "What a duplicate gets when nobody knows whether the effect happened. `hold`: \"outcome unknown\" "
-                  "until it is settled; `ask`: the "
-                  "outcome resolver looks in the business data; `retry`: run again, at-least-once."},
+         .about = "What happens to a duplicate when it is not known whether the effect happened. `hold`: it receives \"outcome unknown\" until the record is settled. `ask`: the outcome resolver checks the business data. `retry`: it runs again (at-least-once)."},
         {.path = "local-cache-millis",
          .field = [](T& t) -> Field { return &t.operation.local_cache; },
          .kind = Kind::millis,
          .operation = true,
          .min = 0,
          .max = 600'000,
-         .about = "How long this process answers finished duplicates from its own memory. 0: not at all.",
-         .too_low = "every finished duplicate asks the lock service or the store",
+         .about = "How long this process answers duplicates of finished requests from memory. 0 disables the cache.",
+         .too_low = "every duplicate of a finished request goes to the lock service or the store",
          .too_high = "an operator's purge takes full effect only after that time"},
         {.path = "response-producer",
          .field = [](T& t) -> Field { return &t.operation.response_producer.name; },
@@ -409,7 +360,7 @@ std::vector<Row> operation_rows() {
          .max = 128,
          .check = check_plain_name,
          .unset = "a default for each return type",
-         .about = "The ResponseProducer, by its registered name, for `duplicate-handler: return`."},
+         .about = "The registered name of the ResponseProducer for `duplicate-handler: return`."},
 
         // ---- failures
         {.path = "unlisted",
@@ -418,32 +369,28 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .choices = {"unknown", "fail"},
          .fleet = true,
-         .about = "Status after an exception that no list names. `unknown` is the truth in `execute`; `fail` lets it "
-                  "run again. In `atomic` the "
-                  "default is `fail`: the transaction was rolled back."},
+         .about = "The record's status after an exception that is in none of the lists. `unknown` is the safe choice for `execute`, where the effect may have happened. `fail` allows the request to run again. For `atomic` the default is `fail`, because the transaction was rolled back."},
         {.path = "retryable-exceptions",
          .field = [](T& t) -> Field { return &t.operation.retryable_exceptions; },
          .kind = Kind::list,
          .operation = true,
          .max = 256,
          .check = check_exception_type,
-         .about = "C++ types after which nothing has happened and the request may run again. Types that leave the "
-                  "outcome open (time-outs, lost "
-                  "connections) are refused here unless `on-unknown: retry`."},
+         .about = "C++ exception types that mean that the request had no effect and may run again. Types that do not show the outcome (timeouts, lost connections) are rejected here unless `on-unknown` is `retry`."},
         {.path = "final-exceptions",
          .field = [](T& t) -> Field { return &t.operation.final_exceptions; },
          .kind = Kind::list,
          .operation = true,
          .max = 256,
          .check = check_exception_type,
-         .about = "C++ types that are the final answer: every duplicate gets the same failure again."},
+         .about = "C++ exception types that are a final result: every duplicate receives the same failure."},
         {.path = "unknown-exceptions",
          .field = [](T& t) -> Field { return &t.operation.unknown_exceptions; },
          .kind = Kind::list,
          .operation = true,
          .max = 256,
          .check = check_exception_type,
-         .about = "C++ types after which nobody knows whether the effect happened."},
+         .about = "C++ exception types after which it is not known whether the effect happened."},
         {.path = "exception-classifier",
          .field = [](T& t) -> Field { return &t.operation.exception_classifier.name; },
          .kind = Kind::text,
@@ -451,8 +398,8 @@ std::vector<Row> operation_rows() {
          .min = 1,
          .max = 128,
          .check = check_plain_name,
-         .unset = "the lists alone",
-         .about = "The ExceptionClassifier, by its registered name; it is asked before the lists."},
+         .unset = "none, so only the lists apply",
+         .about = "The registered name of the ExceptionClassifier. It is called before the lists are checked."},
         {.path = "outcome-resolver",
          .field = [](T& t) -> Field { return &t.operation.outcome_resolver.name; },
          .kind = Kind::text,
@@ -461,7 +408,7 @@ std::vector<Row> operation_rows() {
          .max = 128,
          .check = check_plain_name,
          .unset = "none",
-         .about = "The OutcomeResolver, by its registered name; needed by `on-unknown: ask`."},
+         .about = "The registered name of the OutcomeResolver. Required by `on-unknown: ask`."},
         {.path = "transaction-hooks",
          .field = [](T& t) -> Field { return &t.operation.transaction_hooks.name; },
          .kind = Kind::text,
@@ -470,153 +417,27 @@ std::vector<Row> operation_rows() {
          .max = 128,
          .check = check_plain_name,
          .unset = "none",
-         .about = "The TransactionHooks, by their registered name; needed by `mode: hooked`."},
+         .about = "The registered name of the TransactionHooks. Required by `mode: hooked`."},
         {.path = "fail-open",
          .field = [](T& t) -> Field { return &t.operation.fail_open; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "Go on to the record table when the lock service is down or slow. The table still protects; only "
-                  "speed is lost."},
+         .about = "Continue with the record table when the lock service is unavailable or slow. The table still prevents duplicates, but requests are slower."},
         {.path = "on-store-failure",
          .field = [](T& t) -> Field { return choice(t.operation.on_store_failure); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"deny", "allow"},
-         .about = "When the store is away: `deny` answers 503; `allow` runs the request unprotected and counts it. A "
-                  "store that says \"not now\", or too many requests at once, are answered 503 either way."},
+         .about = "What happens when the store is unavailable. `deny` answers 503. `allow` runs the request unprotected and counts it. If the store reports that it is busy, or there are too many concurrent requests, the answer is 503 with either value."},
         {.path = "budget-millis",
          .field = [](T& t) -> Field { return &t.operation.budget; },
          .kind = Kind::millis,
          .operation = true,
          .min = 5,
          .max = 60'000,
-         .about = "The longest a call may spend in Nebis itself; handler and waiting for another attempt not counted. "
-                  "Each word from the store may take half of what is left, so that there is time to read back and to "
-                  "record. It must be shorter than the lease; when not written it is at most half of it.",
-         .too_low = "a short hiccup of the store becomes 503s",
-         .too_high = "callers hang that long in an outage"},
-
-        // ---- limits and snapshots
-        {.path = "quota.new-keys",
-         .field = [](T& t) -> Field { return &t.operation.quota_new_keys; },
-         .kind = Kind::count,
-         .operation = true,
-         .min = 0,
-         .max = 10'000'000,
-         .about = "How many new keys one caller (principal and tenant) may make in `quota.window-millis`; more are "
-                  "refused (HTTP 429). All at once, then evenly: as time passes, room comes back. A key that is known "
-                  "is answered as ever and never counted. Each instance counts for itself, and callers without a name "
-                  "share one quota. 0: no quota.",
-         .too_low = "honest bursts are refused",
-         .too_high = "one caller can fill the table with keys that nobody repeats"},
-        {.path = "quota.window-millis",
-         .field = [](T& t) -> Field { return &t.operation.quota_window; },
-         .kind = Kind::millis,
-         .operation = true,
-         .min = 1'000,
-         .max = 86'400'000,
-         .about = "The time in which a used-up quota comes back as a whole.",
-         .too_low = "the quota bounds a burst, not a flood",
-         .too_high = "a caller that used it up waits long for the next key"},
-        {.path = "max-request-bytes",
-         .field = [](T& t) -> Field { return &t.operation.max_request_bytes; },
-         .kind = Kind::bytes,
-         .operation = true,
-         .min = 1,
-         .max = 64 * mebibyte,
-         .about = "Larger requests are refused (HTTP 413).",
-         .too_low = "honest requests are refused",
-         .too_high = "one request may cost that much memory and hashing time"},
-        {.path = "max-response-bytes",
-         .field = [](T& t) -> Field { return &t.operation.max_response_bytes; },
-         .kind = Kind::bytes,
-         .operation = true,
-         .min = 0,
-         .max = 16 * mebibyte,
-         .about = "Larger answers are given once but not kept: duplicates learn that the request is done. `0` keeps no "
-                  "answer at all, only that it was given.",
-         .too_low = "duplicates get no answer to replay",
-         .too_high = "large rows slow every write of the table"},
-        {.path = "max-spilled-bytes",
-         .field = [](T& t) -> Field { return &t.operation.spilled_max; },
-         .kind = Kind::bytes,
-         .operation = true,
-         .min = 0,
-         .max = 256 * mebibyte,
-         .about = "Answers larger than `max-response-bytes` are kept after all, up to this size, in files of "
-                  "`spill.folder`. `0`: none.",
-         .too_low = "duplicates get no answer to replay",
-         .too_high = "each such answer costs its flush to the disk and several times its size in memory, and each of "
-                     "its duplicates again"},
-        {.path = "store-request",
-         .field = [](T& t) -> Field { return &t.operation.store_request; },
-         .kind = Kind::flag,
-         .operation = true,
-         .about = "Keep a redacted snapshot of the request in the record. It helps people who settle unknown outcomes, "
-                  "and holds personal data."},
-        {.path = "redact",
-         .field = [](T& t) -> Field { return &t.operation.redact; },
-         .kind = Kind::list,
-         .operation = true,
-         .max = 64,
-         .check = check_json_pointer,
-         .about =
-             "Fields of a JSON body that the request's snapshot shows as `***`, as exact JSON pointers; `*` stands "
-             "for one level: `[/card/number, /items/*/note]`. A body that isn't JSON is then not kept. An "
-             "operation's list replaces the general one."},
-        {.path = "redactor",
-         .field = [](T& t) -> Field { return &t.operation.redactor.name; },
-         .kind = Kind::text,
-         .operation = true,
-         .min = 1,
-         .max = 128,
-         .check = check_plain_name,
-         .unset = "none",
-         .about = "The Redactor, by its registered name; it removes secrets from snapshots before they are stored."},
-
-        // ---- where records live
-        {.path = "datasource-name",
-         .field = [](T& t) -> Field { return &t.operation.data_source; },
-         .kind = Kind::text,
-         .operation = true,
-         .min = 1,
-         .max = 64,
-         .check = check_plain_name,
-         .fleet = true,
-         .about = "The data source, of those under `datasources`, that holds the records."},
-        {.path = "table-name",
-         .field = [](T& t) -> Field { return &t.operation.table; },
-         .kind = Kind::text,
-         .operation = true,
-         .min = 1,
-         .max = 48,
-         .check = check_table_name,
-         .fleet = true,
-         .about = "The record table."},
-        {.path = "lock-name",
-         .field = [](T& t) -> Field { return &t.operation.lock_name; },
-         .kind = Kind::text,
-         .operation = true,
-         .min = 1,
-         .max = 64,
-         .check = check_plain_name,
-         .fleet = true,
-         .unset = "the one under `lock`",
-         .about = "The lock service, of those under `locks`, that stands in front of the records."},
-        {.path = "shards",
-         .field = [](T& t) -> Field { return &t.operation.shards; },
-         .kind = Kind::list,
-         .operation = true,
-         .max = 256,
-         .check = check_shard,
-         .fleet = true,
-         .unset = "`table-name` alone",
-         .about = "Several record tables instead of one, each for a share of the keys by their hash: `[records_0, "
-                  "records_1]`, or `datasource/table` for one in another data source. The order counts. From n to 2n: "
-                  "append n new tables here on every instance, then run `nebis split`. Any other change of the list is "
-                  "refused, because keys would be looked for where they aren't.",
-         .too_low = "one table, one disk and one server carry everything",
-         .too_high = "each table has connections of its own, and each key's batch is smaller"},
+         .about = "The maximum time that a call spends in Nebis, excluding the handler and waiting for another attempt. Each store call may use half of the remaining time, which leaves time to read back and to record the result. It must be shorter than the lease. If it is not set, it is at most half of the lease.",
+         .too_low = "a brief delay in the store causes 503 responses",
+         .too_high = "callers wait that long in an outage"},
     };
 }
 

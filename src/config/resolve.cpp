@@ -125,7 +125,7 @@ private:
     void apply_policy() {
         for (const auto& [key, value] : values_of(policy_)) put(key, value, Layer::policy);
         if (policy_.key_generator && policy_.key != KeyRule()) {
-            blame("key-generator", "the policy gives both a key rule and a key generator", "give one of them");
+            blame("key-generator", "the policy sets both a key rule and a key generator", "set only one of them");
         }
         if (policy_.key != KeyRule()) op_.key = policy_.key;
         op_.key_generator = policy_.key_generator;
@@ -157,7 +157,7 @@ private:
     void put(std::string_view key, const Value& value, Layer layer) {
         const Row* row = find_row(key);
         if (!row || !row->operation) {
-            blame(key, "'" + std::string(key) + "' is no key of an operation", "see docs/reference/configuration.md");
+            blame(key, "'" + std::string(key) + "' is not a key of an operation", "see docs/reference/configuration.md");
             return;
         }
         if (layer != Layer::built_in) layers_.insert_or_assign(std::string(key), layer);

@@ -48,10 +48,10 @@ std::optional<Complaint> read_number(const Row& row, std::string_view text, std:
         if (row.kind == Kind::hours) hint += ", or whole hours with a unit, such as 36h or 7d";
         if (row.path.ends_with("-millis")) hint += ", or a duration such as 800ms, 10s, 5m, 2h or 7d";
         if (row.kind == Kind::bytes) hint += ", or a size such as 64KiB or 1MiB";
-        return Complaint{in_quotes(text) + " is no whole number", hint};
+        return Complaint{in_quotes(text) + " is not a whole number", hint};
     }
     if (digits.size() > 1 && digits[0] == '0') {
-        return Complaint{in_quotes(text) + " begins with 0, which some readers take for octal",
+        return Complaint{in_quotes(text) + " begins with 0, which some YAML parsers read as octal",
                          "write it without leading zeros"};
     }
     const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
@@ -66,7 +66,7 @@ std::optional<Complaint> check_text(const Row& row, std::string_view text) {
     const auto size = static_cast<std::int64_t>(text.size());
     const bool measured = row.kind != Kind::list;  // min and max of a list count its items
     if (measured && size < row.min) {
-        if (size == 0) return Complaint{"is empty", "leave the key out to have the default"};
+        if (size == 0) return Complaint{"is empty", "remove the key to use the default"};
         return Complaint{"is too short: " + std::to_string(size) + " bytes",
                          "at least " + std::to_string(row.min) + " are needed"};
     }
@@ -75,7 +75,7 @@ std::optional<Complaint> check_text(const Row& row, std::string_view text) {
                          "at most " + std::to_string(row.max) + " are allowed"};
     }
     if (std::ranges::any_of(text, [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; })) {
-        return Complaint{"holds control characters", "use printable text"};
+        return Complaint{"contains control characters", "use printable text"};
     }
     if (row.check && !(text.empty() && row.min == 0)) {
         if (auto complaint = row.check(text)) {
@@ -179,7 +179,7 @@ std::optional<Complaint> check_shape(const Row& row, const Value& value) {
     }
     for (auto item = value.items.begin(); item != value.items.end(); ++item) {
         if (std::find(value.items.begin(), item, *item) != item)
-            return Complaint{in_quotes(*item) + " stands twice in the list", "drop one"};
+            return Complaint{in_quotes(*item) + " occurs twice in the list", "remove one"};
     }
     return std::nullopt;
 }
@@ -200,7 +200,7 @@ std::optional<Complaint> assign(const Row& row, Target target, const Value& valu
                 auto hint = "one of: " + type_text(row);
                 if (const auto near = nearest(item, row.choices))
                     hint = "did you mean '" + std::string(*near) + "'? " + hint;
-                return Complaint{in_quotes(item) + " is not known here", hint};
+                return Complaint{in_quotes(item) + " is not a valid choice", hint};
             }
         } else if (auto complaint = check_text(row, item)) {
             return complaint;
@@ -217,7 +217,7 @@ std::string type_text(const Row& row) {
         case Kind::flag: return "true or false";
         case Kind::text: return "text";
         case Kind::secret: return "text, secret";
-        case Kind::list: return "list of texts";
+        case Kind::list: return "list of strings";
         case Kind::choice: {
             std::string text;
             for (const auto choice : row.choices) text += (text.empty() ? "" : ", ") + std::string(choice);

@@ -24,14 +24,14 @@ Complaint plain(std::string_view what, std::string_view hint) { return {std::str
 std::optional<Complaint> check_not_blank(std::string_view text) {
     if (std::ranges::any_of(text, [](char c) { return c != ' ' && c != '\t' && c != '\n' && c != '\r'; }))
         return std::nullopt;
-    return plain("is blank", "leave the key out to have the default");
+    return plain("is blank", "remove the key to use the default");
 }
 
 std::optional<Complaint> check_key_expression(std::string_view text) {
     if (auto blank = check_not_blank(text)) return blank;
     identify::ParseError error;
     if (identify::KeyExpression::parse(text, error)) return std::nullopt;
-    return Complaint{"is no key expression: " + error.message, error.hint, error.offset};
+    return Complaint{"is not a valid key expression: " + error.message, error.hint, error.offset};
 }
 
 // Table names travel into SQL text, so nothing but a plain identifier is let through.
@@ -39,7 +39,7 @@ std::optional<Complaint> check_table_name(std::string_view text) {
     const bool good = !text.empty() && (is_letter(text[0]) || text[0] == '_') &&
                       std::ranges::all_of(text, [](char c) { return is_alnum(c) || c == '_'; });
     if (good) return std::nullopt;
-    return plain("is no table name", "use letters, digits and _, not beginning with a digit");
+    return plain("is not a valid table name", "use letters, digits and _, not beginning with a digit");
 }
 
 std::optional<Complaint> check_shard(std::string_view text) {
@@ -53,13 +53,13 @@ std::optional<Complaint> check_operation_name(std::string_view text) {
     const bool good = !text.empty() && text.size() <= 64 &&
                       std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "._:/{} -"); });
     if (good) return std::nullopt;
-    return plain("is no operation name", "use 1 to 64 of letters, digits, . _ : / { } - and space");
+    return plain("is not a valid operation name", "use 1 to 64 letters, digits, spaces and . _ : / { } -");
 }
 
 std::optional<Complaint> check_plain_name(std::string_view text) {
     if (!text.empty() && std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "._-"); }))
         return std::nullopt;
-    return plain("is no plain name", "use letters, digits, . _ and -");
+    return plain("is not a valid name", "use letters, digits, . _ and -");
 }
 
 std::optional<Complaint> check_digest_start(std::string_view text) {
@@ -67,24 +67,24 @@ std::optional<Complaint> check_digest_start(std::string_view text) {
     if (text.size() >= telling &&
         std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); }))
         return std::nullopt;
-    return plain("is no digest of a key rule", "copy the 16 or more digits that the refusal shows after 'here'");
+    return plain("is not a key rule digest", "copy the digest of this instance's rule, 16 or more hex digits, from the error about the changed rule");
 }
 
 std::optional<Complaint> check_header_name(std::string_view text) {
     if (!text.empty() &&
         std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "!#$%&'*+-.^_`|~"); }))
         return std::nullopt;
-    return plain("is no header name", "write the name alone, such as Idempotency-Key");
+    return plain("is not a valid header name", "write only the name, such as Idempotency-Key");
 }
 
 std::optional<Complaint> check_json_pointer(std::string_view text) {
     if (text.empty() || text[0] != '/') {
-        return Complaint{"is no JSON pointer",
+        return Complaint{"is not a JSON pointer",
                          "begin with a slash: /" + std::string(text.substr(text.starts_with("#") ? 1 : 0))};
     }
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text[i] == '~' && (i + 1 == text.size() || !is_one_of(text[i + 1], "01"))) {
-            return plain("is no JSON pointer", "write ~0 for ~ and ~1 for / inside a name");
+            return plain("is not a JSON pointer", "write ~0 for ~ and ~1 for / inside a name");
         }
     }
     return std::nullopt;
@@ -103,11 +103,11 @@ std::optional<Complaint> check_exception_type(std::string_view text) {
                       !text.ends_with(":") &&
                       std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "_:<>,*&()[] "); });
     if (good) return std::nullopt;
-    return plain("is no C++ type", "write the type with its namespace, such as std::invalid_argument");
+    return plain("is not a C++ type name", "write the type with its namespace, such as std::invalid_argument");
 }
 
 std::optional<Complaint> check_listen(std::string_view text) {
-    const auto complaint = plain("is no address and port", "write address:port, such as 127.0.0.1:8080 or [::1]:8080");
+    const auto complaint = plain("is not an address and port", "write address:port, such as 127.0.0.1:8080 or [::1]:8080");
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos || colon == 0) return complaint;
     const auto host = text.substr(0, colon);
@@ -126,19 +126,19 @@ std::optional<Complaint> check_url(std::string_view text) {
     const bool clean =
         std::ranges::all_of(text, [](char c) { return c > 0x20 && c < 0x7f && !is_one_of(c, "<>\"\\^`{|}"); });
     if (scheme && clean && text.size() > text.find("//") + 2) return std::nullopt;
-    return plain("is no web address", "write https://… with special characters percent-encoded");
+    return plain("is not a valid URL", "write https://… with special characters percent-encoded");
 }
 
 std::optional<Complaint> check_cron(std::string_view text) {
     auto cron = Cron::parse(text);
     if (cron) return std::nullopt;
-    return Complaint{"is no schedule: " + cron.error().message(), cron.error().hint()};
+    return Complaint{"is not a valid schedule: " + cron.error().message(), cron.error().hint()};
 }
 
 std::optional<Complaint> check_key_prefix(std::string_view text) {
     // Braces would move a Redis Cluster hash tag; blanks and control bytes make keys that nobody can type.
     if (std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "._:-/"); })) return std::nullopt;
-    return plain("is no key prefix", "use letters, digits, . _ : - and /, such as \"prod:\"");
+    return plain("is not a valid key prefix", "use letters, digits, . _ : - and /, such as \"prod:\"");
 }
 
 }  // namespace nebis::config

@@ -78,13 +78,13 @@ Result<void> Identifier::State::prepare() {
     rules.key = completed(rules.key);
     if (!is_operation(rules.operation)) {
         return Error(ErrorKind::misconfigured,
-                     "an operation's name must be 1 to 64 characters of A-Z a-z 0-9 . _ : / { } - and blank");
+                     "an operation name must be 1 to 64 characters from A-Z a-z 0-9 . _ : / { } - and space");
     }
     if (rules.limits.max_depth == 0 || rules.limits.max_depth > 500)
-        return misconfigured(rules, "the depth of bodies must be limited to 1 … 500");
+        return misconfigured(rules, "the maximum body depth must be between 1 and 500");
     if (rules.key_min == 0 || rules.key_min > rules.key_max || rules.public_key_min > rules.key_max ||
         rules.key_max > max_key_bytes) {
-        return misconfigured(rules, "the limits of a key's length contradict each other");
+        return misconfigured(rules, "the minimum and maximum key length are inconsistent");
     }
     if (auto prepared = prepare_key(); !prepared) return prepared;
     return prepare_noise();
@@ -101,7 +101,7 @@ Result<void> Identifier::State::prepare_key() {
                                  std::move(error.hint));
         }
     }
-    if (kind == Kind::fields && rules.key.fields().empty()) return misconfigured(rules, "its key is made of no field");
+    if (kind == Kind::fields && rules.key.fields().empty()) return misconfigured(rules, "its list of key fields is empty");
     for (const std::string& pointer : rules.key.fields()) {
         auto path = split_pointer(pointer);
         if (!path) return misconfigured(rules, path.error().message(), path.error().hint());
@@ -203,9 +203,9 @@ Result<std::string> Identifier::State::from_header(const Request& request, std::
     // Who sends a malformed key learns where it stood and what one looks like.
     const Error& fault = key.error();
     return Error(fault.kind(),
-                 "header " + std::string(name) + ": " + fault.message() + " (it is " + std::to_string(min) + " to " +
+                 "header " + std::string(name) + ": " + fault.message() + " (expected " + std::to_string(min) + " to " +
                      std::to_string(rules.key_max) + " printable ASCII characters in double quotes" +
-                     (rules.strict_key_header ? ")" : ", or bare)"),
+                     (rules.strict_key_header ? ")" : ", or unquoted)"),
                  fault.detail(), fault.hint())
         .with_code(fault.code());
 }
@@ -242,9 +242,9 @@ Result<std::string> Identifier::State::from_generator(const Request& request) co
     try {
         auto key = rules.generator->generate(request);
         if (!key) return key;
-        if (base::trim(*key).empty()) return no_key("the key generator made a blank key");
+        if (base::trim(*key).empty()) return no_key("the key generator returned a blank key");
         if (key->size() > max_key_bytes) {
-            return Error(ErrorKind::rejected_input, "the key generator made too long a key").with_code("key-invalid");
+            return Error(ErrorKind::rejected_input, "the key generator returned a key that is too long").with_code("key-invalid");
         }
         return key;
     } catch (...) {

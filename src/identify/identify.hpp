@@ -42,7 +42,7 @@ struct IdentifyRules {
     std::uint8_t hash_scheme = current_scheme;  ///< of new records
     std::size_t key_min = 1;                    ///< characters of a key from a header
     std::size_t key_max = 255;
-    std::size_t public_key_min = 2;  ///< the same where everybody shares one scope and short keys are guessed (B009)
+    std::size_t public_key_min = 2;  ///< the same where everybody shares one scope and short keys are guessed
     std::shared_ptr<const KeyGenerator> generator = {};       ///< for KeyRule::Kind::generator
     std::shared_ptr<const TokenService> tokens = {};          ///< for tokens; without it `automatic` looks for none
     std::optional<std::chrono::milliseconds> retention = {};  ///< tokens must not outlive it

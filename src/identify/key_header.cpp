@@ -95,17 +95,17 @@ bool are_parameters(std::string_view rest, bool strict) {
 
 Result<std::string> parse_quoted(std::string_view value, bool strict) {
     std::string key;
-    if (!take_string(value, key)) return bad_key("has a quote without an end or a wrong escape");
+    if (!take_string(value, key)) return bad_key("has an unterminated quote or an invalid escape");
     if (value.empty()) return key;
-    if (value.front() == ',') return bad_key("is a list; send one");
-    if (!are_parameters(value, strict)) return bad_key("is followed by something that is no parameter");
+    if (value.front() == ',') return bad_key("is a list; send one key");
+    if (!are_parameters(value, strict)) return bad_key("is followed by text that is not a valid parameter");
     return key;
 }
 
 Result<std::string> parse_bare(std::string_view value, bool strict) {
     if (strict) return bad_key("is not a quoted string").with_hint("send it in double quotes");
     if (value.find('"') != value.npos) return bad_key("has a quote in the middle");
-    if (value.find(',') != value.npos) return bad_key("is a list; send one");
+    if (value.find(',') != value.npos) return bad_key("is a list; send one key");
     return std::string(value);
 }
 

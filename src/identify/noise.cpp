@@ -18,7 +18,7 @@ Result<NoiseFilter> NoiseFilter::make(std::span<const std::string> pointers,
         auto segments = split_pointer(pointer);
         if (!segments) return std::move(segments).error();
         if (segments->empty()) {
-            return Error(ErrorKind::misconfigured, "a noise path is empty: it would leave out the whole body", {},
+            return Error(ErrorKind::misconfigured, "a noise path is empty, which would exclude the whole body", {},
                          "name a member, as in /clientRequestTime");
         }
         filter.paths_.push_back(std::move(*segments));

@@ -95,17 +95,17 @@ Result<std::shared_ptr<const TokenService>> TokenService::make(TokenKeys keys, O
         if (!is_key_id(key->id)) return bad_keys("a key id is not 1 to 16 letters, digits, _ or -");
         if (key->secret.size() < min_secret) {
             return bad_keys("the secret of key " + key->id + " has fewer than 32 bytes",
-                            "make one with: openssl rand -base64 48");
+                            "generate one with: openssl rand -base64 48");
         }
         if (std::any_of(keys.keys.begin(), key, [&](const TokenKey& other) { return other.id == key->id; })) {
-            return bad_keys("the key id " + key->id + " is there twice");
+            return bad_keys("the key id " + key->id + " occurs twice");
         }
     }
     if (options.lifetime < std::chrono::seconds(1)) return bad_keys("the lifetime is under one second");
     if (!options.now) options.now = Clock::now;
     if (!options.fill_random) options.fill_random = base::fill_random;
     std::shared_ptr<const TokenService> service(new TokenService(std::move(keys), std::move(options)));
-    if (service->find(service->keys_.current) == nullptr) return bad_keys("the current key id names none of the keys");
+    if (service->find(service->keys_.current) == nullptr) return bad_keys("the current key id does not match any key");
     return service;
 }
 
@@ -119,7 +119,7 @@ Result<std::string> TokenService::create(std::string_view operation, std::string
                                          std::string_view tenant) const {
     const TokenKey& key = *find(keys_.current);
     std::array<unsigned char, id_size> id{};
-    if (!options_.fill_random(id)) return Error(ErrorKind::unavailable, "the random generator gives nothing now");
+    if (!options_.fill_random(id)) return Error(ErrorKind::unavailable, "the random number generator failed");
     const auto expiry = static_cast<std::uint64_t>(to_millis(options_.now() + options_.lifetime));
 
     std::string bytes{format_version, static_cast<char>(key.id.size())};
@@ -136,16 +136,16 @@ Result<std::string> TokenService::verify(std::string_view token, std::string_vie
     std::string bytes;
     Parsed parsed;
     if (token.size() > max_token_text || !base::from_base64url(token, bytes) || !parse(bytes, parsed)) {
-        return token_error("token-unknown", "this is no one-time token of ours");
+        return token_error("token-unknown", "the one-time token was not issued by this service");
     }
     const TokenKey* key = find(parsed.key_id);
     if (key == nullptr)
         return token_error("token-unknown", "the one-time token was signed with a key that is not in use");
     if (!base::constant_time_equal(parsed.mac, signature(*key, parsed.signed_part))) {
-        return token_error("token-forged", "the one-time token's signature doesn't fit");
+        return token_error("token-forged", "the one-time token's signature is invalid");
     }
     if (!base::constant_time_equal(parsed.binding, binding(*key, operation, principal, tenant))) {
-        return token_error("token-foreign", "the one-time token was made for another operation or another caller");
+        return token_error("token-foreign", "the one-time token was issued for another operation or another caller");
     }
     if (to_millis(options_.now()) >= parsed.expiry)
         return token_error("token-expired", "the one-time token has expired");
@@ -154,7 +154,7 @@ Result<std::string> TokenService::verify(std::string_view token, std::string_vie
 
 Result<void> TokenService::check_retention(std::chrono::milliseconds retention) const {
     if (options_.lifetime < retention) return {};
-    return bad_keys("the lifetime is not shorter than the retention of the records, so a spent token could run again",
+    return bad_keys("the lifetime must be shorter than the record retention, or a used token could be used again",
                     "shorten the token lifetime or lengthen record-expire-hours");
 }
 

@@ -17,7 +17,7 @@ inline constexpr std::string_view hashed_tag = "sha256:";
 ///  hold no '|', nothing
 ///    begins or ends with a blank, and neither it nor the key begins with the tag;
 ///  · else the tag and the hex SHA-256 of the four, each with its length. A key that looks like a stored hash is hashed
-///  again (N09, B020).
+///  again.
 std::string make_trace_id(std::string_view tenant, std::string_view principal, std::string_view operation,
                           std::string_view key);
 

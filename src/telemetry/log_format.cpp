@@ -119,7 +119,7 @@ std::string json_line(const Event& event, std::chrono::system_clock::time_point 
     // Only a text full of control bytes gets here: say less rather than break the line.
     Event shorter = event;
     shorter.detail = {};
-    shorter.hint = "details left out: they held too many control characters";
+    shorter.hint = "details omitted: they contained too many control characters";
     if (event.detail.empty()) shorter.request_id = {};
     return json_line(shorter, time, instance);
 }

@@ -193,79 +193,73 @@ std::vector<Row> operation_rows() {
         counter("nebis_requests_total", "operation, outcome", "Requests answered.",
                 operation_field(&O::requests, "outcome", outcome_words)),
         histogram("nebis_request_duration_seconds", "operation, outcome",
-                  "Time spent in Nebis itself, without the handler and without waiting for another attempt; answers "
-                  "from memory are not timed.",
+                  "Time spent in Nebis, excluding the handler and waiting for another attempt. Responses from memory are not timed.",
                   operation_field(&O::request_duration, "outcome", outcome_words)),
         histogram("nebis_handler_duration_seconds", "operation, result",
-                  "Time spent in the handler; p99 x 3 is a good lease.",
+                  "Time spent in the handler. Three times the p99 is a good lease.",
                   operation_field(&O::handler_duration, "result", handler_words)),
         counter("nebis_joined_total", "operation",
-                "Duplicates answered by an attempt of the same process, without any I/O.", operation_field(&O::joined)),
+                "Duplicates answered from an attempt in the same process, without any I/O.", operation_field(&O::joined)),
         counter("nebis_record_inserts_total", "operation", "Records inserted: keys seen for the first time.",
                 operation_field(&O::inserts)),
         counter("nebis_record_conflicts_total", "operation, state",
-                "Begins that met a record, by its state; expired: past its retention, the key runs as new. A jump, or "
-                "a fall "
-                "to nothing, means that the key rule is wrong.",
+                "Requests that found an existing record, by its state. An expired record is past its retention, so the key runs as new. A sudden rise or a drop to zero suggests a wrong key rule.",
                 operation_field(&O::conflicts, "state", state_words)),
         counter("nebis_recoveries_total", "operation, to",
-                "Records whose owner was gone. A climb means that the lease is too short or instances die.",
+                "Records recovered after their lease expired. A rise means that the lease is too short or that instances are crashing.",
                 operation_field(&O::recoveries, "to", recovered_words)),
         counter("nebis_takeovers_total", "operation", "Attempts that took over a record from an earlier attempt.",
                 operation_field(&O::takeovers)),
         counter("nebis_fenced_off_total", "operation",
-                "Attempts that came to finish and found that another had taken over; their result was not recorded.",
+                "Attempts whose result was not recorded because another attempt had taken over.",
                 operation_field(&O::fenced_off)),
         counter("nebis_finish_failures_total", "operation",
-                "Results that could not be recorded at once; the caller had the true answer.",
+                "Results that could not be recorded immediately. The caller still received the handler's response.",
                 operation_field(&O::finish_failures)),
-        counter("nebis_give_backs_total", "operation", "Claims given back because the handler never started.",
+        counter("nebis_give_backs_total", "operation", "Claims released because the handler never started.",
                 operation_field(&O::give_backs)),
-        counter("nebis_fail_open_total", "operation", "Requests that went on without the lock service.",
+        counter("nebis_fail_open_total", "operation", "Requests that continued without the lock service.",
                 operation_field(&O::fail_open)),
-        counter("nebis_tombstones_total", "operation", "Answers too large to keep.", operation_field(&O::tombstones)),
+        counter("nebis_tombstones_total", "operation", "Responses that were too large to store.", operation_field(&O::tombstones)),
         counter(
             "nebis_damaged_records_total", "operation",
-            "Requests that met a record which can't be trusted: refused, and never executed. An operator must look.",
+            "Requests rejected without execution because their record is damaged. An operator must repair or purge the record.",
             operation_field(&O::damaged)),
         counter("nebis_keyless_total", "operation",
                 "Requests without a key that ran unprotected (key-required: false).", operation_field(&O::keyless)),
         counter("nebis_observed_total", "operation, would", "Observe mode: what enforcement would have done.",
                 operation_field(&O::observed, "would", would_words)),
         counter("nebis_quota_total", "operation, decision",
-                "Quota on new keys: counted; let through because the key was known; refused with 429.",
+                "Decisions of the quota on new keys: counted, allowed because the key was known, or rejected with 429.",
                 operation_field(&O::quota, "decision", quota_words)),
         counter("nebis_flood_filter_total", "operation, decision",
-                "Filter in front of the lock service: keys not met before, which skipped it; keys that may have been "
-                "met, which asked it.",
+                "Decisions of the key filter: new keys, which skipped the lock service, and possibly known keys, which used it.",
                 operation_field(&O::filter, "decision", filter_words)),
         counter("nebis_stored_bytes_total", "operation, part",
                 "Bytes of snapshots written to records, before they are sealed.",
                 operation_field(&O::stored_bytes, "part", part_words)),
         gauge(
             "nebis_processing_records", "operation",
-            "PROCESSING records of the whole fleet, counted at the pace of upkeep, up to 10000 a table; every instance "
-            "tells the same, so take the max.",
+            "PROCESSING records of all instances, counted periodically, up to 10000 per table. Every instance reports the same number, so aggregate with max.",
             operation_field(&O::processing_records)),
-        gauge("nebis_unknown_records", "operation", "UNKNOWN records, which wait for a word; counted in the same way.",
+        gauge("nebis_unknown_records", "operation", "UNKNOWN records that are waiting to be settled, counted like nebis_processing_records.",
               operation_field(&O::unknown_records)),
         gauge("nebis_oldest_processing_age_seconds", "operation",
-              "How long ago the oldest attempt began that hadn't ended when the records were counted.",
+              "Age of the oldest attempt that was in progress when the records were last counted.",
               operation_millis(&O::oldest_processing_millis)),
         gauge("nebis_oldest_unknown_age_seconds", "operation",
-              "How long ago the oldest attempt began whose outcome was unknown when the records were counted.",
+              "Age of the oldest attempt with an unknown outcome when the records were last counted.",
               operation_millis(&O::oldest_unknown_millis)),
         gauge("nebis_waiting_duplicates", "operation", "Duplicates waiting in this process for another attempt.",
               operation_field(&O::waiting)),
-        gauge("nebis_attempts_in_flight", "operation", "Handlers under way in this process.",
+        gauge("nebis_attempts_in_flight", "operation", "Handlers running in this process.",
               operation_field(&O::in_flight)),
         gauge("nebis_lease_seconds", "operation", "The lease as configured (lock-expire-millis).",
               per_operation([](MetricFamily& family, LabelList labels, const O& m) {
                   sample(family, std::move(labels), seconds(lease_of(m)));
               })),
         gauge("nebis_lease_advised_seconds", "operation",
-              "Three times the p99 of the handlers since the start, at least 5; 0 while they are fewer than 100. A "
-              "lease below it is too short.",
+              "Three times the p99 of the handler duration since start-up, at least 5; 0 until 100 handlers have run. A lease below this value is too short.",
               per_operation([](MetricFamily& family, LabelList labels, const O& m) {
                   const auto advice = advise_lease(cumulative(m.handler_duration), lease_of(m));
                   sample(family, std::move(labels), seconds(advice.advised));
@@ -277,42 +271,41 @@ std::vector<Row> store_rows() {
     using S = StoreMetrics;
     return {
         histogram("nebis_store_op_duration_seconds", "store, op, result",
-                  "Round trips to a store or lock service; one carries a batch.",
+                  "Duration of round trips to a store or lock service. Each round trip carries one batch.",
                   per_store([](MetricFamily& family, const LabelList& labels, const StoreMetrics& m) {
                       for (std::size_t i = 0; i < op_words.size(); ++i) {
                           sample_by(family, with(labels, "op", op_words[i]), "result", result_words,
                                     m.ops[static_cast<StoreOp>(i)]);
                       }
                   })),
-        counter("nebis_store_batched_requests_total", "store, op", "Requests carried by those round trips.",
+        counter("nebis_store_batched_requests_total", "store, op", "Requests sent in batches to a store or lock service.",
                 per_store([](MetricFamily& family, const LabelList& labels, const StoreMetrics& m) {
                     sample_by(family, labels, "op", op_words, m.batched);
                 })),
         counter("nebis_ambiguous_writes_total", "store, resolved",
-                "Writes whose reply was lost, by how reading back resolved them.",
+                "Writes whose reply was lost, by the result of reading the record back.",
                 per_store([](MetricFamily& family, const LabelList& labels, const StoreMetrics& m) {
                     sample_by(family, labels, "resolved", resolved_words, m.ambiguous);
                 })),
         counter("nebis_overloaded_total", "store",
-                "Requests refused because too many waited already: the queue was full, or no connection for an atomic "
-                "handler came free.",
+                "Requests rejected because the queue was full or no connection for an atomic handler became available.",
                 store_field(&S::overloaded)),
         gauge("nebis_queue_depth", "store", "Requests waiting for a batch.", store_field(&S::queue_depth)),
-        histogram("nebis_pool_wait_seconds", "store", "How long requests waited for a connection that carried them.",
+        histogram("nebis_pool_wait_seconds", "store", "Time that requests waited for a connection.",
                   store_field(&S::pool_wait)),
         gauge("nebis_pool_connections", "store, state",
-              "Connections that carry batches, by state; those of atomic handlers are not among them.",
+              "Connections used for batches, by state. Connections of atomic handlers are not included.",
               per_store([](MetricFamily& family, const LabelList& labels, const StoreMetrics& m) {
                   sample(family, with(labels, "state", "busy"), m.sessions_busy);
                   sample(family, with(labels, "state", "idle"), m.sessions_idle);
               })),
-        gauge("nebis_breaker_state", "store", "Circuit breaker: 0 closed, 1 half open (one request tries), 2 open.",
+        gauge("nebis_breaker_state", "store", "Circuit breaker state: 0 closed, 1 half open (one trial request), 2 open.",
               store_field(&S::breaker)),
         counter("nebis_cleanup_deleted_total", "store", "Expired records deleted.", store_field(&S::cleaned)),
         gauge("nebis_cleanup_lag_seconds", "store",
-              "How long ago clean-up could have taken the oldest record that was still there when they were counted.",
+              "How long the oldest remaining record had been due for clean-up when the records were last counted.",
               store_millis(&S::cleanup_lag_millis)),
-        gauge("nebis_clock_skew_seconds", "store", "This machine's clock minus the store's, from the last reply on.",
+        gauge("nebis_clock_skew_seconds", "store", "This machine's clock minus the store's clock, measured at the last reply.",
               store_millis(&S::clock_skew_millis)),
     };
 }
@@ -320,14 +313,14 @@ std::vector<Row> store_rows() {
 std::vector<Row> instance_rows() {
     return {
         counter("nebis_lease_renewals_total", "result",
-                "Lease renewals; locked means that a transaction of the owner holds the row.",
+                "Lease renewals, by result. The result locked means that the owner's transaction holds the row.",
                 [](const State& state, MetricFamily& family) {
                     sample_by(family, {}, "result", renewal_words, state.instance.renewals);
                 }),
-        histogram("nebis_lease_margin_seconds", "", "What was left of a lease when it was renewed.",
+        histogram("nebis_lease_margin_seconds", "", "Time left on a lease when it was renewed.",
                   [](const State& state, MetricFamily& family) { sample(family, {}, state.instance.lease_margin); }),
         histogram("nebis_lock_wait_seconds", "",
-                  "How long requests waited for the lock service's word, in its queue and on the way.",
+                  "Time that requests waited for the lock service, including queueing and the round trip.",
                   [](const State& state, MetricFamily& family) { sample(family, {}, state.instance.lock_wait); }),
         counter("nebis_result_cache_total", "cache, result",
                 "Look-ups of finished results, in this process and in the lock service.",

@@ -53,9 +53,9 @@ int main(int argc, char** argv) {
     nebis::redis::add_store_to(drivers);
     nebis::zookeeper::add_to(drivers);
     const std::map<std::string, std::string> pages{
-        {"configuration.md", nebis::config::reference_page(drivers)},
+        {"reference/configuration.md", nebis::config::reference_page(drivers)},
         {"nebis.schema.json", nebis::config::json_schema(drivers)},
-        {"metrics.md", nebis::config::metrics_page()},
+        {"reference/metrics.md", nebis::config::metrics_page()},
     };
     bool current = true;
     for (const auto& [name, made] : pages) {

@@ -8,6 +8,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/http/error.hpp>
+#include <boost/beast/http/status.hpp>
 
 #include <algorithm>
 #include <array>
@@ -41,7 +42,7 @@ Fault fault_of(const error_code& code) {
     using Error = beast::http::error;
     if (code == Error::bad_version) return {"version-not-supported", {}};
     if (code == Error::body_limit) return {"body-too-large", {}};
-    return {"bad-request", "the parser says: " + code.message()};
+    return {"bad-request", "the request cannot be parsed: " + code.message()};
 }
 
 /// The scanners refuse a head, a chunk line or a trailer before it fills this, and a pipelined request is read only
@@ -56,6 +57,17 @@ std::size_t receive_buffer_limit(const HeadLimits& head) {
 bool begins_a_request(char c) noexcept { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); }
 
 }  // namespace
+
+std::string_view reason_phrase(int status) noexcept {
+    // Names from RFC 9110 and RFC 8470 that older versions of Beast do not have.
+    if (status == 413) return "Content Too Large";
+    if (status == 422) return "Unprocessable Content";
+    if (status == 425) return "Too Early";
+    const auto known = beast::http::int_to_status(static_cast<unsigned>(status));
+    if (known == beast::http::status::unknown) return "";  // the phrase may be empty (RFC 9112, 4)
+    const auto phrase = beast::http::obsolete_reason(known);
+    return {phrase.data(), phrase.size()};
+}
 
 Connection::Connection(std::shared_ptr<Worker> worker, std::shared_ptr<Common> common, Socket socket,
                        std::shared_ptr<RequestSink> site, const WireOptions& options)
@@ -87,7 +99,7 @@ Task<> Connection::run(std::shared_ptr<Connection> self, bool turned_away) {
     self->socket_.non_blocking(true, ignored);
     try {
         if (turned_away) {
-            self->refuse("overloaded", "The server has as many connections as it takes.");
+            self->refuse("overloaded", "The server has reached its connection limit.");
             if (self->write(false) == Progress::done) co_await self->linger(linger_time);
         } else {
             co_await self->serve();
@@ -101,7 +113,7 @@ Task<> Connection::run(std::shared_ptr<Connection> self, bool turned_away) {
 
 void Connection::say(const std::exception& failure) const noexcept {
     try {
-        site_->log(std::string("a connection ended by a fault: ") + failure.what());
+        site_->log(std::string("a connection ended with an exception: ") + failure.what());
     } catch (const std::exception&) {  // no memory for words
     }
 }
@@ -198,10 +210,10 @@ Task<Connection::Verdict> Connection::read_head() {
             if (!began) {
                 began = true;
                 if (text.front() == tls_handshake) {
-                    site_->log("a client speaks TLS on a plain port; closed");
+                    site_->log("closed a connection that used TLS on a plain HTTP port");
                     co_return Verdict::end;
                 }
-                if (!begins_a_request(text.front())) co_return refuse("bad-request", "this isn't HTTP");
+                if (!begins_a_request(text.front())) co_return refuse("bad-request", "the request is not HTTP");
             }
             const auto found = scanner.scan(text);
             if (const auto* size = std::get_if<std::size_t>(&found)) co_return take_head(*size);
@@ -266,7 +278,7 @@ Connection::Verdict Connection::take_head(std::size_t size) {
     }
     const auto limit = incoming_.body_limit;
     if (facts.content_length.value_or(0) > limit)
-        return refuse("body-too-large", "At most " + std::to_string(limit) + " bytes are taken.");
+        return refuse("body-too-large", "The limit is " + std::to_string(limit) + " bytes.");
     parser_->body_limit(limit);
     parser_->eager(true);
     if (facts.chunked) chunks_.emplace(options_.head);
@@ -297,7 +309,7 @@ Connection::Progress Connection::parse_body() {
 Connection::Progress Connection::fail_body(const Fault& fault) {
     keep_alive_ = false;
     refuse(fault.word, fault.word == "body-too-large"
-                           ? "At most " + std::to_string(incoming_.body_limit) + " bytes are taken."
+                           ? "The limit is " + std::to_string(incoming_.body_limit) + " bytes."
                            : fault.detail);
     return Progress::failed;
 }
@@ -366,7 +378,7 @@ Task<> Connection::await_answer() {
 }
 
 /// A client that hangs up cancels nothing that runs; but if its request waits as a duplicate, nobody waits any
-/// more (B062).
+/// more.
 void Connection::watch_for_hang_up() {
     socket_.async_wait(Socket::wait_read, [weak = weak_from_this()](const error_code& failed) {
         const auto self = weak.lock();

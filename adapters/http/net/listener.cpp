@@ -31,7 +31,7 @@ constexpr std::size_t turned_away_at_once = 64;  // beyond the bound; still more
 
 Result<tcp::endpoint> endpoint_of(const std::string& listen) {
     const auto wrong = [&] {
-        return Error(ErrorKind::misconfigured, "'" + listen + "' isn't an address to listen on", {},
+        return Error(ErrorKind::misconfigured, "'" + listen + "' is not a valid listen address", {},
                      "write host:port, \"127.0.0.1:8080\" or \"[::1]:8080\"");
     };
     const auto colon = listen.rfind(':');
@@ -206,7 +206,7 @@ Result<void> Listener::start() {
     if (code) {
         state.acceptor.reset();
         state.workers.clear();
-        return Error(ErrorKind::unavailable, "can't listen on " + state.options.listen, code.message(),
+        return Error(ErrorKind::unavailable, "cannot listen on " + state.options.listen, code.message(),
                      "choose another address, or port 0");
     }
     state.closed = false;

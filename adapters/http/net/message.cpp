@@ -16,54 +16,6 @@ namespace nebis::http {
 
 namespace {
 
-std::string_view reason(int status) noexcept {
-    switch (status) {
-        case 100: return "Continue";
-        case 200: return "OK";
-        case 201: return "Created";
-        case 202: return "Accepted";
-        case 203: return "Non-Authoritative Information";
-        case 204: return "No Content";
-        case 205: return "Reset Content";
-        case 206: return "Partial Content";
-        case 300: return "Multiple Choices";
-        case 301: return "Moved Permanently";
-        case 302: return "Found";
-        case 303: return "See Other";
-        case 304: return "Not Modified";
-        case 307: return "Temporary Redirect";
-        case 308: return "Permanent Redirect";
-        case 400: return "Bad Request";
-        case 401: return "Unauthorized";
-        case 402: return "Payment Required";
-        case 403: return "Forbidden";
-        case 404: return "Not Found";
-        case 405: return "Method Not Allowed";
-        case 406: return "Not Acceptable";
-        case 408: return "Request Timeout";
-        case 409: return "Conflict";
-        case 410: return "Gone";
-        case 412: return "Precondition Failed";
-        case 413: return "Content Too Large";
-        case 414: return "URI Too Long";
-        case 415: return "Unsupported Media Type";
-        case 417: return "Expectation Failed";
-        case 422: return "Unprocessable Content";
-        case 423: return "Locked";
-        case 425: return "Too Early";
-        case 428: return "Precondition Required";
-        case 429: return "Too Many Requests";
-        case 431: return "Request Header Fields Too Large";
-        case 500: return "Internal Server Error";
-        case 501: return "Not Implemented";
-        case 502: return "Bad Gateway";
-        case 503: return "Service Unavailable";
-        case 504: return "Gateway Timeout";
-        case 505: return "HTTP Version Not Supported";
-        default: return "";  // the phrase may be empty (RFC 9112, 4)
-    }
-}
-
 /// IMF-fixdate, made once a second for each thread.
 std::string_view date_now() {
     thread_local std::time_t made_at = 0;
@@ -93,7 +45,7 @@ std::optional<Fault> check_transfer_coding(std::string_view value) {
     const auto chunked = [](std::string_view coding) { return same_name(coding, "chunked"); };
     if (codings.size() < 2 || !chunked(codings.back()) || std::ranges::count_if(codings, chunked) > 1)
         return Fault{"bad-request", "Transfer-Encoding must end with 'chunked' and name it once"};
-    return Fault{"not-implemented", "the only transfer coding served is 'chunked'"};
+    return Fault{"not-implemented", "the only supported transfer coding is 'chunked'"};
 }
 
 }  // namespace
@@ -103,14 +55,14 @@ HeadScanner::Found HeadScanner::scan(std::string_view bytes) {
         const auto end = bytes.find('\n', seen_);
         const auto until = std::min(end, bytes.size());
         const auto part = bytes.substr(seen_, until - seen_);
-        if (part.find('\0') != std::string_view::npos) return Fault{"bad-request", "a NUL byte in the request head"};
+        if (part.find('\0') != std::string_view::npos) return Fault{"bad-request", "the request head contains a NUL byte"};
         if (line_start_ < bytes.size() && lines_ > 0 && (bytes[line_start_] == ' ' || bytes[line_start_] == '\t'))
-            return Fault{"bad-request", "a header line begins with a blank: folded lines aren't taken"};
+            return Fault{"bad-request", "a header line begins with whitespace: folded lines are not accepted"};
         if (lines_ == 0 && until - line_start_ > limits_.max_target + 64)
-            return Fault{"target-too-long", "at most " + std::to_string(limits_.max_target) + " bytes are taken"};
+            return Fault{"target-too-long", "the request target is longer than " + std::to_string(limits_.max_target) + " bytes"};
         if (until > limits_.max_bytes)
             return Fault{"headers-too-large",
-                         "at most " + std::to_string(limits_.max_bytes) + " bytes of headers are taken"};
+                         "the headers are larger than " + std::to_string(limits_.max_bytes) + " bytes"};
         if (lines_ > 0 && until - line_start_ > max_field_line)
             return Fault{"headers-too-large",
                          "a header line is longer than " + std::to_string(max_field_line) + " bytes"};
@@ -121,12 +73,12 @@ HeadScanner::Found HeadScanner::scan(std::string_view bytes) {
         const auto line = bytes.substr(line_start_, end - line_start_);
         if (line.empty() || line.back() != '\r')
             return Fault{"bad-request", "a line of the request head ends without CR"};
-        if (line.find('\r') != line.size() - 1) return Fault{"bad-request", "a CR inside a line of the request head"};
+        if (line.find('\r') != line.size() - 1) return Fault{"bad-request", "a line of the request head contains a bare CR"};
         line_start_ = seen_ = end + 1;
         if (line.size() == 1) return end + 1;  // the empty line
         if (++lines_ > limits_.max_lines + 1)  // the start line isn't a header
             return Fault{"headers-too-large",
-                         "at most " + std::to_string(limits_.max_lines) + " header lines are taken"};
+                         "the request has more than " + std::to_string(limits_.max_lines) + " header lines"};
     }
     return Incomplete{};
 }
@@ -135,7 +87,7 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
     const auto bad = [](std::string detail) { return Fault{"bad-request", std::move(detail)}; };
     if (head.version != 10 && head.version != 11) return Fault{"version-not-supported", {}};
     if (head.method.empty()) return Fault{"not-implemented", "the method is unknown"};
-    if (head.method == "CONNECT" || head.method == "TRACE") return Fault{"not-implemented", "the method isn't served"};
+    if (head.method == "CONNECT" || head.method == "TRACE") return Fault{"not-implemented", "the method is not supported"};
 
     HeadFacts facts;
     const Header* host = nullptr;
@@ -148,12 +100,12 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
             host = &header;
         } else if (same_name(header.name, "Content-Length")) {
             if (++lengths > 1) return bad("there are two Content-Length headers");
-            if (!digits(header.value) || header.value.size() > 18) return bad("Content-Length isn't a number");
+            if (!digits(header.value) || header.value.size() > 18) return bad("Content-Length is not a number");
             facts.content_length = 0;
             std::from_chars(header.value.data(), header.value.data() + header.value.size(), *facts.content_length);
         } else if (same_name(header.name, "Transfer-Encoding")) {
             if (++codings > 1) return bad("there are two Transfer-Encoding headers");
-            if (head.version == 10) return bad("HTTP/1.0 has no transfer codings");
+            if (head.version == 10) return bad("HTTP/1.0 does not support Transfer-Encoding");
             if (auto fault = check_transfer_coding(header.value)) return *std::move(fault);
             facts.chunked = true;
         } else if (same_name(header.name, "Content-Type")) {
@@ -164,9 +116,9 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
             facts.expects_continue = true;
         }
     }
-    if (facts.chunked && facts.content_length) return bad("there are both Content-Length and Transfer-Encoding");
+    if (facts.chunked && facts.content_length) return bad("the request has both Content-Length and Transfer-Encoding");
     if (host == nullptr && head.version == 11) return bad("the Host header is missing");
-    if (host != nullptr && !valid_authority(host->value)) return bad("the Host header isn't a host and a port");
+    if (host != nullptr && !valid_authority(host->value)) return bad("the Host header is not a valid host and port");
 
     if (head.method == "OPTIONS" && head.target == "*") {
         facts.target.path = "*";
@@ -211,7 +163,7 @@ std::string response_head(const Response& response, bool keep_alive, unsigned ve
     head += version == 10 ? "HTTP/1.0 " : "HTTP/1.1 ";
     head += std::to_string(response.status);
     head += ' ';
-    head += reason(response.status);
+    head += reason_phrase(response.status);
     head += "\r\nDate: ";
     head += date_now();
     for (const auto& header : response.headers) {

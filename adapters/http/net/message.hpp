@@ -73,7 +73,10 @@ std::variant<HeadFacts, Fault> check_head(const Head& head);
 /// `memory`: of the last one, to be used again.
 std::string response_head(const Response& response, bool keep_alive, unsigned version, std::string memory = {});
 
-/// Whether a response of that status to that method has a body on the wire (B072).
+/// The reason phrase of a status; empty if it has none. Defined in connection.cpp, which already compiles Beast.
+std::string_view reason_phrase(int status) noexcept;
+
+/// Whether a response of that status to that method has a body on the wire.
 bool has_body(int status, std::string_view method) noexcept;
 
 }  // namespace nebis::http

@@ -77,7 +77,7 @@ private:
             const Address* const owner = trip.to ? &*trip.to : (*slots)->owner(trip.slot);
             if (!owner) {
                 out[trip.row] = Error(ErrorKind::unavailable, "no node of the Redis Cluster serves this key", {},
-                                      "every slot needs a node: look at CLUSTER INFO")
+                                      "assign every slot to a node; see CLUSTER INFO")
                                     .with_code("redis-clusterdown");
                 servers_->doubt_slots();
                 continue;

@@ -116,7 +116,7 @@ Result<std::optional<Reply>> Connection::listen(Deadline deadline) {
         }
         if (*got == 0)
             return lost(Error(ErrorKind::unavailable, "Redis closed the connection", {},
-                              "look at Redis' log; it may be restarting, or out of connections (maxclients)")
+                              "check the Redis log; the server may be restarting or at its connection limit (maxclients)")
                             .with_code("redis-closed"));
         reader_.feed({bytes.data(), *got});
     }

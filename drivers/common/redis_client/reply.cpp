@@ -43,7 +43,7 @@ void* refused(const redisReadTask* task, const char* why) noexcept {
 }
 
 void* make_text(const redisReadTask* task, char* bytes, std::size_t size) {
-    if (size > static_cast<Budget*>(task->privdata)->limits.text_bytes) return refused(task, "a text is too large");
+    if (size > static_cast<Budget*>(task->privdata)->limits.text_bytes) return refused(task, "a string is too large");
     return made(task, [&](Reply& reply, Budget&) {
         reply.kind = task->type == REDIS_REPLY_ERROR    ? Reply::Kind::error
                      : task->type == REDIS_REPLY_STATUS ? Reply::Kind::status
@@ -56,7 +56,7 @@ void* make_array(const redisReadTask* task, int announced) {
     auto& budget = *static_cast<Budget*>(task->privdata);
     std::size_t depth = 1;
     for (const auto* around = task->parent; around; around = around->parent) ++depth;
-    if (depth > budget.limits.depth) return refused(task, "arrays lie too deep in each other");
+    if (depth > budget.limits.depth) return refused(task, "arrays are nested too deeply");
     const auto count = static_cast<std::size_t>(announced);
     if (announced < 0 || count > budget.limits.elements - budget.elements) return refused(task, "an array is too long");
     budget.elements += count;
@@ -83,8 +83,8 @@ void drop(void* root) { delete static_cast<Reply*>(root); }
 redisReplyObjectFunctions callbacks{make_text, make_array, make_integer, make_nil, drop};
 
 Error broken(std::string detail) {
-    return Error(ErrorKind::corrupt, "what Redis sent can't be read", std::move(detail),
-                 "check that `address` is a Redis server, and that `tls` is as it expects")
+    return Error(ErrorKind::corrupt, "the reply from Redis cannot be parsed", std::move(detail),
+                 "check that `address` is a Redis server and that `tls` matches its configuration")
         .with_code("redis-protocol");
 }
 

@@ -27,7 +27,7 @@ void read_credentials(driver::SettingsReader& read, const std::string& before, C
     read.text(before + "password", into.password);
     read.text(before + "password-file", into.password_file);
     if (!into.password.empty() && !into.password_file.empty())
-        read.refuse(before + "password-file", "left out where `password` is given");
+        read.refuse(before + "password-file", "omitted when `password` is set");
 }
 
 }  // namespace
@@ -56,36 +56,31 @@ std::vector<DriverKey> server_keys() {
     using driver::driver_number;
     DriverKey topology =
         driver_key("topology", Kind::choice, "single",
-                   "What stands at `address`: one server, Sentinels that know the master, or nodes of a "
-                   "Cluster.");
+                   "The kind of deployment at `address`: a single server, Sentinels, or a Cluster.");
     topology.choices = {"single", "sentinel", "cluster"};
     return {
         driver_key(
             "address", Kind::text, "127.0.0.1:6379",
-            "Where Redis listens: `host:port`, `[v6]:port` or `unix:/path`; several with commas: all Sentinels, or "
-            "some nodes of the Cluster."),
+            "The address of Redis: `host:port`, `[v6]:port` or `unix:/path`. For Sentinel, list all Sentinels, separated by commas. For a Cluster, list some of its nodes."),
         topology,
-        driver_key("master-name", Kind::text, "mymaster", "The name under which Sentinels know the master."),
-        driver_key("username", Kind::text, "", "The ACL user. Without one: `default`."),
-        driver_key("password", Kind::secret, "", "Its password. None: no AUTH."),
+        driver_key("master-name", Kind::text, "mymaster", "The name of the master in the Sentinels' configuration."),
+        driver_key("username", Kind::text, "", "The ACL user. If not set, Redis uses `default`."),
+        driver_key("password", Kind::secret, "", "The user's password. If not set, no AUTH is sent."),
         driver_key("password-file", Kind::text, "",
-                   "The same, in a file that only its owner can read, relative to the working directory; read anew for "
-                   "each connection, so that a new "
-                   "password needs no restart."),
+                   "A file that contains the password and that only its owner can read. A relative path starts at the working directory. The file is read for each new connection, so a password change needs no restart."),
         driver_key("sentinel-username", Kind::text, "", "The ACL user of the Sentinels."),
-        driver_key("sentinel-password", Kind::secret, "", "Its password. None: no AUTH."),
-        driver_key("sentinel-password-file", Kind::text, "", "The same, in a file."),
-        driver_number("database", "0", 0, most_databases, "The number of the database. A Cluster has 0 only."),
-        driver_key("tls", Kind::flag, "false", "Speak TLS. Certificate and name are always verified."),
+        driver_key("sentinel-password", Kind::secret, "", "The password for the Sentinels. If not set, no AUTH is sent."),
+        driver_key("sentinel-password-file", Kind::text, "", "A file that contains the password for the Sentinels."),
+        driver_number("database", "0", 0, most_databases, "The database number. A Cluster has only database 0."),
+        driver_key("tls", Kind::flag, "false", "Use TLS. The server's certificate and host name are always verified."),
         driver_key("tls-ca-file", Kind::text, "",
-                   "PEM file of the authorities to trust. Without one: those of the system."),
-        driver_key("tls-cert-file", Kind::text, "", "PEM file with our own certificate, where Redis asks for one."),
-        driver_key("tls-key-file", Kind::text, "", "PEM file with its key."),
+                   "PEM file with the trusted CA certificates. If not set, the system's are used."),
+        driver_key("tls-cert-file", Kind::text, "", "PEM file with the client certificate, if Redis requires one."),
+        driver_key("tls-key-file", Kind::text, "", "PEM file with the private key of the client certificate."),
         driver_key("tls-server-name", Kind::text, "",
-                   "The name to ask for and to find in the certificate. Without one: that of the address."),
+                   "The host name to send (SNI) and to verify in the certificate. If not set, the host of `address` is used."),
         driver_number("connect-timeout-millis", "500", 1, longest_connect,
-                      "The longest wait for one connection, TLS and login included. Too short: a busy Redis counts as "
-                      "down. Too long: nothing but a call's own time ends a try."),
+                      "Timeout for opening one connection, including TLS and login. Too short: a busy Redis is treated as unavailable. Too long: one attempt can use a request's whole time budget."),
     };
 }
 

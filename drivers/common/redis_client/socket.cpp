@@ -28,12 +28,12 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::string_view look_at_address = "check `address`, and that Redis runs and is reachable from here";
+constexpr std::string_view look_at_address = "check `address`, and that Redis is running and reachable";
 
 std::string words_of(int code) { return std::generic_category().message(code); }
 
 Error failed(std::string_view doing, int code) {
-    return Error(ErrorKind::unavailable, "Redis can't be reached", std::string(doing) + ": " + words_of(code),
+    return Error(ErrorKind::unavailable, "Redis cannot be reached", std::string(doing) + ": " + words_of(code),
                  std::string(look_at_address))
         .with_code("redis-unreachable");
 }
@@ -99,9 +99,9 @@ Result<std::vector<Place>> places_of(const Address& address, Deadline deadline) 
     }).detach();
     std::unique_lock lock(lookup->mutex);
     if (!lookup->done.wait_until(lock, deadline, [&] { return lookup->ended; }))
-        return took_too_long("the look-up of the host name");
+        return took_too_long("resolving the host name");
     if (lookup->fault != 0 || lookup->places.empty())
-        return Error(ErrorKind::unavailable, "the host name of Redis can't be looked up",
+        return Error(ErrorKind::unavailable, "the host name of Redis cannot be resolved",
                      ::gai_strerror(lookup->fault == 0 ? EAI_NONAME : lookup->fault), std::string(look_at_address))
             .with_code("redis-unreachable");
     return std::move(lookup->places);
@@ -141,8 +141,8 @@ std::optional<int> connect_to(int fd, const Place& place, Deadline deadline) {
 }  // namespace
 
 Error took_too_long(std::string_view doing) {
-    return Error(ErrorKind::unavailable, "Redis is too slow", std::string(doing) + " took too long",
-                 "look at the load, at slow commands (SLOWLOG) and at the network between")
+    return Error(ErrorKind::unavailable, "Redis timed out", std::string(doing) + " took too long",
+                 "check the server's load, its slow commands (SLOWLOG) and the network")
         .with_code("redis-timeout");
 }
 
@@ -170,7 +170,7 @@ Result<Socket> Socket::connect(const Address& address, Deadline deadline) {
         if (now >= deadline) break;
         const auto share = (deadline - now) / static_cast<int>(places.size() - i);
         Socket made(::socket(places[i].bytes.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-        if (made.fd_ < 0) return failed("making a socket", errno);
+        if (made.fd_ < 0) return failed("creating a socket", errno);
         const auto fault = connect_to(made.fd_, places[i], now + share);
         if (fault && *fault == 0) {
             if (!address.is_path()) keep_alive(made.fd_);

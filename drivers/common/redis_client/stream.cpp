@@ -21,15 +21,15 @@ constexpr std::size_t chunk = 16 * 1024;
 std::string last_words() {
     std::array<char, 256> text{};
     const unsigned long code = ::ERR_get_error();
-    if (code == 0) return "no further words";
+    if (code == 0) return "no details available";
     ::ERR_error_string_n(code, text.data(), text.size());
     ::ERR_clear_error();
     return text.data();
 }
 
 Error bad_file(std::string_view key, const std::string& file) {
-    return Error(ErrorKind::misconfigured, "a file for TLS with Redis can't be used", file + ": " + last_words(),
-                 "`" + std::string(key) + "` must name a readable PEM file that fits")
+    return Error(ErrorKind::misconfigured, "a TLS file for Redis cannot be used", file + ": " + last_words(),
+                 "`" + std::string(key) + "` must name a readable, valid PEM file; the certificate and the key must match")
         .with_code("redis-tls-file");
 }
 
@@ -41,7 +41,7 @@ bool is_numeric(const std::string& host) {
 
 Error hung_up(std::string_view doing) {
     return Error(ErrorKind::unavailable, "Redis closed the connection", std::string(doing),
-                 "look at Redis' log; it may be restarting, or out of connections (maxclients)")
+                 "check the Redis log; the server may be restarting or at its connection limit (maxclients)")
         .with_code("redis-closed");
 }
 
@@ -56,7 +56,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Tls& options) {
     ::SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
     ::SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     if (options.ca_file.empty()) {
-        if (::SSL_CTX_set_default_verify_paths(context) != 1) return bad_file("tls-ca-file", "(the system's)");
+        if (::SSL_CTX_set_default_verify_paths(context) != 1) return bad_file("tls-ca-file", "(system default)");
     } else if (::SSL_CTX_load_verify_locations(context, options.ca_file.c_str(), nullptr) != 1) {
         return bad_file("tls-ca-file", options.ca_file);
     }
@@ -111,19 +111,18 @@ Result<void> Stream::shake_hands(const Address& address, const TlsContext& tls, 
             const long verdict = ::SSL_get_verify_result(ssl_);
             if (verdict != X509_V_OK) {
                 ::ERR_clear_error();
-                return Error(ErrorKind::misconfigured, "the certificate of Redis can't be trusted",
+                return Error(ErrorKind::misconfigured, "the certificate of Redis failed verification",
                              ::X509_verify_cert_error_string(verdict),
-                             "`tls-ca-file` must hold its authority, and the certificate the name of "
-                             "`address` or `tls-server-name`")
+                             "`tls-ca-file` must contain the issuing CA, and the certificate must match the host in `address` or `tls-server-name`")
                     .with_code("redis-certificate");
             }
-            return Error(ErrorKind::misconfigured, "no TLS with Redis", last_words(),
-                         "check that this port of Redis speaks TLS, and whether it wants `tls-cert-file`")
+            return Error(ErrorKind::misconfigured, "the TLS handshake with Redis failed", last_words(),
+                         "check that Redis uses TLS on this port, and whether it requires `tls-cert-file`")
                 .with_code("redis-tls");
         }
         auto more = fill(deadline);
         if (!more) return std::move(more).error();
-        if (!*more) return hung_up("while agreeing on TLS");
+        if (!*more) return hung_up("during the TLS handshake");
     }
 }
 

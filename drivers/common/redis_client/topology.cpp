@@ -23,8 +23,8 @@ Error bad(std::string message, std::string hint) {
 }
 
 Error left_alone(const Address& address) {
-    return Error(ErrorKind::unavailable, "Redis couldn't be reached a moment ago", address.text(),
-                 "check `address`, and that Redis runs and is reachable from here")
+    return Error(ErrorKind::unavailable, "a recent connection attempt to Redis failed", address.text(),
+                 "check `address`, and that Redis is running and reachable")
         .with_code("redis-unreachable");
 }
 
@@ -38,24 +38,24 @@ bool clean_prefix(const std::string& prefix) {
 }  // namespace
 
 Result<std::shared_ptr<ServerTopology>> ServerTopology::make(const Options& options) {
-    if (options.addresses.empty()) return bad("no address of Redis is given", "set `address`");
+    if (options.addresses.empty()) return bad("no Redis address is configured", "set `address`");
     if (!clean_prefix(options.key_prefix))
-        return bad("the key prefix can't be used in Redis",
-                   "`key-prefix` takes up to 64 letters, digits, . _ : - and /: braces would move the hash tag");
-    if (options.database < 0) return bad("the database of Redis is negative", "`database` begins at 0");
+        return bad("the key prefix is not valid for Redis",
+                   "`key-prefix` accepts up to 64 letters, digits, . _ : - and /; braces would change the hash tag");
+    if (options.database < 0) return bad("the Redis database number is negative", "set `database` to 0 or more");
     if (options.database != 0 && options.topology == Topology::cluster)
-        return bad("a Redis Cluster has database 0 only", "leave `database` out");
+        return bad("a Redis Cluster has only database 0", "remove `database`");
     if (options.topology == Topology::sentinel && options.master_name.empty())
-        return bad("Sentinels need the name of a master", "set `master-name`");
+        return bad("Sentinel requires the name of the master", "set `master-name`");
     if (options.connect_timeout <= milliseconds::zero())
-        return bad("the time to connect to Redis must be above 0", "set `connect-timeout-millis`");
+        return bad("the Redis connect timeout must be greater than 0", "set `connect-timeout-millis`");
 
     std::shared_ptr<ServerTopology> made(new ServerTopology);
     for (const auto& text : options.addresses) {
         auto address = parse_address(text);
         if (!address) return std::move(address).error();
         if (address->is_path() && options.topology != Topology::single)
-            return bad("Sentinels and Clusters have no Unix sockets", "write host:port in `address`");
+            return bad("Sentinel and Cluster do not support Unix sockets", "write host:port in `address`");
         made->addresses_.push_back(*std::move(address));
     }
     made->topology_ = options.topology;
@@ -185,13 +185,13 @@ Result<ServerTopology::Named> ServerTopology::named_by(const Address& sentinel, 
     if (!address) return std::move(address).error();
     auto about = connection->receive(until);
     if (!about) return std::move(about).error();
-    if (address->is_error()) return error_of(*address, "asking a Sentinel");
+    if (address->is_error()) return error_of(*address, "querying a Sentinel");
     if (address->kind == Reply::Kind::nil)
-        return Error(ErrorKind::misconfigured, "a Sentinel doesn't know this master", sentinel.text(),
+        return Error(ErrorKind::misconfigured, "a Sentinel does not know this master", sentinel.text(),
                      "check `master-name`")
             .with_code("redis-master-name");
     if (address->elements.size() != 2)
-        return Error(ErrorKind::corrupt, "what a Sentinel sent can't be read", sentinel.text(),
+        return Error(ErrorKind::corrupt, "the reply from a Sentinel cannot be parsed", sentinel.text(),
                      "check that `address` names Sentinels")
             .with_code("redis-protocol");
     auto master = make_address(address->elements[0].text, address->elements[1].text);
@@ -240,7 +240,7 @@ Result<std::unique_ptr<Connection>> ServerTopology::ask_sentinels(Deadline deadl
         }
         last = std::move(made).error();
     }
-    if (!last) return took_too_long("asking the Sentinels");
+    if (!last) return took_too_long("querying the Sentinels");
     if (last->kind() != ErrorKind::maybe_applied) return *std::move(last);
     return Error(ErrorKind::unavailable, last->message(), last->detail(), last->hint()).with_code(last->code());
 }
@@ -252,10 +252,10 @@ Result<std::unique_ptr<Connection>> ServerTopology::connect_if_master(const Addr
     ask.add({"ROLE"});
     auto role = (*made)->ask(ask, std::min(deadline, Clock::now() + connect_timeout_));
     if (!role) return Error(ErrorKind::unavailable, role.error().message(), role.error().detail(), role.error().hint());
-    if (role->is_error()) return error_of(*role, "asking for its role");
+    if (role->is_error()) return error_of(*role, "querying the server's role");
     if (role->kind == Reply::Kind::array && !role->elements.empty() && role->elements[0].text == "master") return made;
-    return Error(ErrorKind::unavailable, "the master that Sentinels name is none yet", address.text(),
-                 "it passes when the failover is done")
+    return Error(ErrorKind::unavailable, "the server that the Sentinels report as master is not a master yet", address.text(),
+                 "retry when the failover has finished")
         .with_code("redis-failover");
 }
 
@@ -290,15 +290,15 @@ Result<std::shared_ptr<const SlotMap>> ServerTopology::slots(Deadline deadline) 
             continue;
         }
         if (reply->is_error()) {
-            last = error_of(*reply, "asking for the slots");
+            last = error_of(*reply, "querying the slots");
             if (reply->text.find("cluster support disabled") != std::string::npos)
-                last = bad("this Redis is no Cluster", "leave `topology: cluster` out");
+                last = bad("this Redis does not run in cluster mode", "remove `topology: cluster`");
             continue;
         }
         auto map = SlotMap::from(*reply, node);
         if (!map || map->nodes().empty()) {
-            last = Error(ErrorKind::unavailable, "this node of the Redis Cluster knows no slots", node.text(),
-                         "every slot needs a node: look at CLUSTER INFO")
+            last = Error(ErrorKind::unavailable, "this node of the Redis Cluster reports no slots", node.text(),
+                         "assign every slot to a node; see CLUSTER INFO")
                        .with_code("redis-clusterdown");
             continue;
         }

@@ -17,10 +17,9 @@ Error damaged(std::string_view trace_id, std::string_view what) {
 }
 
 Error damaged_digest(std::string_view hex, std::string_view what) {
-    return Error(ErrorKind::corrupt, "the record of " + shown_digest(hex) + " can't be trusted: " + std::string(what),
+    return Error(ErrorKind::corrupt, "the record of " + shown_digest(hex) + " is damaged: " + std::string(what),
                  {},
-                 "it was altered from outside or written by a newer version; nothing runs for this key until the row "
-                 "is mended or purged")
+                 "it was changed outside Nebis or written by a newer version; requests with this key fail until the record is repaired or purged")
         .with_code("record-damaged");
 }
 

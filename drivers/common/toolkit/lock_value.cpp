@@ -54,8 +54,8 @@ std::string lock_name(std::string_view prefix, std::string_view trace_id) {
 
 Result<void> check_prefix(std::string_view prefix, const char* word) {
     if (prefix.size() <= longest_prefix && std::ranges::all_of(prefix, plain)) return {};
-    return Error(ErrorKind::misconfigured, "the key prefix of the locks can't be used", {},
-                 "`key-prefix` takes up to 64 letters, digits, . _ : - and /")
+    return Error(ErrorKind::misconfigured, "the key prefix for locks is not valid", {},
+                 "`key-prefix` accepts up to 64 letters, digits, . _ : - and /")
         .with_code(word);
 }
 

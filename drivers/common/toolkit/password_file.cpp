@@ -19,15 +19,15 @@ Result<std::string> read_password(const std::string& file, const std::string& se
     };
     std::ifstream in(file, std::ios::binary);
     struct stat about {};
-    if (!in || ::stat(file.c_str(), &about) != 0) return bad("can't be read");
-    if ((about.st_mode & (S_IRWXG | S_IRWXO)) != 0) return bad("can be read by others");
+    if (!in || ::stat(file.c_str(), &about) != 0) return bad("cannot be read");
+    if ((about.st_mode & (S_IRWXG | S_IRWXO)) != 0) return bad("is accessible to other users");
     std::string text(longest_password + 1, '\0');
     in.read(text.data(), static_cast<std::streamsize>(text.size()));
     text.resize(static_cast<std::size_t>(in.gcount()));
     if (text.ends_with('\n')) text.pop_back();
     if (text.ends_with('\r')) text.pop_back();
     if (text.empty() || text.size() > longest_password || text.find('\0') != std::string::npos)
-        return bad("is empty, too long or no text");
+        return bad("is empty, too long or not text");
     return text;
 }
 

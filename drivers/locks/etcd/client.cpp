@@ -37,7 +37,7 @@ void Client::give_back(std::unique_ptr<HttpClient> http) {
 Result<std::string> Client::call(std::string_view path, const std::string& body, Deadline deadline) {
     auto http = take();
     const std::size_t first = preferred_.load(std::memory_order_relaxed);
-    Result<std::string> out = Error(ErrorKind::internal, "no member was asked");
+    Result<std::string> out = Error(ErrorKind::internal, "no etcd member was contacted");
     for (std::size_t i = 0; i < members_.size(); ++i) {
         const std::size_t which = (first + i) % members_.size();
         out = call_member(*http, members_[which], path, body, deadline);

@@ -20,26 +20,26 @@ struct Known {
 
 // The first that fits counts. All are raised before anything is applied.
 constexpr std::array known{
-    Known{"requested lease not found", ErrorKind::unavailable, "etcd-lease", "the lease of the lock is over",
-          "etcd is slower than the lease is long; look at its load and disk"},
-    Known{"invalid auth token", ErrorKind::unavailable, "etcd-token", "etcd doesn't know this token",
-          "tokens end and are renewed; if it stays, look at the clocks and at --auth-token of the members"},
-    Known{"revision of auth store is old", ErrorKind::unavailable, "etcd-token", "the users of etcd have changed",
-          "it passes with the next log-in"},
-    Known{"invalid user ID or password", ErrorKind::misconfigured, "etcd-login", "etcd refuses user or password",
+    Known{"requested lease not found", ErrorKind::unavailable, "etcd-lease", "the etcd lease of the lock has expired",
+          "etcd took longer than the lease to respond; check its load and disk"},
+    Known{"invalid auth token", ErrorKind::unavailable, "etcd-token", "etcd rejected the authentication token",
+          "expired tokens are renewed automatically; if the error persists, check the members' clocks and --auth-token"},
+    Known{"revision of auth store is old", ErrorKind::unavailable, "etcd-token", "the users or roles in etcd have changed",
+          "no action is needed; Nebis logs in again"},
+    Known{"invalid user ID or password", ErrorKind::misconfigured, "etcd-login", "etcd rejected the user name or password",
           "check `lock.username` and `lock.password` or `lock.password-file`"},
-    Known{"user name is empty", ErrorKind::misconfigured, "etcd-login", "etcd wants a user",
+    Known{"user name is empty", ErrorKind::misconfigured, "etcd-login", "etcd requires a user name",
           "set `lock.username` and `lock.password` or `lock.password-file`"},
-    Known{"authentication is not enabled", ErrorKind::misconfigured, "etcd-login", "this etcd knows no users",
-          "leave `lock.username` out, or enable authentication (etcdctl auth enable)"},
-    Known{"permission denied", ErrorKind::misconfigured, "etcd-right", "this user of etcd lacks a right",
-          "see the README of this driver for the role it needs"},
-    Known{"database space exceeded", ErrorKind::overloaded, "etcd-space", "etcd is full",
+    Known{"authentication is not enabled", ErrorKind::misconfigured, "etcd-login", "authentication is not enabled in etcd",
+          "remove `lock.username`, or enable authentication (etcdctl auth enable)"},
+    Known{"permission denied", ErrorKind::misconfigured, "etcd-right", "the etcd user lacks a required permission",
+          "grant the role described in docs/guide/locks.md"},
+    Known{"database space exceeded", ErrorKind::overloaded, "etcd-space", "etcd has exceeded its storage quota",
           "compact and defragment it, raise --quota-backend-bytes, then disarm the alarm (etcdctl alarm disarm)"},
-    Known{"too many requests", ErrorKind::overloaded, "etcd-busy", "etcd has too much to do",
-          "look at its load and the time its disk takes to sync"},
+    Known{"too many requests", ErrorKind::overloaded, "etcd-busy", "etcd is overloaded",
+          "check its load and its disk sync latency"},
     Known{"no leader", ErrorKind::unavailable, "etcd-leader", "etcd has no leader",
-          "a majority of its members must be up and see each other"},
+          "a majority of its members must be running and able to reach each other"},
 };
 
 /// Foreign words, made fit for a log line.
@@ -59,18 +59,18 @@ Error error_of(long status, std::string_view body) {
     // Newer gateways report an unknown path as JSON.
     if (!report || (status == 404 && report->text == "Not Found")) {
         if (status == 404)
-            return Error(ErrorKind::misconfigured, "no JSON gateway of etcd answers", where,
+            return Error(ErrorKind::misconfigured, "the server has no etcd JSON gateway", where,
                          "`lock.address` must name a client URL of etcd 3.4 or newer")
                 .with_code("etcd-gateway");
-        return Error(ErrorKind::maybe_applied, "etcd, or what stands before it, answered an error", where,
-                     "look at the log of etcd and of any proxy between")
+        return Error(ErrorKind::maybe_applied, "etcd or a proxy in front of it returned an error", where,
+                     "check the logs of etcd and of any proxy")
             .with_code("etcd-status");
     }
     std::string detail = where + ": " + shortened(report->text);
     const auto at =
         std::ranges::find_if(known, [&](const Known& one) { return report->text.find(one.says) != std::string::npos; });
     if (at == known.end())
-        return Error(ErrorKind::maybe_applied, "etcd answered an error", std::move(detail)).with_code("etcd-error");
+        return Error(ErrorKind::maybe_applied, "etcd returned an error", std::move(detail)).with_code("etcd-error");
     return Error(at->kind, std::string(at->message), std::move(detail), std::string(at->hint))
         .with_code(std::string(at->code));
 }

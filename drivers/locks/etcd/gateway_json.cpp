@@ -15,8 +15,8 @@ namespace json = boost::json;
 constexpr std::size_t deepest = 16;
 
 Error no_reply(std::string_view why) {
-    return Error(ErrorKind::maybe_applied, "the reply of etcd can't be understood", std::string(why),
-                 "check that `lock.address` names etcd 3.4 or newer, and what stands between")
+    return Error(ErrorKind::maybe_applied, "the reply from etcd cannot be parsed", std::string(why),
+                 "check that `lock.address` names etcd 3.4 or newer, and check any proxy in between")
         .with_code("etcd-reply");
 }
 
@@ -110,13 +110,13 @@ const json::object* object_at(const json::object& in, std::string_view name) {
 
 Result<std::optional<Kept>> read_kept(const json::value& value, std::string_view key) {
     const auto* const row = value.if_object();
-    if (!row) return no_reply("a row is no object");
+    if (!row) return no_reply("a row is not an object");
     const auto name = bytes(*row, "key");
     // A connection that got mixed up must never answer for another key.
-    if (!name || *name != key) return no_reply("a row of another key");
+    if (!name || *name != key) return no_reply("a row belongs to another key");
     auto content = bytes(*row, "value");
     const auto revision = integer(*row, "mod_revision"), lease = integer(*row, "lease");
-    if (!content || !revision || !lease) return no_reply("a row's value, revision or lease");
+    if (!content || !revision || !lease) return no_reply("a row has an invalid value, revision or lease");
     return std::optional<Kept>(Kept{*std::move(content), *revision, *lease});
 }
 
@@ -125,14 +125,14 @@ Result<std::optional<Kept>> read_only_row(const json::object& in, std::string_vi
     const auto* const found = in.if_contains(name);
     if (!found) return std::optional<Kept>();
     const auto* const rows = found->if_array();
-    if (!rows || rows->size() > 1) return no_reply("rows that were not asked for");
+    if (!rows || rows->size() > 1) return no_reply("the reply has unexpected rows");
     if (rows->empty()) return std::optional<Kept>();
     return read_kept((*rows)[0], key);
 }
 
 Result<std::optional<Kept>> read_operation(const json::value& value, std::string_view key) {
     const auto* const operation = value.if_object();
-    if (!operation) return no_reply("an operation's reply is no object");
+    if (!operation) return no_reply("an operation's reply is not an object");
     if (const auto* const found = object_at(*operation, "response_range")) return read_only_row(*found, "kvs", key);
     if (const auto* const gone = object_at(*operation, "response_delete_range"))
         return read_only_row(*gone, "prev_kvs", key);
@@ -140,7 +140,7 @@ Result<std::optional<Kept>> read_operation(const json::value& value, std::string
         const auto* const before = written->if_contains("prev_kv");
         return before ? read_kept(*before, key) : std::optional<Kept>();
     }
-    return no_reply("an operation's reply of another kind");
+    return no_reply("an operation's reply has an unexpected type");
 }
 
 }  // namespace
@@ -196,7 +196,7 @@ std::string delete_if_between(std::string_view key, std::string_view low, std::s
 Result<TxnReply> read_txn(std::string_view body, std::string_view key) {
     const auto reply = object_in(body);
     // Without its header it may be anything: a mere {} would read as "didn't succeed".
-    if (!reply || !object_at(*reply, "header")) return no_reply("not a transaction's");
+    if (!reply || !object_at(*reply, "header")) return no_reply("it is not a transaction reply");
     TxnReply out;
     if (const auto* const succeeded = reply->if_contains("succeeded")) {
         if (!succeeded->is_bool()) return no_reply("`succeeded` is neither true nor false");
@@ -204,12 +204,12 @@ Result<TxnReply> read_txn(std::string_view body, std::string_view key) {
     }
     const auto* const responses = reply->if_contains("responses");
     if (!responses) {
-        if (out.succeeded) return no_reply("a success without the replies of its operations");
+        if (out.succeeded) return no_reply("a successful transaction has no operation replies");
         return out;
     }
     const auto* const list = responses->if_array();
     if (!list || list->size() > 1 || (out.succeeded && list->empty()))
-        return no_reply("other replies than there were operations");
+        return no_reply("the number of replies does not match the number of operations");
     if (list->empty()) return out;
     auto kept = read_operation((*list)[0], key);
     if (!kept) return std::move(kept).error();
@@ -220,7 +220,7 @@ Result<TxnReply> read_txn(std::string_view body, std::string_view key) {
 Result<std::int64_t> read_lease_id(std::string_view body) {
     const auto reply = object_in(body);
     const auto id = reply ? integer(*reply, "ID") : std::nullopt;
-    if (!id || *id == 0) return no_reply("no lease in the reply to a grant");
+    if (!id || *id == 0) return no_reply("the reply to a grant has no lease");
     return *id;
 }
 
@@ -229,7 +229,7 @@ Result<std::int64_t> read_ttl(std::string_view body) {
     const auto reply = object_in(body);
     const auto* const result = reply ? object_at(*reply, "result") : nullptr;
     const auto ttl = result ? integer(*result, "TTL") : std::nullopt;
-    if (!ttl || *ttl < 0) return no_reply("no time in the reply to a keep-alive");
+    if (!ttl || *ttl < 0) return no_reply("the reply to a keep-alive has no TTL");
     return *ttl;
 }
 
@@ -238,9 +238,9 @@ Result<std::string> read_token(std::string_view body) {
     const auto* const token = reply ? reply->if_contains("token") : nullptr;
     const auto* const text = token ? token->if_string() : nullptr;
     // It goes into a header as it is.
-    if (!text || text->empty()) return no_reply("no token in the reply to a log-in");
+    if (!text || text->empty()) return no_reply("the reply to a login has no token");
     for (const char c : *text)
-        if (c <= ' ' || c > '~') return no_reply("a token that fits no header");
+        if (c <= ' ' || c > '~') return no_reply("the token is not a valid header value");
     return std::string(text->data(), text->size());
 }
 

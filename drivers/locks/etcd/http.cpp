@@ -50,15 +50,15 @@ bool says(const char* words, std::string_view what) {
 
 Result<Address> parse_address(const std::string& text) {
     const auto bad = [&](std::string_view why) {
-        return Error(ErrorKind::misconfigured, "an address of etcd " + std::string(why), {},
-                     "write host:port or [v6]:port, without http://; several with commas")
+        return Error(ErrorKind::misconfigured, "an etcd address " + std::string(why), {},
+                     "write host:port or [v6]:port, without http://; separate several addresses with commas")
             .with_code("etcd-address");
     };
-    if (text.find_first_of("/@?#\\% ") != std::string::npos) return bad("holds more than a host and a port");
+    if (text.find_first_of("/@?#\\% ") != std::string::npos) return bad("contains more than a host and a port");
     start_curl();
     const std::unique_ptr<CURLU, decltype(&::curl_url_cleanup)> url(::curl_url(), &::curl_url_cleanup);
     if (!url) throw std::bad_alloc();
-    if (::curl_url_set(url.get(), CURLUPART_URL, ("http://" + text).c_str(), 0) != CURLUE_OK) return bad("is none");
+    if (::curl_url_set(url.get(), CURLUPART_URL, ("http://" + text).c_str(), 0) != CURLUE_OK) return bad("is malformed");
     const auto part = [&](CURLUPart which) -> std::string {
         char* out = nullptr;
         if (::curl_url_get(url.get(), which, &out, 0) != CURLUE_OK) return {};
@@ -147,7 +147,7 @@ Result<HttpReply> HttpClient::post(const Address& address, std::string_view path
     using std::chrono::milliseconds;
     const auto rest = std::chrono::duration_cast<milliseconds>(deadline - std::chrono::steady_clock::now());
     if (rest <= milliseconds::zero())  // 0 would mean for ever
-        return Error(ErrorKind::unavailable, "no time is left to ask etcd").with_code("etcd-timeout");
+        return Error(ErrorKind::unavailable, "the deadline passed before the request was sent to etcd").with_code("etcd-timeout");
 
     const auto& tls = options_->tls;
     const std::string name = tls.server_name.empty() ? address.host : tls.server_name;
@@ -187,48 +187,44 @@ Error HttpClient::failed(int code, const Progress& progress, const Address& addr
     const std::string detail = address.text() + ": " + shortened(*words ? words : ::curl_easy_strerror(CURLcode(code)));
     // TLS 1.3 tells only after the first bytes that ours was wanted; what it refuses, etcd has never seen.
     if (says(words, "certificate required") || says(words, "bad certificate"))
-        return Error(ErrorKind::misconfigured, "etcd refuses our certificate", detail,
-                     "`lock.tls-cert-file` and `lock.tls-key-file` must hold one that an authority of etcd's "
-                     "--trusted-ca-file has signed")
+        return Error(ErrorKind::misconfigured, "etcd rejected the client certificate", detail,
+                     "`lock.tls-cert-file` and `lock.tls-key-file` must contain a certificate signed by a CA in etcd's --trusted-ca-file, and its key")
             .with_code("etcd-our-certificate");
     if (progress.begun > 0) {
         if (progress.too_long)
-            return Error(ErrorKind::maybe_applied, "the reply of etcd is too long", address.text(),
-                         "somebody else's value stands under a lock's name, or this isn't etcd; see `key-prefix`")
+            return Error(ErrorKind::maybe_applied, "the reply from etcd is too long", address.text(),
+                         "another application uses the lock's key, or the server is not etcd; check `key-prefix` and `lock.address`")
                 .with_code("etcd-reply");
-        return Error(ErrorKind::maybe_applied, "the reply of etcd was lost", detail,
-                     "look at the load of etcd, at its log and at the network between; a port that speaks TLS wants "
-                     "`lock.tls`")
+        return Error(ErrorKind::maybe_applied, "the reply from etcd was lost", detail,
+                     "check etcd's load, its log and the network; if the port uses TLS, set `lock.tls`")
             .with_code(code == CURLE_OPERATION_TIMEDOUT ? "etcd-timeout" : "etcd-lost");
     }
     switch (code) {
         case CURLE_PEER_FAILED_VERIFICATION:
-            return Error(ErrorKind::misconfigured, "the certificate of etcd can't be trusted", detail,
-                         "`lock.tls-ca-file` must hold its authority, and the certificate the name of `lock.address` "
-                         "or `lock.tls-server-name`")
+            return Error(ErrorKind::misconfigured, "the certificate of etcd failed verification", detail,
+                         "`lock.tls-ca-file` must contain the issuing CA, and the certificate must match the host in `lock.address` or `lock.tls-server-name`")
                 .with_code("etcd-certificate");
         case CURLE_SSL_CACERT_BADFILE:
         case CURLE_SSL_CERTPROBLEM:
-            return Error(ErrorKind::misconfigured, "a file for TLS with etcd can't be used", detail,
-                         "`lock.tls-ca-file`, `lock.tls-cert-file` and `lock.tls-key-file` must be readable PEM files "
-                         "that fit")
+            return Error(ErrorKind::misconfigured, "a TLS file for etcd cannot be used", detail,
+                         "`lock.tls-ca-file`, `lock.tls-cert-file` and `lock.tls-key-file` must be readable, valid PEM files; the certificate and the key must match")
                 .with_code("etcd-tls-file");
         case CURLE_SSL_CONNECT_ERROR:
             if (says(words, "SSL_ERROR_SYSCALL") || says(words, "reset") || says(words, "unexpected eof"))
-                return Error(ErrorKind::unavailable, "etcd closed the connection while agreeing on TLS", detail,
-                             "it may be restarting, or not speak TLS at this port")
+                return Error(ErrorKind::unavailable, "etcd closed the connection during the TLS handshake", detail,
+                             "it may be restarting, or it may not use TLS on this port")
                     .with_code("etcd-tls-closed");
-            return Error(ErrorKind::misconfigured, "no TLS with etcd", detail,
-                         "check that `lock.address` is a port of etcd that speaks TLS 1.2 or newer")
+            return Error(ErrorKind::misconfigured, "the TLS handshake with etcd failed", detail,
+                         "check that `lock.address` is an etcd port that supports TLS 1.2 or newer")
                 .with_code("etcd-tls");
         case CURLE_OPERATION_TIMEDOUT:
-            return Error(ErrorKind::unavailable, "etcd is too slow to connect to", detail,
-                         "look at its load and at the network between")
+            return Error(ErrorKind::unavailable, "connecting to etcd timed out", detail,
+                         "check its load and the network")
                 .with_code("etcd-timeout");
         default: break;
     }
-    return Error(ErrorKind::unavailable, "etcd can't be reached", detail,
-                 "check `lock.address`, and that etcd runs and listens there")
+    return Error(ErrorKind::unavailable, "etcd cannot be reached", detail,
+                 "check `lock.address`, and that etcd is running and listens there")
         .with_code("etcd-connect");
 }
 

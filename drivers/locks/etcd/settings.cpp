@@ -23,7 +23,7 @@ Result<Options> options_of(const DriverSettings& settings) {
     read.text("key-prefix", options.key_prefix);
     read.millis("connect-timeout-millis", options.connect_timeout);
     if (!options.credentials.password.empty() && !options.credentials.password_file.empty())
-        read.refuse("password-file", "left out where `password` is given");
+        read.refuse("password-file", "omitted when `password` is set");
     if (read.fault()) return *read.fault();
     return options;
 }
@@ -33,24 +33,21 @@ std::vector<DriverKey> keys() {
     using driver::driver_key;
     return {
         driver_key("address", Kind::text, "127.0.0.1:2379",
-                   "Where etcd listens for clients: `host:port` or `[v6]:port`; several with commas: members of one "
-                   "cluster."),
-        driver_key("username", Kind::text, "", "The user. Without one: nobody logs in."),
-        driver_key("password", Kind::secret, "", "Its password."),
+                   "The client address of etcd: `host:port` or `[v6]:port`. Separate several members of one cluster with commas."),
+        driver_key("username", Kind::text, "", "The user name. If not set, Nebis does not log in."),
+        driver_key("password", Kind::secret, "", "The user's password."),
         driver_key(
             "password-file", Kind::text, "",
-            "The same, in a file that only its owner can read; read anew for each log-in, so that a new password "
-            "needs no restart."),
-        driver_key("tls", Kind::flag, "false", "Speak TLS. Certificate and name are always verified."),
+            "A file that contains the password and that only its owner can read. The file is read for each login, so a password change needs no restart."),
+        driver_key("tls", Kind::flag, "false", "Use TLS. The server's certificate and host name are always verified."),
         driver_key("tls-ca-file", Kind::text, "",
-                   "PEM file of the authorities to trust. Without one: those of the system."),
-        driver_key("tls-cert-file", Kind::text, "", "PEM file with our own certificate, where etcd asks for one."),
-        driver_key("tls-key-file", Kind::text, "", "PEM file with its key."),
+                   "PEM file with the trusted CA certificates. If not set, the system's are used."),
+        driver_key("tls-cert-file", Kind::text, "", "PEM file with the client certificate, if etcd requires one."),
+        driver_key("tls-key-file", Kind::text, "", "PEM file with the private key of the client certificate."),
         driver_key("tls-server-name", Kind::text, "",
-                   "The name to ask for and to find in the certificate. Without one: that of the address."),
+                   "The host name to send (SNI) and to verify in the certificate. If not set, the host of `address` is used."),
         driver_key("connect-timeout-millis", Kind::integer, "500",
-                   "The longest wait for one connection to one member, TLS included. Too short: a busy etcd counts as "
-                   "down. Too long: a member that is gone takes the time its neighbour should have."),
+                   "Timeout for opening one connection to one member, including TLS. Too short: a busy etcd is treated as unavailable. Too long: an unavailable member leaves little time to try the next one."),
     };
 }
 

@@ -17,7 +17,7 @@ namespace {
 
 /// No memory, or no thread for a look-up.
 Error no_resources(ErrorKind kind, const std::exception& thrown) {
-    return {kind, "no resources to talk to Redis", thrown.what()};
+    return {kind, "not enough resources to send a request to Redis", thrown.what()};
 }
 
 /// A subscriber to the leaves of everybody.
@@ -233,8 +233,8 @@ Result<std::shared_ptr<Gate>> gate(Options options) {
 
 Result<std::shared_ptr<Lock>> lock(Options options) {
     if (options.v1_compat)
-        return Error(ErrorKind::misconfigured, "a lock alone doesn't know keys as version 1 names them", "`v1_compat`",
-                     "use redis::gate, which is lock and results in one")
+        return Error(ErrorKind::misconfigured, "a lock without a result cache does not support version 1 key names", "`v1_compat`",
+                     "use redis::gate, which combines the lock and the result cache")
             .with_code("redis-setting");
     auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();

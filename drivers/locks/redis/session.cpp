@@ -14,8 +14,8 @@ namespace nebis::redis {
 namespace {
 
 Error strange() {
-    return Error(ErrorKind::maybe_applied, "Redis answered a script with what it never returns", {},
-                 "check that nothing between here and Redis rewrites replies")
+    return Error(ErrorKind::maybe_applied, "Redis returned an unexpected reply to a script", {},
+                 "check that no proxy between Nebis and Redis rewrites replies")
         .with_code("redis-protocol");
 }
 
@@ -89,7 +89,7 @@ private:
         try {
             step();
         } catch (const std::exception& thrown) {  // no memory, or no thread for a look-up
-            for (auto& one : out) one = Error(ErrorKind::maybe_applied, "no resources to talk to Redis", thrown.what());
+            for (auto& one : out) one = Error(ErrorKind::maybe_applied, "not enough resources to send a request to Redis", thrown.what());
         }
     }
 

@@ -25,17 +25,13 @@ std::vector<DriverKey> keys() {
     auto all = server_keys();
     all.push_back(driver::driver_key(
         "results", DriverKey::Kind::flag, "true",
-        "Keep finished results for some minutes, so that most duplicates never reach the store. Off: locks only; "
-        "saves Redis' memory, costs a read of the store for each duplicate."));
+        "Cache finished results for a few minutes, so that most duplicates do not reach the store. `false` uses Redis for locks only, which saves memory but costs a read from the store for each duplicate."));
     all.push_back(driver::driver_key(
         "wake", DriverKey::Kind::flag, "true",
-        "Tell waiting duplicates of other processes when an attempt has left. Off: they find out by asking the "
-        "store."));
+        "Notify waiting duplicates in other processes when an attempt ends. With `false` they poll the store."));
     all.push_back(driver::driver_key(
         "v1-compat", DriverKey::Kind::flag, "false",
-        "Take the lock of version 1 too, `idempotent:<key>` without any prefix, so that instances of both keep each "
-        "other out during a rolling upgrade. Needs `fail-open: false`. Shows keys to whoever reads Redis, and costs "
-        "two more round trips a request: switch it off when the last instance of version 1 is gone."));
+        "Also take the version 1 lock, `idempotent:<key>` without a prefix, so that instances of both versions exclude each other during a rolling upgrade. Requires `fail-open: false`. It exposes the keys to anyone who can read Redis and costs two more round trips per request, so turn it off when the last version 1 instance has stopped."));
     return all;
 }
 

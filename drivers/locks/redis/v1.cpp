@@ -26,7 +26,7 @@ bool named_by_v1(std::string_view name) {
            name.find("idempotent:record:") == std::string_view::npos;
 }
 
-Error strange(std::string_view what) { return {ErrorKind::unavailable, "Redis answered strangely", std::string(what)}; }
+Error strange(std::string_view what) { return {ErrorKind::unavailable, "Redis returned an unexpected reply", std::string(what)}; }
 
 /// Some commands sent together, their replies in order. An error among them ends it all.
 Result<std::vector<Reply>> ask_all(Connection& connection, const Commands& commands, Deadline deadline) {
@@ -38,7 +38,7 @@ Result<std::vector<Reply>> ask_all(Connection& connection, const Commands& comma
         replies.push_back(*std::move(reply));
     }
     for (const auto& reply : replies)
-        if (reply.is_error()) return error_of(reply, "looking for locks of version 1");
+        if (reply.is_error()) return error_of(reply, "scanning for version 1 locks");
     return replies;
 }
 
@@ -56,7 +56,7 @@ Result<std::vector<std::unique_ptr<Connection>>> masters(ServerTopology& servers
     std::set<const Address*> owners;
     for (std::size_t slot = 0; slot < slot_count; ++slot) {
         const Address* owner = (*slots)->owner(static_cast<std::uint16_t>(slot));
-        if (!owner) return Error(ErrorKind::unavailable, "nobody serves a part of the Cluster's keys");
+        if (!owner) return Error(ErrorKind::unavailable, "a slot of the Redis Cluster is not assigned to a node");
         owners.insert(owner);
     }
     for (const Address* owner : owners) {
@@ -75,7 +75,7 @@ Result<std::vector<std::string>> page(Connection& connection, std::string& curso
     auto replies = ask_all(connection, scan, deadline);
     if (!replies) return std::move(replies).error();
     Reply& reply = replies->front();
-    if (reply.elements.size() != 2 || reply.elements[0].text.empty()) return strange("no cursor");
+    if (reply.elements.size() != 2 || reply.elements[0].text.empty()) return strange("the reply to SCAN has no cursor");
     cursor = reply.elements[0].text;
     std::vector<std::string> names;
     for (auto& one : reply.elements[1].elements)
@@ -93,7 +93,7 @@ Result<void> each_page(const Options& options, std::size_t size, Deadline deadli
     for (const auto& connection : *all) {
         std::string cursor = "0";
         for (std::size_t pages = 0;; ++pages) {
-            if (pages == most_pages) return strange("SCAN without an end");
+            if (pages == most_pages) return strange("SCAN did not finish within the page limit");
             auto names = page(*connection, cursor, std::clamp<std::size_t>(size, 1, 10'000), deadline);
             if (!names) return std::move(names).error();
             std::sort(names->begin(), names->end());
@@ -119,7 +119,7 @@ Result<V1Count> v1_scan(const Options& options, const V1Options& how, const std:
                               if (!replies) return std::move(replies).error();
                               for (std::size_t i = 0; i < names.size(); ++i) {
                                   const auto& seen = (*replies)[i].elements;
-                                  if (seen.size() != 2) return strange("no type");
+                                  if (seen.size() != 2) return strange("the reply has no key type");
                                   const std::string& type = seen[0].text;
                                   const std::int64_t rest = seen[1].integer;
                                   if (type == "none" || type == "nebis") continue;  // it has just ended; ours

@@ -113,14 +113,14 @@ private:
                 if (!replies[i])
                     numbers[i] = std::move(replies[i]).error();
                 else if (replies[i]->kind != Reply::Kind::integer || replies[i]->integer < 0)
-                    numbers[i] = Error(ErrorKind::maybe_applied, "Redis answered a script with what it never returns")
+                    numbers[i] = Error(ErrorKind::maybe_applied, "Redis returned an unexpected reply to a script")
                                      .with_code("redis-protocol");
                 else
                     numbers[i] = replies[i]->integer;
             }
         } catch (const std::exception& thrown) {  // no memory, or no thread for a look-up
             for (auto& one : numbers)
-                one = Error(ErrorKind::maybe_applied, "no resources to talk to Redis", thrown.what());
+                one = Error(ErrorKind::maybe_applied, "not enough resources to send a request to Redis", thrown.what());
         }
         return numbers;
     }

@@ -8,8 +8,8 @@ namespace nebis::zookeeper {
 namespace {
 
 Error bad(std::string_view why) {
-    return Error(ErrorKind::misconfigured, "an address of ZooKeeper " + std::string(why), {},
-                 "write host:port or [v6]:port; several with commas; a root path is `key-prefix`")
+    return Error(ErrorKind::misconfigured, "a ZooKeeper address " + std::string(why), {},
+                 "write host:port or [v6]:port; separate several addresses with commas; set a root path with `key-prefix`")
         .with_code("zookeeper-address");
 }
 
@@ -24,11 +24,11 @@ Result<std::string> one(std::string_view text) {
     const bool bracketed = host.starts_with('[') && host.ends_with(']');
     if (bracketed) host = host.substr(1, host.size() - 2);
     if (host.empty()) return bad("has no host");
-    if (bracketed != (host.find(':') != std::string_view::npos)) return bad("is none");
+    if (bracketed != (host.find(':') != std::string_view::npos)) return bad("is malformed");
     for (const char c : host)
         if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
               std::string_view(".-_:").find(c) != std::string_view::npos))
-            return bad("holds more than a host and a port");
+            return bad("contains more than a host and a port");
     return std::string(host) + ":" + std::to_string(number);
 }
 

@@ -69,7 +69,7 @@ private:
         try {
             return step();
         } catch (const std::exception& thrown) {
-            return Error(ErrorKind::maybe_applied, "no resources to talk to ZooKeeper", thrown.what());
+            return Error(ErrorKind::maybe_applied, "not enough resources to send a request to ZooKeeper", thrown.what());
         }
     }
 
@@ -167,17 +167,17 @@ Result<std::shared_ptr<Lock>> lock(Options options) {
     if (!hosts) return std::move(hosts).error();
     constexpr std::chrono::minutes longest{10};
     if (options.session_timeout <= std::chrono::milliseconds::zero() || options.session_timeout > longest)
-        return bad("a session with ZooKeeper can't last that long",
+        return bad("the ZooKeeper session timeout is out of range",
                    "`lock.session-timeout-millis` must be from 1 to 600000");
     if (options.connect_timeout <= std::chrono::milliseconds::zero())
-        return bad("no time to connect to ZooKeeper", "`lock.connect-timeout-millis` must be at least 1");
+        return bad("the ZooKeeper connect timeout must be greater than 0", "`lock.connect-timeout-millis` must be at least 1");
     const auto& who = options.credentials;
     if (who.username.empty() && !(who.password.empty() && who.password_file.empty()))
-        return bad("a password for ZooKeeper without a user", "set `lock.username`");
+        return bad("a ZooKeeper password is set without a user name", "set `lock.username`");
     if (!who.username.empty() && who.password.empty() && who.password_file.empty())
-        return bad("a user of ZooKeeper without a password", "set `lock.password` or `lock.password-file`");
+        return bad("a ZooKeeper user name is set without a password", "set `lock.password` or `lock.password-file`");
     if (who.username.find(':') != std::string::npos)
-        return bad("a user of ZooKeeper can't have a colon in its name", "set another `lock.username`");
+        return bad("a ZooKeeper user name cannot contain a colon", "set another `lock.username`");
     return std::shared_ptr<Lock>(std::make_shared<ZookeeperLock>(std::make_shared<const Options>(std::move(options)),
                                                                  *std::move(hosts), *std::move(names)));
 }

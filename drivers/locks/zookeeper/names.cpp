@@ -14,7 +14,7 @@ Result<Names> Names::under(std::string_view prefix) {
         const std::size_t end = path.find('/', from);
         const auto part = std::string_view(path).substr(from, end - from);
         if (part.empty() || part == "." || part == "..")
-            return Error(ErrorKind::misconfigured, "the key prefix makes no path of ZooKeeper", {},
+            return Error(ErrorKind::misconfigured, "the key prefix is not a valid ZooKeeper path", {},
                          "no part of `key-prefix` between slashes may be empty, . or ..")
                 .with_code("zookeeper-setting");
         names.parents_.push_back(path.substr(0, end));

@@ -17,7 +17,7 @@ constexpr std::chrono::seconds longest_end{10};
 
 Error none_there() {
     return Error(ErrorKind::unavailable, "there is no session with ZooKeeper", {},
-                 "check `lock.address`, that a majority of its members runs, and that clients may connect")
+                 "check `lock.address`, that a majority of the members is running, and that clients are allowed to connect")
         .with_code("zookeeper-connect");
 }
 
@@ -80,11 +80,11 @@ Result<std::shared_ptr<Handle>> Session::open() {
         if (!words) return std::move(words).error();
         auto made = std::make_shared<Handle>([this] { wake(); });
         if (made->open(hosts_, options_->session_timeout, *words)) return made;
-        return Error(ErrorKind::unavailable, "the names of ZooKeeper's servers can't be looked up", {},
-                     "check the hosts of `lock.address` and the name service")
+        return Error(ErrorKind::unavailable, "the host names of ZooKeeper cannot be resolved", {},
+                     "check the hosts in `lock.address` and the DNS configuration")
             .with_code("zookeeper-connect");
     } catch (const std::exception& thrown) {
-        return Error(ErrorKind::unavailable, "no resources for a session with ZooKeeper", thrown.what());
+        return Error(ErrorKind::unavailable, "not enough resources to open a ZooKeeper session", thrown.what());
     }
 }
 

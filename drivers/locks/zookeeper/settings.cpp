@@ -19,7 +19,7 @@ Result<Options> options_of(const DriverSettings& settings) {
     read.millis("session-timeout-millis", options.session_timeout);
     read.millis("connect-timeout-millis", options.connect_timeout);
     if (!options.credentials.password.empty() && !options.credentials.password_file.empty())
-        read.refuse("password-file", "left out where `password` is given");
+        read.refuse("password-file", "omitted when `password` is set");
     if (read.fault()) return *read.fault();
     return options;
 }
@@ -29,21 +29,16 @@ std::vector<DriverKey> keys() {
     using driver::driver_key;
     return {
         driver_key("address", Kind::text, "127.0.0.1:2181",
-                   "Where ZooKeeper listens for clients: `host:port` or `[v6]:port`; several with commas: members of "
-                   "one ensemble. `key-prefix` is the root path."),
+                   "The client address of ZooKeeper: `host:port` or `[v6]:port`. Separate several members of one ensemble with commas. `key-prefix` is the root path."),
         driver_key("username", Kind::text, "",
-                   "The user of the scheme digest, whose alone the nodes are then. Without one: anybody's."),
-        driver_key("password", Kind::secret, "", "Its password."),
+                   "The user for the digest scheme. Only this user can access the lock nodes. If not set, every client can."),
+        driver_key("password", Kind::secret, "", "The user's password."),
         driver_key("password-file", Kind::text, "",
-                   "The same, in a file that only its owner can read; read anew for each session."),
+                   "A file that contains the password and that only its owner can read. The file is read for each new session."),
         driver_key("session-timeout-millis", Kind::integer, "6000",
-                   "After so long without a word from this process ZooKeeper drops its locks; two thirds of it without "
-                   "a word from a member, and the client turns to the next. Too short: a pause of process or network "
-                   "loses the locks. Too long: a member that hangs keeps them out of use. The servers may set bounds."),
+                   "ZooKeeper releases the locks of a process that is silent for this long. The client moves to the next member after two thirds of this time without a reply. The servers may limit the value. Too short: a process or network pause loses the locks. Too long: a member that hangs keeps the locks unusable for longer."),
         driver_key("connect-timeout-millis", Kind::integer, "500",
-                   "The longest wait for a session that isn't there, from when it was lost or first asked for; then "
-                   "calls fail at once until it is back. Too short: a busy ZooKeeper counts as down. Too long: each "
-                   "outage begins with requests that wait."),
+                   "How long calls wait for a session after it was lost or first requested. After that, they fail immediately until a session exists. Too short: a busy ZooKeeper is treated as unavailable. Too long: requests wait at the start of each outage."),
     };
 }
 

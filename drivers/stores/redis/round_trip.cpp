@@ -7,8 +7,8 @@ namespace {
 /// What too few replicas have may be forgotten by a failover: it can't be told as done, nor as found.
 void believe(Result<Reply>& reply) {
     if (!reply || !reply->unconfirmed) return;
-    reply = Error(ErrorKind::maybe_applied, "too few replicas of Redis have this record", {},
-                  "bring the replicas back, or lower `wait-replicas`: a failover may then forget more")
+    reply = Error(ErrorKind::maybe_applied, "too few Redis replicas confirmed this record", {},
+                  "restore the replicas, or lower `wait-replicas` and accept that a failover may lose more records")
                 .with_code("redis-unconfirmed");
 }
 

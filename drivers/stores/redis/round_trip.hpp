@@ -18,7 +18,7 @@ std::optional<Error> guarded(Step step) noexcept {
         step();
         return std::nullopt;
     } catch (const std::exception& thrown) {
-        return Error(ErrorKind::maybe_applied, "no resources to talk to Redis", thrown.what());
+        return Error(ErrorKind::maybe_applied, "not enough resources to send a request to Redis", thrown.what());
     }
 }
 

@@ -52,14 +52,14 @@ const char* read_state(Reader& in, Record& record) {
     if (status > static_cast<std::uint64_t>(RecordStatus::marked)) return "unknown status";
     record.status = static_cast<RecordStatus>(status);
     record.version = in.number(8);
-    if (record.version < 1 || record.version > greatest) return "impossible version";
+    if (record.version < 1 || record.version > greatest) return "invalid version";
     record.attempts = static_cast<std::uint32_t>(in.number(4));
     if (record.attempts < 1 || record.attempts == std::numeric_limits<std::uint32_t>::max())
-        return "impossible number of attempts";
+        return "invalid number of attempts";
     for (StoreMillis* time :
          {&record.lease_expire_time, &record.expire_time, &record.update_time, &record.create_time}) {
         const auto millis = in.number(8);
-        if (millis > greatest) return "impossible time";
+        if (millis > greatest) return "invalid time";
         *time = static_cast<StoreMillis>(millis);
     }
     return nullptr;
@@ -79,8 +79,8 @@ const char* read_request(Reader& in, std::string_view member, Record& record) {
     record.request_body = request.rest();
     record.outcome_ref = in.bytes(reference_size);
     if (in.was_short() || request.was_short() || in.rest().size() != response_size)
-        return "it is of another length than it says";
-    if (whose != member || member_of(record.trace_id) != member) return "it is of another key";
+        return "its length does not match its header";
+    if (whose != member || member_of(record.trace_id) != member) return "it belongs to another key";
     return nullptr;
 }
 

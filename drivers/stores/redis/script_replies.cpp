@@ -11,8 +11,8 @@
 namespace nebis::redis::records {
 
 Error strange() {
-    return Error(ErrorKind::maybe_applied, "Redis answered a script with what it never returns", {},
-                 "check that nothing between here and Redis rewrites replies")
+    return Error(ErrorKind::maybe_applied, "Redis returned an unexpected reply to a script", {},
+                 "check that no proxy between Nebis and Redis rewrites replies")
         .with_code("redis-protocol");
 }
 

@@ -32,21 +32,16 @@ void add_store_to(Drivers& drivers) {
     auto keys = server_keys();
     keys.push_back(
         driver::driver_key("key-prefix", DriverKey::Kind::text, "",
-                           "Before every name, to keep environments apart in one Redis: up to 64 letters, digits, "
-                           "`.`, `_`, `:`, `-` and `/`."));
+                           "A prefix for every Redis key, to separate environments in one Redis: up to 64 letters, digits, `.`, `_`, `:`, `-` and `/`."));
     keys.push_back(
         driver::driver_number("wait-replicas", "0", 0, most_replicas,
-                              "How many replicas must have a record before it counts (WAIT). 0: a failover may forget "
-                              "the last moments, and what it forgets runs again. More than there are: nothing runs."));
+                              "The number of replicas that must confirm a write (WAIT). With 0, a failover may lose the latest records, and their requests can run again. With more than the number of replicas, no request runs."));
     keys.push_back(driver::driver_number(
         "wait-timeout-millis", "200", 1, longest_wait,
-        "The longest wait for them. Too short: a busy replica fails requests. Too long: a replica "
-        "that is gone costs each request this long."));
+        "How long to wait for the replicas. Too short: a busy replica makes requests fail. Too long: an unavailable replica delays every request by this time."));
     keys.push_back(driver::driver_number(
         "buckets", "0", 0, records::most_buckets,
-        "Over how many slots of a Cluster the records are spread. 0: 256 in a Cluster, else 1. Too few: some nodes "
-        "stay "
-        "idle. Too many: a batch takes a script for each. A table keeps the number that it was begun with."));
+        "The number of Cluster slots that the records are spread over. 0 means 256 in a Cluster and 1 otherwise. It cannot be changed for an existing table. Too few: some nodes stay idle. Too many: a batch needs one script call per bucket."));
     drivers.store_keys["redis"] = std::move(keys);
 }
 

@@ -21,7 +21,7 @@ using records::Shared;
 constexpr long long year_2020_micros = 1'577'836'800'000'000;
 
 Error no_resources(const std::exception& thrown) {
-    return {ErrorKind::unavailable, "no resources to talk to Redis", thrown.what()};
+    return {ErrorKind::unavailable, "not enough resources to send a request to Redis", thrown.what()};
 }
 
 bool good_table_name(std::string_view table) noexcept {
@@ -126,15 +126,15 @@ private:
         const std::string ours = std::to_string(shared_->names.buckets());
         if (kept->text == ours) return {};
         const std::string theirs = std::to_string(std::atoi(kept->text.substr(0, 3).c_str()));
-        return Error(ErrorKind::misconfigured, "the records of this table lie in another number of buckets",
-                     "it was begun with " + theirs + ", this instance has " + ours,
-                     "set `buckets: " + theirs + "`, or begin another `table`")
+        return Error(ErrorKind::misconfigured, "this table was created with a different number of buckets",
+                     "it was created with " + theirs + ", this instance has " + ours,
+                     "set `buckets: " + theirs + "`, or use another `table`")
             .with_code("redis-buckets");
     }
 
     static Error lacks_right(std::string detail) {
-        return Error(ErrorKind::misconfigured, "this user of Redis lacks a right", std::move(detail),
-                     "see the README of this driver for the ACL it needs")
+        return Error(ErrorKind::misconfigured, "the Redis user lacks a required permission", std::move(detail),
+                     "grant the ACL rules in docs/guide/stores.md")
             .with_code("redis-rights");
     }
 
@@ -158,7 +158,7 @@ private:
             if (!waited) return of_a_read(std::move(waited).error());
             if (waited->is_error()) return lacks_right("trying WAIT: " + waited->text.substr(0, 100));
         }
-        if (info->is_error()) return error_of(*info, "asking how it keeps data");
+        if (info->is_error()) return error_of(*info, "querying the persistence settings");
         if (line_of(info->text, "role") == "slave")
             return Error(ErrorKind::unavailable, "this Redis is a replica", connection.address().text(),
                          "`address` must name the master; with Sentinels, set `topology: sentinel`")
@@ -170,47 +170,42 @@ private:
         // Leases and retentions are told by it. An old Redis doesn't say.
         const auto clock = line_of(info->text, "server_time_usec");
         if (!clock.empty() && number_in(clock) < year_2020_micros)
-            return Error(ErrorKind::misconfigured, "the clock of the Redis server stands before 2020",
-                         connection.address().text(), "set it; let NTP keep it")
+            return Error(ErrorKind::misconfigured, "the Redis server's clock is set to a date before 2020",
+                         connection.address().text(), "correct the clock and enable NTP")
                 .with_code("redis-clock");
         if (line_of(info->text, "arch_bits") == "32")
-            return Error(ErrorKind::misconfigured, "this Redis is a program of 32 bits", connection.address().text(),
-                         "its scripts can't count microseconds; use one of 64")
+            return Error(ErrorKind::misconfigured, "this Redis is a 32-bit build", connection.address().text(),
+                         "use a 64-bit build; the scripts need it for timestamps in microseconds")
                 .with_code("redis-version");
         // An evicted row is a lost record: its request would run twice.
         const auto policy = line_of(info->text, "maxmemory_policy");
         if (line_of(info->text, "maxmemory") != "0" && policy != "noeviction")
             return Error(ErrorKind::misconfigured, "this Redis evicts records when its memory is full",
                          "maxmemory-policy is " + std::string(policy.substr(0, 40)),
-                         "set `maxmemory-policy noeviction` in it, or give records a Redis of their own")
+                         "set `maxmemory-policy noeviction`, or use a separate Redis for records")
                 .with_code("redis-evicts");
         if (policy != "noeviction")
             caution(
-                "Redis has no limit of memory now, but would evict records under the first that it gets; set "
-                "`maxmemory-policy noeviction`");
+                "Redis has no memory limit, but would evict records if one were set; set `maxmemory-policy noeviction`");
         if (const auto limit = number_in(line_of(info->text, "maxmemory"));
             limit > 0 && number_in(line_of(info->text, "used_memory")) >= limit)
-            caution("Redis is out of memory and refuses new keys; raise `maxmemory`");
+            caution("Redis is out of memory and rejects new keys; raise `maxmemory`");
         if (line_of(info->text, "aof_enabled") == "0") {
             caution(
-                "Redis keeps no append-only file: a restart forgets records, and what it forgets runs again; set "
-                "`appendonly yes`");
+                "Redis has no append-only file: a restart loses records, and their requests can run again; set `appendonly yes`");
         } else if (fsync->elements.size() != 2) {
             caution(
-                "whether Redis syncs each write couldn't be asked (CONFIG GET); a crash may forget records unless "
-                "`appendfsync` is `always`");
+                "`appendfsync` could not be read (CONFIG GET); a crash may lose records unless it is `always`");
         } else if (fsync->elements[1].text != "always") {
             caution(
-                "Redis syncs its append-only file later than it answers: a crash may forget the last "
-                "records; set `appendfsync always`");
+                "Redis replies before it syncs its append-only file: a crash may lose the latest records; set `appendfsync always`");
         }
         if (shared_->confirm.replicas > 0 &&
             number_in(line_of(info->text, "connected_slaves")) < shared_->confirm.replicas)
-            caution("Redis has fewer replicas than `wait-replicas` asks for: nothing can be recorded until it has");
+            caution("Redis has fewer replicas than `wait-replicas`: no record can be confirmed until it has enough");
         if (shared_->confirm.replicas == 0 && line_of(info->text, "connected_slaves") != "0")
             caution(
-                "records are told as done before a replica has them: a failover may forget the last ones; set "
-                "`wait-replicas`");
+                "writes are acknowledged before a replica has them: a failover may lose the latest records; set `wait-replicas`");
         return {};
     }
 
@@ -228,18 +223,18 @@ private:
 
 Result<std::shared_ptr<Store>> store(StoreOptions options) {
     if (!good_table_name(options.table))
-        return Error(ErrorKind::misconfigured, "not a table name", {}, "`table` takes 1 to 55 of a-z, 0-9 and _")
+        return Error(ErrorKind::misconfigured, "the table name is not valid", {}, "`table` accepts 1 to 55 characters from a-z, 0-9 and _")
             .with_code("redis-setting");
     if (options.wait_replicas < 0 || options.wait_timeout <= std::chrono::milliseconds::zero())
-        return Error(ErrorKind::misconfigured, "what to wait for can't be negative", {},
-                     "set `wait-replicas` to 0 or more, `wait-timeout-millis` above 0")
+        return Error(ErrorKind::misconfigured, "the settings for waiting on replicas are out of range", {},
+                     "set `wait-replicas` to 0 or more and `wait-timeout-millis` to 1 or more")
             .with_code("redis-setting");
     if (options.buckets > records::most_buckets)
-        return Error(ErrorKind::misconfigured, "too many buckets", {}, "`buckets` takes 1 to 256")
+        return Error(ErrorKind::misconfigured, "too many buckets", {}, "`buckets` accepts 1 to 256")
             .with_code("redis-setting");
     if (const auto& addresses = options.servers.addresses;
         options.servers.topology == Topology::single && std::set(addresses.begin(), addresses.end()).size() > 1)
-        return Error(ErrorKind::misconfigured, "the Redis store takes one `address` with `topology: single`",
+        return Error(ErrorKind::misconfigured, "the Redis store accepts only one `address` with `topology: single`",
                      "another server lacks the records of the first, so requests would run twice",
                      "name only the master, or set `topology: sentinel` or `topology: cluster`")
             .with_code("redis-setting");

@@ -76,7 +76,7 @@ private:
     }
     void conflict(const Written& written, const Written& other) {
         blame(written,
-              {"contradicts '" + dotted(other.path) + "'", "keep one of them; the other stands at " + other.at.text()});
+              {"contradicts '" + dotted(other.path) + "'", "keep one of them; the other is at " + other.at.text()});
     }
 
     /// Sets `key` as if it stood where `origin` stands.

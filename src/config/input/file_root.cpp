@@ -37,7 +37,7 @@ bool is_distinctive_setting(std::string_view key) {
 void SourceMerger::read_file(const Node& root) {
     if (root.kind == Node::Kind::nothing) return;
     if (root.kind != Node::Kind::map)
-        return blame(root.at, "a configuration is a map of keys", "begin with nebis: and idempotent: below it");
+        return blame(root.at, "the configuration must be a map of keys", "begin with nebis: and idempotent: below it");
     const bool has_section = holds_settings(root);
     for (const auto& [key, value] : root.members) {
         const auto name = first_part(key.text);

@@ -144,7 +144,7 @@ void SourceMerger::walk(const Node& node, const Slot& slot, std::vector<std::str
     if (node.kind == Node::Kind::nothing) return;
     if (node.kind != Node::Kind::map) {
         return blame(node.at,
-                     shown(path.empty() ? "idempotent" : dotted(path)) + " must be a map of keys, not one value",
+                     shown(path.empty() ? "idempotent" : dotted(path)) + " must be a map of keys, not a single value",
                      "write its keys below it, indented");
     }
     for (const auto& [key, value] : node.members) {
@@ -162,7 +162,7 @@ void SourceMerger::member(const Node& key, const Node& value, const Slot& slot, 
     if (next && !next->row) {
         walk(value, *next, path);
     } else if (value.kind == Node::Kind::nothing) {
-        blame(key.at, shown(dotted(path)) + " has no value", "leave the key out to have the default");
+        blame(key.at, shown(dotted(path)) + " has no value", "remove the key to use the default");
     } else {
         leaf(value, next ? next->row : nullptr, path);
     }
@@ -226,7 +226,7 @@ void SourceMerger::leaf(const Node& node, const Row* row, const std::vector<std:
         // A driver's own key may hold a password, so its value isn't shown.
         const bool show = row && row->kind != Kind::secret;
         blame(scalar.at,
-              "the value of " + name + (show ? ", " + scalar.text + "," : "") + " is not a text to every YAML reader",
+              "the value of " + name + (show ? ", " + scalar.text + "," : "") + " is not read as a string by every YAML parser",
               row && row->kind == Kind::choice ? "one of: " + type_text(*row) : "put it in double quotes");
         return true;
     };
@@ -244,7 +244,7 @@ void SourceMerger::leaf(const Node& node, const Row* row, const std::vector<std:
     written.value.list = true;
     for (const auto& item : node.items) {
         if (item.kind != Node::Kind::scalar)
-            return blame(item.at, "the items of " + name + " must be texts",
+            return blame(item.at, "the items of " + name + " must be strings",
                          "expected: " + (row ? type_text(*row) : "text"));
         // A file under `forgeadmin` may also serve the Java component. Ignoring such a name never repeats an effect.
         if (original_root_ && path.back() == "retryable-exceptions" && is_java_class(item.text) &&
@@ -262,11 +262,11 @@ void SourceMerger::unknown(const Node& key, const Slot& slot, const std::vector<
     const auto names = slot.names();
     std::string hint;
     if (const auto elsewhere = same_key_elsewhere(key.text)) {
-        hint = "there is '" + std::string(*elsewhere) + "'";
+        hint = "did you mean '" + std::string(*elsewhere) + "'";
     } else if (const auto near = nearest(key.text, names)) {
         hint = "did you mean '" + std::string(*near) + "'?";
     } else if (path.size() == 2 && path[0] == "operations" && slots().children.contains(key.text)) {
-        hint = "it holds for the whole instance, not for one operation";
+        hint = "it applies to the whole instance, not to one operation";
     } else {
         hint = "docs/reference/configuration.md lists every key";
     }
@@ -283,13 +283,13 @@ bool SourceMerger::good_name(const std::vector<std::string>& path, const std::st
             std::vector<std::string_view> ids;
             for (const auto& row : telemetry::message_table()) ids.push_back(row.id);
             const auto near = nearest(name, ids);
-            complaint = Complaint{"is no message", near ? "did you mean '" + std::string(*near) + "'?"
+            complaint = Complaint{"is not a message id", near ? "did you mean '" + std::string(*near) + "'?"
                                                         : "docs/reference/configuration.md lists their ids"};
         }
     } else if (section == "token.keys" || section == "seal.keys") {
         complaint = check_plain_name(name);
         if (!complaint && (name.size() > 16 || name.find('.') != std::string::npos))
-            complaint = Complaint{"is no key id", ""};
+            complaint = Complaint{"is not a valid key id", ""};
         if (complaint) complaint->hint = "use 1 to 16 letters, digits, _ and -";
     } else {
         complaint = check_plain_name(name);
@@ -354,8 +354,8 @@ void SourceMerger::read_environment(const std::map<std::string, std::string>& en
             }
         }
         if (ambiguous) {
-            blame(at, "several names are spelled like this",
-                  "write the name in its own spelling, with lower case where it has lower case");
+            blame(at, "this name matches several configured names",
+                  "write the name in its exact case");
         } else if (!understood || (slot && !slot->row && (!slot->children.empty() || slot->named))) {
             std::vector<std::string> names;
             for (const auto& row : table()) names.push_back(environment_name(row.path));
@@ -420,7 +420,7 @@ void SourceMerger::add(Written written) {
         first != all_.end() && written.source == Source::file &&
         std::ranges::none_of(faults_, [&](const Diagnostic& fault) { return fault.at.line == written.at.line; }))
         blame(written.at, shown(path) + " is set twice",
-              "the first one is in line " + std::to_string(first->second.at.line));
+              "the first one is on line " + std::to_string(first->second.at.line));
     if (written.row && !written.row->alternative.empty()) {
         for (auto other = all_.begin(); other != all_.end();) {
             const auto& [other_path, there] = *other;
@@ -429,8 +429,8 @@ void SourceMerger::add(Written written) {
                                     there.path.size() == written.path.size() &&
                                     std::equal(there.path.begin(), there.path.end() - 1, written.path.begin());
             if (same_value && there.source == written.source) {
-                blame(written.at, shown(path) + " and " + shown(other_path) + " say the same thing twice",
-                      "keep one of them; the other stands at " + there.at.text());
+                blame(written.at, shown(path) + " and " + shown(other_path) + " set the same value",
+                      "keep one of them; the other is at " + there.at.text());
             }
             other = same_value && there.source < written.source ? all_.erase(other) : std::next(other);
         }

@@ -191,7 +191,7 @@ private:
             scheme_.resize(std::min(scheme_.find('+'), scheme_.size()));
         const auto scheme = std::ranges::find(url_schemes, std::string_view(scheme_), &Scheme::name);
         if (colon == not_found || scheme == url_schemes.end())
-            return Complaint{"is not a connection URL that Nebis knows",
+            return Complaint{"is not a supported connection URL",
                              "begin with postgres://, mysql://, mariadb://, redis://, rediss://, valkey://, "
                              "jdbc:postgresql://, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite:"};
         url_.driver = scheme->driver;

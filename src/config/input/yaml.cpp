@@ -63,7 +63,7 @@ public:
     void OnAlias(const YAML::Mark& mark, YAML::anchor_t) override {
         if (in_application_section()) return OnNull(mark, 0);
         blame(mark, "an alias (*name)",
-              "write the value out: what a configuration says should be seen where it stands");
+              "write the value itself in place of the alias");
     }
 
     void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
@@ -102,7 +102,7 @@ private:
     };
 
     [[noreturn]] void blame(const YAML::Mark& mark, const std::string& what, const std::string& hint) {
-        faults_.push_back({at(mark), what + " is not taken here", hint});
+        faults_.push_back({at(mark), what + " is not allowed here", hint});
         throw Enough{};
     }
 
@@ -119,14 +119,14 @@ private:
 
     void check(const YAML::Mark& mark, YAML::anchor_t anchor, const std::string& tag) {
         if (in_application_section()) return;
-        if (anchor != 0) blame(mark, "an anchor (&name)", "write the value out where it is used");
+        if (anchor != 0) blame(mark, "an anchor (&name)", "remove the anchor and write the value where it is used");
         if (!tag.empty() && tag != "?" && tag != "!")
-            blame(mark, "a tag (!name)", "write the plain value; in quotes, if it begins with !");
+            blame(mark, "a tag (!name)", "remove the tag; if the value begins with !, put it in quotes");
     }
 
     void open(const YAML::Mark& mark, Node::Kind kind) {
         if (stack_.size() >= deepest_nesting)
-            blame(mark, "nesting deeper than " + std::to_string(deepest_nesting), "no key lies that deep");
+            blame(mark, "nesting deeper than " + std::to_string(deepest_nesting), "no setting is nested that deeply");
         stack_.push_back({Node{.kind = kind, .at = at(mark), .text = {}, .items = {}, .members = {}}, false});
     }
 
@@ -158,14 +158,14 @@ private:
         const auto blame_key = [&](std::string what, std::string hint) {
             faults_.push_back({key.at, std::move(what), std::move(hint)});
         };
-        if (key.kind != Node::Kind::scalar) return blame_key("a key must be one plain word", "write key: value");
+        if (key.kind != Node::Kind::scalar) return blame_key("a key must be a plain string", "write key: value");
         if (key.text == "<<" && !key.quoted)
-            return blame_key("a merge key (<<) is not taken here", "write the keys out");
+            return blame_key("a merge key (<<) is not allowed here", "write the keys explicitly");
         const auto same =
             std::ranges::find_if(map.members, [&](const auto& member) { return member.first.text == key.text; });
         if (same == map.members.end()) return;
-        blame_key("the key '" + key.text.substr(0, 80) + "' stands here twice",
-                  "the first one is in line " + std::to_string(same->first.at.line));
+        blame_key("the key '" + key.text.substr(0, 80) + "' occurs twice",
+                  "the first one is on line " + std::to_string(same->first.at.line));
     }
 
     const std::string& name_;
@@ -188,7 +188,7 @@ public:
 bool check_bytes(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults) {
     const auto before = faults.size();
     if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
-        faults.push_back({{name, 1, 1}, "this is UTF-16", "save the file as UTF-8"});
+        faults.push_back({{name, 1, 1}, "the file is encoded as UTF-16", "save the file as UTF-8"});
         return false;
     }
     std::size_t line = 1;
@@ -198,18 +198,18 @@ bool check_bytes(std::string_view text, const std::string& name, std::vector<Dia
         const auto c = static_cast<unsigned char>(text[at]);
         const auto length = base::utf8_sequence(text.substr(at));
         if (length == 0) {
-            faults.push_back({{name, line, column}, "this is not UTF-8", "save the file as UTF-8"});
+            faults.push_back({{name, line, column}, "the file is not valid UTF-8", "save the file as UTF-8"});
             return false;
         }
         if (c == '\t' && indentation) {
             // Blank and comment lines don't matter.
             const auto rest = text.find_first_not_of(" \t\r", at);
             if (rest != std::string_view::npos && text[rest] != '\n' && text[rest] != '#') {
-                faults.push_back({{name, line, column}, "a tab in the indentation", "indent with spaces"});
+                faults.push_back({{name, line, column}, "the indentation contains a tab", "indent with spaces"});
                 indentation = false;
             }
         } else if ((c < 0x20 && c != '\t' && c != '\n' && c != '\r') || c == 0x7f) {
-            faults.push_back({{name, line, column}, "a control character", "remove it"});
+            faults.push_back({{name, line, column}, "the file contains a control character", "remove it"});
             return false;
         } else if (c != ' ' && c != '\t') {
             indentation = false;
@@ -236,12 +236,12 @@ std::string hint_for(const YAML::ParserException& fault, std::string_view text) 
         return "line " + std::to_string(std::ranges::count(text.substr(0, space), '\n') + 1) +
                " has a no-break space after a colon: replace it with a plain space";
     if (what.find("illegal map value") != std::string::npos) {
-        return "a value that holds ': ' or ends with ':' needs quotes, and a key stands on a line of its own";
+        return "quote a value that contains ': ' or ends with ':', and put each key on its own line";
     }
     if (what.find("end of map") != std::string::npos) return "check the indentation of this line and of the ones above";
     if (what.find("end of sequence") != std::string::npos) return "check the brackets and commas of this list";
     if (what.find("unknown token") != std::string::npos)
-        return "a text that begins with a special character needs quotes";
+        return "quote a string that begins with a special character";
     return "see docs/reference/configuration.md for an example";
 }
 
@@ -276,7 +276,7 @@ bool holds_settings(const Node& root) {
 
 Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults) {
     if (text.size() > largest_file) {
-        faults.push_back({{name, 0, 0}, "the file is larger than 1 MiB", "this can't be a configuration of Nebis"});
+        faults.push_back({{name, 0, 0}, "the file is larger than 1 MiB", "check that the path names the configuration file"});
         return {};
     }
     if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // some editors put a byte order mark there
@@ -298,17 +298,17 @@ Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagn
             const Location start = builder.start();
             // The parser reports some stray characters as an endless series of empty documents.
             if (count == most_documents) {
-                faults.push_back({start, "this is no YAML, or there are more than 64 documents", "check this line"});
+                faults.push_back({start, "invalid YAML, or more than 64 documents", "check this line"});
                 return {};
             }
             merge_document(root, std::move(builder).root(), start, faults);
         }
     } catch (const Enough&) {
     } catch (const YAML::ParserException& fault) {
-        faults.push_back({place(fault.mark), "this is no YAML: " + fault.msg, hint_for(fault, text)});
+        faults.push_back({place(fault.mark), "invalid YAML: " + fault.msg, hint_for(fault, text)});
     } catch (const YAML::Exception& fault) {
         faults.push_back(
-            {place(fault.mark), "this is no YAML: " + fault.msg, "see docs/reference/configuration.md for an example"});
+            {place(fault.mark), "invalid YAML: " + fault.msg, "see docs/reference/configuration.md for an example"});
     }
     return {};
 }

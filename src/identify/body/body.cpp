@@ -115,15 +115,15 @@ Result<std::string> Body::text(std::span<const std::string> path, std::string_vi
         message.append(pointer).append("\" ").append(why);
         return Error(ErrorKind::rejected_input, std::move(message)).with_code(code);
     };
-    if (request_.body.empty()) return refuse("key-missing", "is absent: there is no body");
+    if (request_.body.empty()) return refuse("key-missing", "is missing: the request has no body");
     const auto parsed = document();
-    if (!parsed) return refuse("body-invalid", "can't be read: " + parsed.error().message());
+    if (!parsed) return refuse("body-invalid", "cannot be read: " + parsed.error().message());
     const JsonTape& tape = **parsed;
     std::uint32_t index = 0;
     for (const std::string& segment : path) {
         const auto child = tape.child(index, segment);
-        if (!child) return refuse("body-invalid", "is there twice");
-        if (*child == 0) return refuse("key-missing", "is absent");
+        if (!child) return refuse("body-invalid", "occurs twice");
+        if (*child == 0) return refuse("key-missing", "is missing");
         index = *child;
     }
     const JsonNode& node = tape[index];

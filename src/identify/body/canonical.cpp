@@ -315,7 +315,7 @@ private:
 
 Error fault_text(BodyWriter::Fault fault, const HashLimits& limits) {
     if (fault == BodyWriter::Fault::repeated_member) {
-        return Error(ErrorKind::rejected_input, "an object in the body has a member twice").with_code("body-invalid");
+        return Error(ErrorKind::rejected_input, "an object in the body has a duplicate member").with_code("body-invalid");
     }
     return Error(ErrorKind::rejected_input,
                  "a number in the body has more than " + std::to_string(limits.numbers.max_digits) +
@@ -434,9 +434,9 @@ Result<CanonicalHash> canonical_hash(const Request& request, Body& body, const N
                                      const HashLimits& limits, std::uint8_t scheme, const HashOptions& options) {
     if (scheme < first_scheme || scheme > current_scheme) {
         return Error(ErrorKind::unsupported,
-                     "the record was written under request hash scheme " + std::to_string(scheme) +
-                         ", which this version doesn't have",
-                     {}, "run a version that has it, or wait for the record to expire")
+                     "the record was written with request hash scheme " + std::to_string(scheme) +
+                         ", which this version does not support",
+                     {}, "use a version that supports it, or wait for the record to expire")
             .with_code("scheme-unknown");
     }
     return RequestHasher(request, body, noise, limits, scheme, options).hash();
@@ -454,7 +454,7 @@ Result<base::Digest> subtree_digest(const Subtree& value, const NoiseFilter& noi
     const auto fault = writer.write(value.index, value.candidates, value.depth);
     if (fault != BodyWriter::Fault::none) return fault_text(fault, limits);
     if (writer.values() == 0)
-        return Error(ErrorKind::rejected_input, "the object that makes the key holds no value")
+        return Error(ErrorKind::rejected_input, "the object used as the key contains no value")
             .with_code("key-missing");
     return sink.finish();
 }

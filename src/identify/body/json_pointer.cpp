@@ -14,7 +14,7 @@ Error bad_pointer(std::string_view pointer, const char* why) {
 Result<std::vector<std::string>> split_pointer(std::string_view pointer) {
     std::vector<std::string> segments;
     if (pointer.empty()) return segments;
-    if (pointer.front() != '/') return bad_pointer(pointer, "it doesn't begin with /");
+    if (pointer.front() != '/') return bad_pointer(pointer, "it does not begin with /");
     for (std::size_t i = 0; i < pointer.size(); ++i) {
         if (pointer[i] == '/') {
             segments.emplace_back();

@@ -138,7 +138,7 @@ std::size_t utf8_prefix(std::string_view text) noexcept {
 std::string why(const boost::system::error_code& code, std::size_t depth, std::string_view body, std::size_t stop) {
     using boost::json::error;
     if (code == error::too_deep) return "is nested deeper than " + std::to_string(depth) + " levels";
-    if (code == error::exponent_overflow) return "has a number with too large an exponent";
+    if (code == error::exponent_overflow) return "has a number whose exponent is too large";
     const auto at = [](std::size_t offset) { return "is not JSON in UTF-8: at byte " + std::to_string(offset + 1); };
     if (const std::size_t valid = utf8_prefix(body); valid < body.size())
         return at(valid) + " it has text in another encoding; send it as UTF-8";
@@ -189,7 +189,7 @@ void JsonTape::add(JsonKind kind, std::string_view name, std::string_view text) 
 
 std::string_view JsonTape::keep(std::string_view text) {
     // Growing the arena would invalidate the views that were handed out.
-    if (text.size() > arena_.capacity() - arena_.size()) throw std::length_error("the document outgrew its buffer");
+    if (text.size() > arena_.capacity() - arena_.size()) throw std::length_error("the document is larger than its buffer");
     const std::size_t offset = arena_.size();
     return std::string_view(arena_.append(text)).substr(offset);
 }
@@ -231,7 +231,7 @@ Result<void> JsonTape::parse_json(std::string_view body, const HashLimits& limit
     boost::system::error_code code;
     const std::size_t used = parser.write_some(false, body.data(), body.size(), code);
     if (code) return invalid_body("the body " + why(code, limits.max_depth, body, used));
-    if (used != body.size()) return invalid_body("the body goes on after its JSON value");
+    if (used != body.size()) return invalid_body("the body has extra data after its JSON value");
     return {};
 }
 
@@ -245,9 +245,9 @@ Result<void> JsonTape::parse_form(std::string_view body, const HashLimits& limit
         const std::string_view name = pair.substr(0, pair.find('='));
         const std::string_view value = pair.substr(std::min(pair.size(), name.size() + 1));
         const std::size_t name_start = arena_.size();
-        if (!append_decoded(arena_, name)) return invalid_body("the form has a % that two hex digits don't follow");
+        if (!append_decoded(arena_, name)) return invalid_body("the form has a % that is not followed by two hex digits");
         const std::size_t value_start = arena_.size();
-        if (!append_decoded(arena_, value)) return invalid_body("the form has a % that two hex digits don't follow");
+        if (!append_decoded(arena_, value)) return invalid_body("the form has a % that is not followed by two hex digits");
         const std::string_view arena(arena_);
         add(JsonKind::string, arena.substr(name_start, value_start - name_start), arena.substr(value_start));
     }
@@ -271,7 +271,7 @@ Result<std::uint32_t> JsonTape::child(std::uint32_t parent, std::string_view seg
     if (node.kind != JsonKind::object) return found;
     for (std::uint32_t i = parent + 1; i < node.end; i = nodes_[i].end) {
         if (nodes_[i].name_view() != segment) continue;
-        if (found != 0) return invalid_body("the body has a member twice that must be there once");
+        if (found != 0) return invalid_body("the body has a duplicate member that must be unique");
         found = i;
     }
     return found;

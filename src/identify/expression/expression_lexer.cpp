@@ -52,7 +52,7 @@ void Lexer::read_string(Token& token, char quote) {
         }
         token.text.push_back(text_[at_]);
     }
-    fail(token.begin, "text without an end", "close it with the same quote; a quote inside is written twice");
+    fail(token.begin, "unterminated string", "close it with the same quote; write a quote inside a string twice");
 }
 
 void Lexer::read_number(Token& token) {
@@ -61,7 +61,7 @@ void Lexer::read_number(Token& token) {
         for (++at_; at_ < text_.size() && base::is_digit(text_[at_]);) ++at_;
     }
     if (at_ < text_.size() && continues_name(text_[at_]))
-        fail(token.begin, "a number with letters behind it", "put text in quotes");
+        fail(token.begin, "a number is followed by letters", "put text in quotes");
     token.text = text_.substr(token.begin, at_ - token.begin);
 }
 
@@ -72,10 +72,10 @@ void Lexer::read_symbol(Token& token) {
     const auto* symbol =
         std::find_if(std::begin(symbols), std::end(symbols), [&](std::string_view s) { return rest.starts_with(s); });
     if (symbol == std::end(symbols)) {
-        if (rest.front() == '=') fail(at_, "a single =", "write == to compare");
+        if (rest.front() == '=') fail(at_, "unexpected =", "write == to compare");
         if (rest.front() == '*' || rest.front() == '/' || rest.front() == '%')
-            fail(at_, "there is no arithmetic in key expressions");
-        fail(at_, "a character that no key expression has");
+            fail(at_, "key expressions do not support arithmetic");
+        fail(at_, "unexpected character");
     }
     token.text = *symbol;
     at_ += symbol->size();

@@ -43,10 +43,10 @@ public:
         if (const std::size_t open = text_.find("#{"); open != text_.npos && open <= text_.find_first_of("'\""))
             return whole_template();
         advance();
-        if (token_.kind == Token::Kind::end) fail(0, "an empty key expression");
+        if (token_.kind == Token::Kind::end) fail(0, "the key expression is empty");
         Expression expression = any();
         if (token_.kind != Token::Kind::end)
-            fail(token_.begin, "something follows the end of the expression", "join texts with +");
+            fail(token_.begin, "unexpected text after the end of the expression", "join strings with +");
         return expression;
     }
 
@@ -67,7 +67,7 @@ private:
             lexer_ = Lexer(text_, open + 2);
             advance();
             joined.children.push_back(any());
-            if (!token_.is("}")) fail(token_.begin, "a #{ without its }");
+            if (!token_.is("}")) fail(token_.begin, "missing } after #{");
             at = token_.end;
         }
         return joined.children.size() == 1 ? std::move(joined.children.front()) : std::move(joined);
@@ -95,7 +95,7 @@ private:
         if (!token_.is("?")) return condition;
         advance();
         Expression then = any();
-        expect(":", "a ? without its :");
+        expect(":", "missing : after ?");
         Expression otherwise = any();
         Expression result = combine(Op::conditional, std::move(condition), std::move(then));
         result.end = otherwise.end;
@@ -143,7 +143,7 @@ private:
         if (!op) return left;
         advance();
         Expression right = sum();
-        if (comparison_operator()) fail(token_.begin, "two comparisons in a row", "use parentheses and `and`");
+        if (comparison_operator()) fail(token_.begin, "comparisons cannot be chained", "use parentheses and `and`");
         return combine(*op, std::move(left), std::move(right));
     }
 
@@ -154,7 +154,7 @@ private:
             Expression right = unary();
             left = combine(Op::join, std::move(left), std::move(right));
         }
-        if (token_.is("-")) fail(token_.begin, "there is no arithmetic in key expressions");
+        if (token_.is("-")) fail(token_.begin, "key expressions do not support arithmetic");
         return left;
     }
 
@@ -169,7 +169,7 @@ private:
         }
         if (token_.is("-")) {
             advance();
-            if (token_.kind != Token::Kind::number) fail(begin, "a - that no number follows");
+            if (token_.kind != Token::Kind::number) fail(begin, "expected a number after -");
             Expression number = literal(Op::number, "-" + token_.text);
             number.begin = begin;
             return number;
@@ -191,12 +191,12 @@ private:
             Expression inside = any();
             inside.begin = token.begin;
             inside.end = token_.end;
-            expect(")", "a ( without its )");
+            expect(")", "missing ) after (");
             return inside;
         }
         if (!token.is("#")) fail(token.begin, "\"" + token.text + "\" where a value was expected");
         advance();
-        if (token_.kind != Token::Kind::name) fail(token.begin, "a # that no name follows");
+        if (token_.kind != Token::Kind::name) fail(token.begin, "expected a name after #");
         const Token name = token_;
         advance();
         if (token_.is("(")) return call(name.text, token.begin, {});
@@ -209,7 +209,7 @@ private:
             const bool dot = token_.is(".");
             if (dot) advance();
             if (name.text == "this" || !dot || !is_word("args"))
-                fail(begin, "#" + name.text + " has no meaning here", "write #request or #root.args[0]");
+                fail(begin, "#" + name.text + " is not supported here", "write #request or #root.args[0]");
             advance();
             return positional_argument(begin);
         }
@@ -221,12 +221,12 @@ private:
 
     /// The `[0]` of `#root.args[0]`, which is another spelling of `#p0`.
     Expression positional_argument(std::size_t begin) {
-        expect("[", "args without a position, as in #root.args[0]");
+        expect("[", "args needs an index, as in #root.args[0]");
         Expression result = node(Op::variable, begin);
         result.text = "p" + std::to_string(whole_number(token_));
         advance();
         result.end = token_.end;
-        expect("]", "a [ without its ]");
+        expect("]", "missing ] after [");
         return result;
     }
 
@@ -239,7 +239,7 @@ private:
             return call(token.text, token.begin, {});
         }
         if (in_template_) return token.text == "args" ? positional_argument(token.begin) : variable(token, token.begin);
-        fail(token.begin, "\"" + token.text + "\" is no value", "put # before a variable, quotes around text");
+        fail(token.begin, "\"" + token.text + "\" is not a value", "put # before a variable, or quotes around a string");
     }
 
     Expression postfix(Expression value) {
@@ -252,7 +252,7 @@ private:
                     continue;
                 }
                 const Token name = token_;
-                if (name.kind != Token::Kind::name) fail(name.begin, "a . that no name follows");
+                if (name.kind != Token::Kind::name) fail(name.begin, "expected a name after .");
                 advance();
                 if (token_.is("(")) {
                     value = method(std::move(value), name, null_safe);
@@ -284,14 +284,14 @@ private:
             result.null_safe = null_safe;
             advance();
             result.end = token_.end;
-            expect("]", "a [ without its ]");
+            expect("]", "missing ] after [");
             return result;
         }
         if (index.kind != Token::Kind::string)
-            fail(index.begin, "an index that is neither a number nor a text in quotes", "write [0] or ['name']");
+            fail(index.begin, "an index must be a number or a quoted string", "write [0] or ['name']");
         advance();
         Expression result = property(std::move(of), index.text, token_.end, null_safe);
-        expect("]", "a [ without its ]");
+        expect("]", "missing ] after [");
         return result;
     }
 
@@ -302,7 +302,7 @@ private:
             std::string member = name.text.substr(3);
             member[0] = base::lower(member[0]);
             Expression result = property(std::move(receiver), std::move(member), token_.end, null_safe);
-            expect(")", "a getter with arguments");
+            expect(")", "a getter takes no arguments");
             return result;
         }
         std::vector<Expression> arguments;
@@ -320,7 +320,7 @@ private:
         });
         const std::size_t place = method != nullptr ? method->begin : begin;
         if (callable == std::end(callables)) {
-            fail(place, "there is no " + std::string(method != nullptr ? "method " : "function ") + name,
+            fail(place, "unknown " + std::string(method != nullptr ? "method " : "function ") + name,
                  method != nullptr ? "methods: toLowerCase, toUpperCase, trim, substring, length, size, isEmpty, "
                                      "equals, concat, toString, get…"
                                    : "functions: lower, upper, trim, sha256, substring, length, format");
@@ -328,19 +328,19 @@ private:
         advance();
         if (!token_.is(")")) arguments.push_back(any());
         while (!token_.is(")")) {
-            expect(",", "arguments without a comma between them");
+            expect(",", "missing comma between arguments");
             arguments.push_back(any());
         }
         const std::size_t end = token_.end;
         advance();
         if (arguments.size() < callable->arguments || arguments.size() > callable->at_most)
-            fail(place, name + " has another number of arguments");
+            fail(place, name + " has the wrong number of arguments");
         Expression result = node(callable->op, begin);
         result.end = end;
         if (result.op == Op::substring) {
             result.from = whole_number(arguments[1]);
             result.to = arguments.size() > 2 ? whole_number(arguments[2]) : std::string::npos;
-            if (result.from > result.to) fail(place, "a substring that ends before it begins");
+            if (result.from > result.to) fail(place, "the substring ends before it begins");
             arguments.resize(1);
         } else if (callable->name == "format") {
             arguments = formatted(std::move(arguments));
@@ -352,7 +352,7 @@ private:
     /// format('%s-%s', a, b) is a join: a, '-', b. So its pieces stay apart too.
     std::vector<Expression> formatted(std::vector<Expression> arguments) {
         const Expression pattern = std::move(arguments.front());
-        if (pattern.op != Op::string) fail(pattern.begin, "the pattern of format isn't a text in quotes");
+        if (pattern.op != Op::string) fail(pattern.begin, "the pattern of format must be a quoted string");
         std::vector<Expression> pieces;
         std::size_t used = 1;
         std::string fixed;
@@ -375,7 +375,7 @@ private:
                 if (used == arguments.size()) fail(pattern.begin, "format has fewer arguments than its pattern");
                 pieces.push_back(std::move(arguments[used++]));
             } else {
-                fail(pattern.begin, "format knows %s, %d and %% only");
+                fail(pattern.begin, "format supports only %s, %d and %%");
             }
         }
         flush();
@@ -389,7 +389,7 @@ private:
         const auto [rest, error] = std::from_chars(text.data(), text.data() + text.size(), value);
         if (argument.op != Op::number || error != std::errc{} || rest != text.data() + text.size() ||
             value > 1'000'000) {
-            fail(argument.begin, "a position that isn't a plain number", "count from 0");
+            fail(argument.begin, "a position must be a non-negative integer", "count from 0");
         }
         return value;
     }
@@ -403,7 +403,7 @@ private:
         if (op != Op::number) {
             result.text = std::move(text);
         } else if (!append_decimal(result.text, text)) {
-            fail(token_.begin, "a number that begins with 0 or is too long");
+            fail(token_.begin, "the number has a leading zero or is too long");
         }
         advance();
         return result;

@@ -77,7 +77,7 @@ private:
         message.append(source_.substr(at.begin, at.end - at.begin)).append(" ").append(why);
         throw Refusal{Error(ErrorKind::rejected_input, std::move(message)).with_code(code)};
     }
-    [[noreturn]] void refuse_null(const Expression& at) const { refuse(at, "key-missing", "is null or absent"); }
+    [[noreturn]] void refuse_null(const Expression& at) const { refuse(at, "key-missing", "is null or missing"); }
 
     Value evaluate(const Expression& e) {
         switch (e.op) {
@@ -108,7 +108,7 @@ private:
             case Op::length:
             case Op::is_empty: return function(e);
         }
-        refuse(e, "key-invalid", "can't be evaluated");
+        refuse(e, "key-invalid", "cannot be evaluated");
     }
 
     static Value boolean(bool value) { return {.kind = Value::Kind::boolean, .text = value ? "true" : "false"}; }
@@ -131,7 +131,7 @@ private:
         }
         if (e.text == "principal") return text_or_null(request_.principal);
         if (e.text == "tenant") return text_or_null(request_.tenant);
-        refuse(e, "key-invalid", "is no variable of this request");
+        refuse(e, "key-invalid", "is not a variable of this request");
     }
 
     /// Only JSON forbids repeated members; forms, multipart bodies and XML have them.
@@ -150,7 +150,7 @@ private:
 
     Value query(const Expression& e) {
         if (const auto parsed = query_->parse_form(request_.query, limits_); !parsed)
-            refuse(e, "key-invalid", "can't be decoded");
+            refuse(e, "key-invalid", "cannot be decoded");
         return json({&*query_, 0, noise_.root(), 0, true}, e);
     }
 
@@ -201,7 +201,7 @@ private:
             refuse_null(e.children[0]);
         }
         if (of.kind != Value::Kind::inner || (*of.inner.tape)[of.inner.index].kind != JsonKind::array)
-            refuse(e.children[0], "key-invalid", "is no list");
+            refuse(e.children[0], "key-invalid", "is not a list");
         const std::uint32_t found = take(of.inner.tape->child(of.inner.index, std::to_string(e.from)));
         if (found == 0) return {};
         const auto step = noise_.element(of.inner.candidates, of.inner.depth, e.from);
@@ -217,7 +217,7 @@ private:
             if (request_.partial_arguments) throw Refusal{partial_arguments_error()};
             return {{.text = base::to_hex(take(subtree_digest(value.inner, noise_, limits_, options_)))}};
         }
-        if (value.is_group()) refuse(e, "key-invalid", "is no single value");
+        if (value.is_group()) refuse(e, "key-invalid", "is not a single value");
         if (!value.fixed && nebis::base::trim(value.text).empty()) refuse(e, "key-missing", "is blank");
         return {{.text = std::move(value.text), .fixed = value.fixed}};
     }
@@ -248,7 +248,7 @@ private:
     bool equal(const Expression& e) {
         const Value a = evaluate(e.children[0]), b = evaluate(e.children[1]);
         if (a.is_null() || b.is_null()) return a.is_null() == b.is_null();
-        if (a.is_group() || b.is_group()) refuse(e, "key-invalid", "compares something that is no single value");
+        if (a.is_group() || b.is_group()) refuse(e, "key-invalid", "compares a list or an object");
         return (a.is_text() ? b.is_text() : a.kind == b.kind) && plain_text(a) == plain_text(b);
     }
 
@@ -256,7 +256,7 @@ private:
         const Value a = evaluate(e.children[0]), b = evaluate(e.children[1]);
         if (a.kind == Value::Kind::number && b.kind == Value::Kind::number) return compare_decimals(a.text, b.text);
         if (a.is_text() && b.is_text()) return plain_text(a).compare(plain_text(b)) <=> 0;
-        refuse(e, "key-invalid", "compares what has no order");
+        refuse(e, "key-invalid", "compares values that cannot be ordered");
     }
 
     // ---- functions --------------------------------------------------------------------------------------------------
@@ -270,7 +270,7 @@ private:
         }
         const bool takes_groups = e.op == Op::length || e.op == Op::is_empty || e.op == Op::sha256;
         if (value.is_group() && !(value.kind == Value::Kind::inner && takes_groups)) {
-            refuse(argument, "key-invalid", "is no single value");
+            refuse(argument, "key-invalid", "is not a single value");
         }
         switch (e.op) {
             case Op::lower: return mapped(std::move(value), [](char c) { return nebis::base::lower(c); });
@@ -396,7 +396,7 @@ std::optional<KeyExpression> KeyExpression::parse(std::string_view text, ParseEr
     parsed->text = text;
     collect_names(*root, parsed->roots, parsed->members);
     if (parsed->roots.empty()) {
-        error = {0, "the key expression names nothing of the request, so all requests would share one record",
+        error = {0, "the key expression does not refer to the request, so all requests would share one record",
                  "name a field, as in #request.orderId"};
         return {};
     }

@@ -56,7 +56,7 @@ Result<std::string> join_key(const std::vector<KeyPart>& parts, std::string_view
         }
     }
     if (!taken)
-        return Error(ErrorKind::rejected_input, "nothing of the request went into the idempotency key")
+        return Error(ErrorKind::rejected_input, "the idempotency key contains no value from the request")
             .with_code("key-missing");
     if (!key.starts_with(framed_mark) && !is_ambiguous(parts, further)) return key;
 

@@ -46,9 +46,9 @@ bool looks_unstable(std::string_view name) {
 
 void warn_about(std::vector<std::string>& warnings, std::string_view what, std::string_view name) {
     if (!looks_unstable(name)) return;
-    std::string warning = "the key rule has the ";
+    std::string warning = "the key rule uses the ";
     warning.append(what).append(" \"").append(name).append(
-        "\", which looks like it changes with each retry: then nothing is ever a duplicate");
+        "\", which probably changes with each retry, so duplicates would not be detected");
     warnings.push_back(std::move(warning));
 }
 
@@ -73,8 +73,8 @@ std::string missing_key_text(const KeyRule& rule) {
             return "the request lacks the header " + rule.text() + ", which carries its idempotency key";
         case KeyRule::Kind::token: return "the request lacks its one-time token (header " + rule.text() + ")";
         case KeyRule::Kind::automatic:
-            return "the request has neither an Idempotency-Key header nor anything else that would identify it";
-        default: return "the request has no parameter that would identify it";
+            return "the request has no Idempotency-Key header and nothing else that identifies it";
+        default: return "the request has no parameter that identifies it";
     }
 }
 
