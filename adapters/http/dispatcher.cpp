@@ -116,8 +116,8 @@ std::optional<Response> Dispatcher::admit(Incoming& incoming) {
     // A proxy behind which the method is another one would let a write slip past its protection.
     for (const std::string_view name : {"X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"})
         if (find_header(request.headers, name) != nullptr)
-            return refused("bad-request", std::string(name) + " is not accepted: send the request with the actual method",
-                           request);
+            return refused("bad-request",
+                           std::string(name) + " is not accepted: send the request with the actual method", request);
     request.parameters = std::move(found.parameters);
     incoming.route = found.route;
     incoming.body_limit = route.body_limit;
@@ -200,9 +200,10 @@ Response Dispatcher::passed(const Route& route, const Request& request) const {
     } catch (...) {
         const std::string request_id = request_id_of(request);
         handler_failures_.write(route_label(route), request_id, request, std::current_exception());
-        return problem_response(
-            {.word = "handler-failed", .detail = "The application failed while handling the request.", .request_id = request_id},
-            *presentation_);
+        return problem_response({.word = "handler-failed",
+                                 .detail = "The application failed while handling the request.",
+                                 .request_id = request_id},
+                                *presentation_);
     }
     if (find_header(response.headers, "X-Request-Id") == nullptr)
         response.headers.push_back({"X-Request-Id", request_id_of(request)});
@@ -212,7 +213,8 @@ Response Dispatcher::passed(const Route& route, const Request& request) const {
 /// The draft asks a resource to publish its rules: which keys, for how long, and what happens to duplicates.
 Reply Dispatcher::documentation() const {
     std::string table =
-        "<h2>Operations</h2>\n<table><tr><th>Request<th>Operation<th>Key from<th>Retention<th>Response to a duplicate in progress</tr>\n";
+        "<h2>Operations</h2>\n<table><tr><th>Request<th>Operation<th>Key from<th>Retention<th>Response to a duplicate "
+        "in progress</tr>\n";
     for (const auto& route : router_.routes()) {
         if (!route->operation) continue;
         const auto header = route->operation.key_header();
@@ -224,7 +226,9 @@ Reply Dispatcher::documentation() const {
     }
     table += "</table>\n<p>A repeated request receives the first response again, with <code>" +
              html_escaped(presentation_->replayed_header) +
-             ": true</code>. A key is a quoted string of up to 255 printable ASCII characters. Unquoted text is also accepted, unless the operation is strict. A key belongs to one request: method, path, query, Content-Type and body.</p>\n";
+             ": true</code>. A key is a quoted string of up to 255 printable ASCII characters. Unquoted text is also "
+             "accepted, unless the operation is strict. A key belongs to one request: method, path, query, "
+             "Content-Type and body.</p>\n";
     return {200, problems_html(table), {{"Content-Type", "text/html; charset=utf-8"}}};
 }
 

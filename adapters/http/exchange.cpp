@@ -160,7 +160,8 @@ Response Exchange::State::keep(Response reply) {
     unkept.reset();  // an atomic body may be run again after a deadlock
     if (certainty != Certainty::not_executed && certainty != Certainty::unknown) return reply;
     unkept = std::move(reply);
-    if (certainty == Certainty::not_executed) throw NotExecuted("the handler reported that the request was not executed");
+    if (certainty == Certainty::not_executed)
+        throw NotExecuted("the handler reported that the request was not executed");
     throw OutcomeUnknown("the handler reported that the outcome is unknown");
 }
 

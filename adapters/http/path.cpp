@@ -101,7 +101,8 @@ Result<Target> parse_target(std::string_view target) {
         std::string scheme(target.substr(0, colon));
         std::transform(scheme.begin(), scheme.end(), scheme.begin(),
                        [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-        if (scheme != "http" && scheme != "https") return refused("the scheme of the request target is not http or https");
+        if (scheme != "http" && scheme != "https")
+            return refused("the scheme of the request target is not http or https");
         target.remove_prefix(colon + 3);
         const auto end = std::min(target.find_first_of("/?"), target.size());
         parsed.authority = std::string(target.substr(0, end));

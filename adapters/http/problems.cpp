@@ -12,10 +12,13 @@ namespace {
 constexpr ProblemType table[] = {
     {"key-missing", 400, "Idempotency key missing",
      "This operation requires an idempotency key, and the request has none. Nothing was executed.",
-     "Generate one key, such as a UUID, for each logical request. Send it in the header named in `detail`, and reuse it for retries."},
+     "Generate one key, such as a UUID, for each logical request. Send it in the header named in `detail`, and reuse "
+     "it for retries."},
     {"key-invalid", 400, "Idempotency key malformed",
-     "The idempotency key is empty, too long, sent twice, not printable ASCII, or not a quoted string. Nothing was executed.",
-     "Send one header line with one key: a quoted string (Structured Fields) or, unless the server is strict, unquoted text."},
+     "The idempotency key is empty, too long, sent twice, not printable ASCII, or not a quoted string. Nothing was "
+     "executed.",
+     "Send one header line with one key: a quoted string (Structured Fields) or, unless the server is strict, unquoted "
+     "text."},
     {"body-invalid", 400, "Invalid request body",
      "The body has a duplicate JSON member, or the idempotency key cannot be read from it. Nothing was executed.",
      "Correct the body. The same key may be used again."},
@@ -36,16 +39,20 @@ constexpr ProblemType table[] = {
      "Another request with this key is in progress. This request was not executed.",
      "Retry with the same key after Retry-After to receive the response of the first request."},
     {"mismatch", 422, "Idempotency key used with another request",
-     "This key was already used for a request with a different method, path, query, Content-Type or body. Nothing was executed.",
+     "This key was already used for a request with a different method, path, query, Content-Type or body. Nothing was "
+     "executed.",
      "Use a new key for a new request. Do not change a request when you retry it."},
     {"outcome-unknown", 409, "Outcome unknown",
-     "A request with this key was started, and it is not known whether it took effect. It is not executed again until the outcome is settled.",
-     "Do not use a new key, which could execute the request twice. Retry later with the same key, or contact support with the request id."},
+     "A request with this key was started, and it is not known whether it took effect. It is not executed again until "
+     "the outcome is settled.",
+     "Do not use a new key, which could execute the request twice. Retry later with the same key, or contact support "
+     "with the request id."},
     {"duplicate", 409, "Duplicate",
      "This request was already submitted. It was not executed again, and the first response is not replayed.",
      "No action is needed. The first request was accepted."},
     {"done-not-stored", 409, "Completed, response not stored",
-     "The request was executed, but its response was too large to store. It was not executed again. `original-status` is the status of the first response.",
+     "The request was executed, but its response was too large to store. It was not executed again. `original-status` "
+     "is the status of the first response.",
      "Read the result through another resource."},
     {"rejected", 422, "Rejected by the application",
      "The application rejected this request permanently. A retry with the same key receives the same rejection.",
@@ -56,7 +63,8 @@ constexpr ProblemType table[] = {
      "The application does not accept this request at the moment. The request had no effect.",
      "Retry later with the same key."},
     {"handler-failed", 500, "Application failed",
-     "The application failed while executing the request. Unless its effect was rolled back, the outcome is unknown and the key stays blocked.",
+     "The application failed while executing the request. Unless its effect was rolled back, the outcome is unknown "
+     "and the key stays blocked.",
      "Retry with the same key to get the current status. A new key could execute the request twice."},
     {"fenced-off", 503, "Taken over by another attempt",
      "This attempt took too long, and another attempt took over. The outcome of the other attempt applies.",
@@ -73,24 +81,25 @@ constexpr ProblemType table[] = {
      "Contact the operator of the service."},
     {"corrupt", 500, "Record damaged", "The stored record for this key is damaged. Nothing was executed.",
      "Contact support with the request id. A new key could execute the request twice."},
-    {"internal", 500, "Internal error", "An internal error occurred in the server.", "Contact support with the request id."},
+    {"internal", 500, "Internal error", "An internal error occurred in the server.",
+     "Contact support with the request id."},
 
     {"bad-request", 400, "Malformed request",
-     "The request is not valid HTTP, or its path is ambiguous. Nothing was executed.",
-     "Correct the request."},
+     "The request is not valid HTTP, or its path is ambiguous. Nothing was executed.", "Correct the request."},
     {"unauthenticated", 401, "Not authenticated", "The caller is not authenticated. Nothing was looked up or executed.",
      "Authenticate."},
-    {"forbidden", 403, "Not allowed", "The caller does not have permission for this request. Nothing was looked up or executed.",
+    {"forbidden", 403, "Not allowed",
+     "The caller does not have permission for this request. Nothing was looked up or executed.",
      "Request the permission."},
     {"not-found", 404, "Not found", "There is no such route.", "Correct the path."},
-    {"method-not-allowed", 405, "Method not allowed", "The route does not support this method. The Allow header lists the supported methods.",
-     "Use an allowed method."},
+    {"method-not-allowed", 405, "Method not allowed",
+     "The route does not support this method. The Allow header lists the supported methods.", "Use an allowed method."},
     {"request-timeout", 408, "Request timeout", "The request did not arrive in time. Nothing was executed.",
      "Send the request again, within the server's time limit."},
-    {"body-too-large", 413, "Body too large", "The body exceeds the size limit of this operation. Nothing was executed.",
-     "Send a smaller body."},
-    {"target-too-long", 414, "Target too long", "The path and query exceed the server's length limit. Nothing was executed.",
-     "Send a shorter path or query."},
+    {"body-too-large", 413, "Body too large",
+     "The body exceeds the size limit of this operation. Nothing was executed.", "Send a smaller body."},
+    {"target-too-long", 414, "Target too long",
+     "The path and query exceed the server's length limit. Nothing was executed.", "Send a shorter path or query."},
     {"expectation-failed", 417, "Expectation not supported",
      "The Expect header has a value other than 100-continue. Nothing was executed.", "Remove the Expect header."},
     {"headers-too-large", 431, "Headers too large",
@@ -169,7 +178,11 @@ Response problem_response(const Problem& problem, const Presentation& presentati
 
 std::string problems_markdown() {
     std::string page =
-        "# Problem types\n\nError responses that Nebis generates are `application/problem+json` (RFC 9457). Programs should check `type`, which is\n`urn:nebis:problem:` followed by a word from the table. The prefix is configurable, and the meaning of a word never changes.\n`title` and `detail` are for people. `instance` identifies the request for support. No field contains a key, a token or data\nfrom a stored request.\n\n| word | status | title |\n| --- | --- | --- |\n";
+        "# Problem types\n\nError responses that Nebis generates are `application/problem+json` (RFC 9457). Programs "
+        "should check `type`, which is\n`urn:nebis:problem:` followed by a word from the table. The prefix is "
+        "configurable, and the meaning of a word never changes.\n`title` and `detail` are for people. `instance` "
+        "identifies the request for support. No field contains a key, a token or data\nfrom a stored request.\n\n| "
+        "word | status | title |\n| --- | --- | --- |\n";
     for (const auto& type : table)
         page += "| [" + std::string(type.word) + "](#" + std::string(type.word) + ") | " + std::to_string(type.status) +
                 " | " + std::string(type.title) + " |\n";

@@ -102,9 +102,9 @@ void extensions(const Checked& c, Found& found) {
                           "set outcome-resolver, or pass a resolver in the policy"}});
     }
     if (op.mode == Mode::hooked && !op.transaction_hooks.given()) {
-        found.push_back({{"mode"},
-                         {"'mode: hooked' needs transaction hooks",
-                          "set transaction-hooks, or pass hooks in the policy"}});
+        found.push_back(
+            {{"mode"},
+             {"'mode: hooked' needs transaction hooks", "set transaction-hooks, or pass hooks in the policy"}});
     }
 }
 
@@ -129,10 +129,10 @@ void exception_lists(const Checked& c, Found& found) {
         for (std::size_t b = a + 1; b < lists.size(); ++b) {
             for (const auto& type : lists[a].types) {
                 if (std::ranges::find(lists[b].types, type) == lists[b].types.end()) continue;
-                found.push_back(
-                    {{lists[a].key, lists[b].key},
-                     {"'" + type + "' is listed in " + std::string(lists[a].key) + " and in " + std::string(lists[b].key),
-                      "keep it in only one of the lists"}});
+                found.push_back({{lists[a].key, lists[b].key},
+                                 {"'" + type + "' is listed in " + std::string(lists[a].key) + " and in " +
+                                      std::string(lists[b].key),
+                                  "keep it in only one of the lists"}});
             }
         }
     }
@@ -150,8 +150,7 @@ void tokens(const Checked& c, Found& found) {
     if ((must || may) && !token.keys.empty() && token.lifetime >= op.retention) {
         found.push_back({{"token.lifetime-millis", retention_key(c)},
                          {"one-time tokens (token.lifetime-millis, " + millis(token.lifetime) +
-                              ") would outlive their record (" + millis(op.retention) +
-                              ") and could be used twice",
+                              ") would outlive their record (" + millis(op.retention) + ") and could be used twice",
                           "lower token.lifetime-millis or raise the retention"}});
     }
 }
@@ -187,8 +186,9 @@ void lock_service(const Checked& c, Found& found) {
 void spilling(const Checked& c, Found& found) {
     const auto& op = c.operation;
     if (op.spilled_max == 0 || !c.settings.spill.folder.empty()) return;
-    found.push_back({{"max-spilled-bytes"},
-                     {"no folder is configured for large responses", "set spill.folder to a folder that all instances share"}});
+    found.push_back(
+        {{"max-spilled-bytes"},
+         {"no folder is configured for large responses", "set spill.folder to a folder that all instances share"}});
 }
 
 }  // namespace

@@ -22,12 +22,14 @@ std::vector<Row> store_rows() {
          .check = check_plain_name,
          .fleet = true,
          .unset = "required",
-         .about = "The store driver, such as `sqlite` or `memory`. The driver's own keys go in the same section. If no data source is configured, Nebis uses one named `primary`: the SQLite file `nebis.db` in the working directory, with `create-schema: true`."},
+         .about = "The store driver, such as `sqlite` or `memory`. The driver's own keys go in the same section. If no "
+                  "data source is configured, Nebis uses one named `primary`: the SQLite file `nebis.db` in the "
+                  "working directory, with `create-schema: true`."},
         {.path = "datasources.<name>.create-schema",
          .field = [](T& t) -> Field { return &data_source(t).create_schema; },
          .kind = Kind::flag,
-         .about =
-             "Create the record table at start-up if it is missing. Leave this off if only migrations may change the schema."},
+         .about = "Create the record table at start-up if it is missing. Leave this off if only migrations may change "
+                  "the schema."},
         {.path = "datasources.<name>.max-sessions",
          .field = [](T& t) -> Field { return &data_source(t).max_sessions; },
          .kind = Kind::count,
@@ -36,14 +38,16 @@ std::vector<Row> store_rows() {
          .unset = "chosen by the driver",
          .about = "The maximum number of connections to this store. Each connection has its own thread.",
          .too_low = "requests queue for a connection",
-         .too_high =
-             "connections contend with each other; requests are batched, and two connections measured best"},
+         .too_high = "connections contend with each other; requests are batched, and two connections measured best"},
         {.path = "datasources.<name>.session-wait-millis",
          .field = [](T& t) -> Field { return &data_source(t).session_wait; },
          .kind = Kind::millis,
          .min = 1,
          .max = 60'000,
-         .about = "Timeout for opening a connection. After it, requests that need the connection are handled according to `on-store-failure`. Requests do not wait for a connection of their own: they are queued and batched, and wait for at most `budget-millis`. `atomic` handlers use a separate pool that the application owns; see the driver's `connection_wait`.",
+         .about = "Timeout for opening a connection. After it, requests that need the connection are handled according "
+                  "to `on-store-failure`. Requests do not wait for a connection of their own: they are queued and "
+                  "batched, and wait for at most `budget-millis`. `atomic` handlers use a separate pool that the "
+                  "application owns; see the driver's `connection_wait`.",
          .too_low = "a database with a slow login is treated as unavailable",
          .too_high = "requests spend their whole budget on a database that does not respond"},
         {.path = "lock.driver",
@@ -53,7 +57,9 @@ std::vector<Row> store_rows() {
          .max = 64,
          .check = check_plain_name,
          .fleet = true,
-         .about = "The driver of the lock service in front of the store. `local` keeps locks in this process, and `none` uses no locks. The driver's own keys go in the same section. Locks only reduce load: the record table prevents duplicates without them."},
+         .about = "The driver of the lock service in front of the store. `local` keeps locks in this process, and "
+                  "`none` uses no locks. The driver's own keys go in the same section. Locks only reduce load: the "
+                  "record table prevents duplicates without them."},
         {.path = "lock.max-sessions",
          .field = [](T& t) -> Field { return &t.settings.lock.max_sessions; },
          .kind = Kind::count,
@@ -68,7 +74,8 @@ std::vector<Row> store_rows() {
          .kind = Kind::millis,
          .min = 1,
          .max = 60'000,
-         .about = "Timeout for opening a connection. After it, requests are handled according to `fail-open`. Requests do not wait for a connection of their own: they are queued and batched.",
+         .about = "Timeout for opening a connection. After it, requests are handled according to `fail-open`. Requests "
+                  "do not wait for a connection of their own: they are queued and batched.",
          .too_low = "a lock service with a slow login is treated as unavailable",
          .too_high = "requests spend their budget on a lock service that does not respond"},
         {.path = "locks.<name>.driver",
@@ -79,7 +86,8 @@ std::vector<Row> store_rows() {
          .check = check_plain_name,
          .fleet = true,
          .unset = "required",
-         .about = "The driver of an additional lock service, which operations select with `lock-name`. The section accepts the same keys as `lock`."},
+         .about = "The driver of an additional lock service, which operations select with `lock-name`. The section "
+                  "accepts the same keys as `lock`."},
         {.path = "locks.<name>.max-sessions",
          .field = [](T& t) -> Field { return &further_lock(t).max_sessions; },
          .kind = Kind::count,
@@ -94,7 +102,8 @@ std::vector<Row> store_rows() {
          .kind = Kind::millis,
          .min = 1,
          .max = 60'000,
-         .about = "Timeout for opening a connection to this lock service. After it, requests are handled according to `fail-open`.",
+         .about = "Timeout for opening a connection to this lock service. After it, requests are handled according to "
+                  "`fail-open`.",
          .too_low = "a lock service with a slow login is treated as unavailable",
          .too_high = "requests spend their budget on a lock service that does not respond"},
         {.path = "key-prefix",
@@ -113,7 +122,8 @@ std::vector<Row> upkeep_rows() {
         {.path = "scheduler-enabled",
          .field = [](T& t) -> Field { return &t.settings.scheduler.enabled; },
          .kind = Kind::flag,
-         .about = "Run the recovery of abandoned attempts and the clean-up of expired records on this instance. At least one instance must run them."},
+         .about = "Run the recovery of abandoned attempts and the clean-up of expired records on this instance. At "
+                  "least one instance must run them."},
         {.path = "scheduler-interval-millis",
          .field = [](T& t) -> Field { return &t.settings.scheduler.interval; },
          .kind = Kind::millis,
@@ -135,19 +145,25 @@ std::vector<Row> upkeep_rows() {
          .kind = Kind::millis,
          .min = 0,
          .max = 86'400'000,
-         .about = "Recovery skips records that are younger than this, even if their lease has expired. This delay does not apply when a duplicate arrives.",
+         .about = "Recovery skips records that are younger than this, even if their lease has expired. This delay does "
+                  "not apply when a duplicate arrives.",
          .too_low = "harmless, because recovery also requires an expired lease",
          .too_high = "records of abandoned attempts stay in progress"},
         {.path = "own-rows-only",
          .field = [](T& t) -> Field { return &t.settings.scheduler.own_rows_only; },
          .kind = Kind::flag,
-         .about = "Leave the records of an abandoned attempt to the instance that started it, which recovers them after its restart. After `own-rows-millis`, any instance recovers them. Instances are identified by name, so set `instance` if the host name changes on restart or if several instances share a host. This setting is not needed for safety: leases protect running attempts from recovery by any instance."},
+         .about =
+             "Leave the records of an abandoned attempt to the instance that started it, which recovers them after its "
+             "restart. After `own-rows-millis`, any instance recovers them. Instances are identified by name, so set "
+             "`instance` if the host name changes on restart or if several instances share a host. This setting is not "
+             "needed for safety: leases protect running attempts from recovery by any instance."},
         {.path = "own-rows-millis",
          .field = [](T& t) -> Field { return &t.settings.scheduler.own_rows_for; },
          .kind = Kind::millis,
          .min = 100,
          .max = 86'400'000,
-         .about = "With `own-rows-only`: how long a record that is not being renewed is reserved for recovery by its own instance.",
+         .about = "With `own-rows-only`: how long a record that is not being renewed is reserved for recovery by its "
+                  "own instance.",
          .too_low = "harmless, because other instances recover the records in the same way",
          .too_high = "records of an instance that never restarts stay in progress until a duplicate arrives"},
         {.path = "recovery-batch",
@@ -171,21 +187,25 @@ std::vector<Row> upkeep_rows() {
          .kind = Kind::count,
          .min = 1,
          .max = 100,
-         .about = "The maximum percentage of time that a scheduled clean-up is active. The pause after a batch grows with the time that the batch took, and is at least 50 ms.",
+         .about = "The maximum percentage of time that a scheduled clean-up is active. The pause after a batch grows "
+                  "with the time that the batch took, and is at least 50 ms.",
          .too_low = "records expire faster than they are deleted, and `nebis_cleanup_lag_seconds` grows",
          .too_high = "requests compete with clean-up for the database's CPU and log"},
         {.path = "key-rule-guard",
          .field = [](T& t) -> Field { return &t.settings.key_rule_guard; },
          .kind = Kind::flag,
          .fleet = true,
-         .about = "Save each operation's key rule in the store, and refuse to serve an operation whose rule differs. A changed rule gives old requests new keys, so their retries would run again. Use `accept-key-rule` to confirm an intended change."},
+         .about = "Save each operation's key rule in the store, and refuse to serve an operation whose rule differs. A "
+                  "changed rule gives old requests new keys, so their retries would run again. Use `accept-key-rule` "
+                  "to confirm an intended change."},
         {.path = "request-hash-scheme",
          .field = [](T& t) -> Field { return &t.settings.request_hash_scheme; },
          .kind = Kind::count,
          .min = identify::first_scheme,
          .max = identify::current_scheme,
          .unset = "the newest",
-         .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set 2 while release 0.1.0 is still running or you may roll back to it; see docs/operate/upgrade.md.",
+         .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set 2 while "
+                  "release 0.1.0 is still running or you may roll back to it; see docs/operate/upgrade.md.",
          .too_low = "requests that only the newest scheme distinguishes count as equal",
          .too_high = "an older release answers retries of new records with 503"},
         {.path = "instance",
@@ -194,8 +214,8 @@ std::vector<Row> upkeep_rows() {
          .max = 64,
          .check = check_plain_name,
          .unset = "host name, process id and a random suffix; with `own-rows-only`, only the host name",
-         .about =
-             "The name of this instance in records, metrics and log lines. `own-rows-only` uses it to find the instance's records. Give each instance a unique name."},
+         .about = "The name of this instance in records, metrics and log lines. `own-rows-only` uses it to find the "
+                  "instance's records. Give each instance a unique name."},
     };
 }
 
@@ -207,7 +227,8 @@ std::vector<Row> limit_rows() {
          .kind = Kind::count,
          .min = 1,
          .max = 1'024,
-         .about = "The maximum number of requests in one statement. A batch contains the requests that arrived while the previous batch was running. Nebis does not wait for a batch to fill.",
+         .about = "The maximum number of requests in one statement. A batch contains the requests that arrived while "
+                  "the previous batch was running. Nebis does not wait for a batch to fill.",
          .too_low = "more commits under load",
          .too_high = "one slow statement delays many requests"},
         {.path = "limits.queue-max",
@@ -215,7 +236,8 @@ std::vector<Row> limit_rows() {
          .kind = Kind::count,
          .min = 1,
          .max = 10'000'000,
-         .about = "The maximum number of requests queued for one store or lock service. Further requests are rejected as overloaded.",
+         .about = "The maximum number of requests queued for one store or lock service. Further requests are rejected "
+                  "as overloaded.",
          .too_low = "bursts are answered with 503",
          .too_high = "an outage fills the memory, and the last requests in the queue time out anyway"},
         {.path = "limits.waiters-max",
@@ -223,8 +245,8 @@ std::vector<Row> limit_rows() {
          .kind = Kind::count,
          .min = 0,
          .max = 10'000'000,
-         .about =
-             "The maximum number of duplicates that wait in this process for another attempt. Further duplicates are answered \"in progress\" immediately.",
+         .about = "The maximum number of duplicates that wait in this process for another attempt. Further duplicates "
+                  "are answered \"in progress\" immediately.",
          .too_low = "duplicates are rejected although they could have received the response",
          .too_high = "each waiting duplicate uses up to 4 KiB in addition to its request"},
         {.path = "limits.attempts-max",
@@ -232,7 +254,8 @@ std::vector<Row> limit_rows() {
          .kind = Kind::count,
          .min = 1,
          .max = 10'000'000,
-         .about = "The maximum number of handlers running in this process. Further requests are rejected as overloaded.",
+         .about =
+             "The maximum number of handlers running in this process. Further requests are rejected as overloaded.",
          .too_low = "normal load is rejected",
          .too_high = "each attempt uses up to 4 KiB in addition to its request, and has a lease to renew"},
         {.path = "limits.local-cache-bytes",
@@ -240,7 +263,8 @@ std::vector<Row> limit_rows() {
          .kind = Kind::bytes,
          .min = 0,
          .max = std::int64_t{64} * 1024 * 1024 * 1024,
-         .about = "The memory for finished responses cached in this process (see `local-cache-millis`). 0 disables the cache.",
+         .about = "The memory for finished responses cached in this process (see `local-cache-millis`). 0 disables the "
+                  "cache.",
          .too_low = "duplicates of finished requests go to the lock service or the store",
          .too_high = "the cache may use that much memory"},
         {.path = "limits.flood-filter-keys",
@@ -248,7 +272,11 @@ std::vector<Row> limit_rows() {
          .kind = Kind::count,
          .min = 0,
          .max = 100'000'000,
-         .about = "The capacity, in keys, of a Bloom filter in front of the lock service. A key that this instance has not seen goes directly to the record table and leaves no lock or cached result, so a flood of random keys does not reach the lock service. The record table always makes the final decision. Operations with `fail-open: false` or `claim: inside` always use the lock service. 0 disables the filter.",
+         .about =
+             "The capacity, in keys, of a Bloom filter in front of the lock service. A key that this instance has not "
+             "seen goes directly to the record table and leaves no lock or cached result, so a flood of random keys "
+             "does not reach the lock service. The record table always makes the final decision. Operations with "
+             "`fail-open: false` or `claim: inside` always use the lock service. 0 disables the filter.",
          .too_low = "the filter drops keys early, and their duplicates go to the table first",
          .too_high = "the filter allocates 2.4 bytes per key of capacity, used or not"},
         {.path = "limits.quota-callers",
@@ -256,7 +284,8 @@ std::vector<Row> limit_rows() {
          .kind = Kind::count,
          .min = 2,
          .max = 10'000'000,
-         .about = "The maximum number of callers tracked for `quota.new-keys`. Above it, the quota of the least recently seen callers is reset.",
+         .about = "The maximum number of callers tracked for `quota.new-keys`. Above it, the quota of the least "
+                  "recently seen callers is reset.",
          .too_low = "callers that alternate can exceed their quota",
          .too_high = "each caller uses about 64 bytes of memory"},
         {.path = "limits.start-timeout-millis",
@@ -272,7 +301,8 @@ std::vector<Row> limit_rows() {
          .kind = Kind::millis,
          .min = 0,
          .max = 600'000,
-         .about = "How long a graceful shutdown waits for running handlers. Attempts that have not finished by then are recovered when their lease expires.",
+         .about = "How long a graceful shutdown waits for running handlers. Attempts that have not finished by then "
+                  "are recovered when their lease expires.",
          .too_low = "a restart interrupts handlers, and their outcome becomes unknown",
          .too_high = "a restart takes that long when a handler hangs"},
         {.path = "breaker.failures",
@@ -305,7 +335,8 @@ std::vector<Row> token_rows() {
          .alternative = "secret",
          .fleet = true,
          .unset = "none, which disables one-time tokens",
-         .about = "A secret of at least 32 random bytes that signs one-time tokens. `<name>` is the key id stored in each token: 1 to 16 letters, digits, `_` or `-`."},
+         .about = "A secret of at least 32 random bytes that signs one-time tokens. `<name>` is the key id stored in "
+                  "each token: 1 to 16 letters, digits, `_` or `-`."},
         {.path = "token.keys.<name>.secret-file",
          .field = [](T& t) -> Field { return &t.settings.token.keys[std::string(t.name)].file; },
          .kind = Kind::text,
@@ -314,7 +345,8 @@ std::vector<Row> token_rows() {
          .alternative = "secret",
          .fleet = true,
          .unset = "see `secret`",
-         .about = "A file that contains the secret and that only its owner can read. One trailing line break is ignored."},
+         .about =
+             "A file that contains the secret and that only its owner can read. One trailing line break is ignored."},
         {.path = "token.current",
          .field = [](T& t) -> Field { return &t.settings.token.current; },
          .kind = Kind::text,
@@ -322,13 +354,15 @@ std::vector<Row> token_rows() {
          .max = 16,
          .check = check_plain_name,
          .unset = "the only key",
-         .about = "The id of the key that signs new tokens. All keys are used for verification. To rotate: add a key on every instance, make it current, and remove the old key one token lifetime later."},
+         .about = "The id of the key that signs new tokens. All keys are used for verification. To rotate: add a key "
+                  "on every instance, make it current, and remove the old key one token lifetime later."},
         {.path = "token.lifetime-millis",
          .field = [](T& t) -> Field { return &t.settings.token.lifetime; },
          .kind = Kind::millis,
          .min = 1'000,
          .max = 30LL * 86'400'000,
-         .about = "How long a one-time token is valid. It must be shorter than the retention of every operation that accepts tokens.",
+         .about = "How long a one-time token is valid. It must be shorter than the retention of every operation that "
+                  "accepts tokens.",
          .too_low = "forms expire before slow users submit them",
          .too_high = "a token could outlive its record and be used twice, so Nebis rejects such a value"},
     };
@@ -344,13 +378,16 @@ std::vector<Row> spill_rows() {
          .max = 4'096,
          .fleet = true,
          .unset = "none, so no response is stored in a file",
-         .about = "A folder, shared by all instances, for responses that are too large for their record; see `max-spilled-bytes`. Do not use it for other files. If `seal.keys` is set, the files are sealed like records."},
+         .about = "A folder, shared by all instances, for responses that are too large for their record; see "
+                  "`max-spilled-bytes`. Do not use it for other files. If `seal.keys` is set, the files are sealed "
+                  "like records."},
         {.path = "spill.files-max",
          .field = [](T& t) -> Field { return &t.settings.spill.files_max; },
          .kind = Kind::count,
          .min = 1,
          .max = 10'000'000,
-         .about = "The maximum number of files in `spill.folder`. Above it, large responses are not stored. Each instance counts the files once a minute, so several instances may exceed the limit slightly.",
+         .about = "The maximum number of files in `spill.folder`. Above it, large responses are not stored. Each "
+                  "instance counts the files once a minute, so several instances may exceed the limit slightly.",
          .too_low = "duplicates get no replayed response",
          .too_high = "the disk fills up, and scanning the folder is slow"},
     };
@@ -367,8 +404,10 @@ std::vector<Row> seal_rows() {
          .alternative = "seal-secret",
          .fleet = true,
          .unset = "none, so snapshots are stored unencrypted",
-         .about =
-             "A secret of at least 32 random bytes that seals (encrypts with AES-256-GCM) stored snapshots. If a key is set, every body in a record and in the lock service is sealed. `<name>` is the key id stored with each sealed body: 1 to 16 letters, digits, `_` or `-`. If a record's key is missing, its request is rejected and never runs again."},
+         .about = "A secret of at least 32 random bytes that seals (encrypts with AES-256-GCM) stored snapshots. If a "
+                  "key is set, every body in a record and in the lock service is sealed. `<name>` is the key id stored "
+                  "with each sealed body: 1 to 16 letters, digits, `_` or `-`. If a record's key is missing, its "
+                  "request is rejected and never runs again."},
         {.path = "seal.keys.<name>.secret-file",
          .field = [](T& t) -> Field { return &t.settings.seal.keys[std::string(t.name)].file; },
          .kind = Kind::text,
@@ -377,7 +416,8 @@ std::vector<Row> seal_rows() {
          .alternative = "seal-secret",
          .fleet = true,
          .unset = "see `secret`",
-         .about = "A file that contains the secret and that only its owner can read. One trailing line break is ignored."},
+         .about =
+             "A file that contains the secret and that only its owner can read. One trailing line break is ignored."},
         {.path = "seal.current",
          .field = [](T& t) -> Field { return &t.settings.seal.current; },
          .kind = Kind::text,
@@ -385,12 +425,15 @@ std::vector<Row> seal_rows() {
          .max = 16,
          .check = check_plain_name,
          .unset = "the only key",
-         .about = "The id of the key that seals new data. All keys are used for reading. To rotate: add a key on every instance, make it current on every instance, run `nebis reseal`, and remove the old key. `none` means that nothing is sealed yet; use it to add the first key to running instances."},
+         .about = "The id of the key that seals new data. All keys are used for reading. To rotate: add a key on every "
+                  "instance, make it current on every instance, run `nebis reseal`, and remove the old key. `none` "
+                  "means that nothing is sealed yet; use it to add the first key to running instances."},
         {.path = "seal.required",
          .field = [](T& t) -> Field { return &t.settings.seal.required; },
          .kind = Kind::flag,
          .fleet = true,
-         .about = "Reject records whose snapshots are not sealed. Leave this off until every instance seals and all older records are sealed or deleted."},
+         .about = "Reject records whose snapshots are not sealed. Leave this off until every instance seals and all "
+                  "older records are sealed or deleted."},
     };
 }
 
@@ -410,7 +453,8 @@ std::vector<Row> http_rows() {
          .max = 1'024,
          .check = check_url,
          .unset = "none",
-         .about = "The URL of your documentation on idempotency keys. It is sent as `Link; rel=\"describedby\"` with 400, 409 and 422."},
+         .about = "The URL of your documentation on idempotency keys. It is sent as `Link; rel=\"describedby\"` with "
+                  "400, 409 and 422."},
         {.path = "http.replayed-header",
          .field = [](T& t) -> Field { return &t.settings.http.replayed_header; },
          .kind = Kind::text,
@@ -423,18 +467,21 @@ std::vector<Row> http_rows() {
          .kind = Kind::list,
          .max = 64,
          .check = check_header_name,
-         .about = "Additional response headers to store and replay, such as `X-Signature`. Headers that are needed to interpret the response, such as Content-Type, Content-Encoding and Location, are always stored; docs/guide/http.md lists them. Set-Cookie is never stored."},
+         .about = "Additional response headers to store and replay, such as `X-Signature`. Headers that are needed to "
+                  "interpret the response, such as Content-Type, Content-Encoding and Location, are always stored; "
+                  "docs/guide/http.md lists them. Set-Cookie is never stored."},
         {.path = "http.in-progress-status",
          .field = [](T& t) -> Field { return reinterpret_cast<unsigned char*>(&t.settings.http.in_progress_status); },
          .kind = Kind::choice,
          .choices = {"409", "425", "202"},
-         .about = "The status for a duplicate while the first request is in progress. The IETF draft specifies 409. The problem type is the same for every choice."},
+         .about = "The status for a duplicate while the first request is in progress. The IETF draft specifies 409. "
+                  "The problem type is the same for every choice."},
         {.path = "http.mismatch-status",
          .field = [](T& t) -> Field { return reinterpret_cast<unsigned char*>(&t.settings.http.mismatch_status); },
          .kind = Kind::choice,
          .choices = {"422", "409", "400"},
-         .about =
-             "The status for a key that is reused with a different request. The IETF draft specifies 422. The problem type is the same for every choice."},
+         .about = "The status for a key that is reused with a different request. The IETF draft specifies 422. The "
+                  "problem type is the same for every choice."},
         {.path = "http.threads",
          .field = [](T& t) -> Field { return &t.settings.http.threads; },
          .kind = Kind::count,
@@ -479,7 +526,8 @@ std::vector<Row> http_rows() {
          .field = [](T& t) -> Field { return reinterpret_cast<unsigned char*>(&t.settings.messages.language); },
          .kind = Kind::choice,
          .choices = {"en", "zh"},
-         .about = "The language of the messages that callers see. Errors about malformed HTTP requests are always in English."},
+         .about = "The language of the messages that callers see. Errors about malformed HTTP requests are always in "
+                  "English."},
         {.path = "messages.overrides.<name>",
          .field = [](T& t) -> Field { return &t.settings.messages.overrides[std::string(t.name)]; },
          .kind = Kind::text,
@@ -487,7 +535,8 @@ std::vector<Row> http_rows() {
          .max = 500,
          .check = check_not_blank,
          .unset = "the built-in text",
-         .about = "A replacement text for a message, used by all operations. `<name>` is the message id; the ids are listed at the end of docs/reference/configuration.md."},
+         .about = "A replacement text for a message, used by all operations. `<name>` is the message id; the ids are "
+                  "listed at the end of docs/reference/configuration.md."},
     };
 }
 

@@ -15,7 +15,8 @@ std::vector<Row> cors_and_log_rows();
 std::span<const Row> table() {
     static const std::vector<Row> rows = [] {
         auto all = operation_rows();
-        for (const auto& more : {storage_rows(), instance_rows(), cors_and_log_rows()}) all.insert(all.end(), more.begin(), more.end());
+        for (const auto& more : {storage_rows(), instance_rows(), cors_and_log_rows()})
+            all.insert(all.end(), more.begin(), more.end());
         return all;
     }();
     return rows;

@@ -42,7 +42,8 @@ Result<File> read_file(const std::string& path, std::size_t largest) {
             return unreadable(path, "the file does not exist",
                               "check the path, or create the file; an empty file selects all defaults");
         if (fault == EACCES)
-            return unreadable(path, "no permission to read this file", "give read permission to the user that runs this program");
+            return unreadable(path, "no permission to read this file",
+                              "give read permission to the user that runs this program");
         return unreadable(path, std::strerror(fault), "check the path");
     }
     struct Closer {
@@ -51,7 +52,8 @@ Result<File> read_file(const std::string& path, std::size_t largest) {
     } closer{fd};
     struct stat info {};
     if (::fstat(fd, &info) != 0) return unreadable(path, std::strerror(errno), "check the path");
-    if (S_ISDIR(info.st_mode)) return unreadable(path, "this is a directory", "give the path of the file, not of its directory");
+    if (S_ISDIR(info.st_mode))
+        return unreadable(path, "this is a directory", "give the path of the file, not of its directory");
     if (!S_ISREG(info.st_mode)) return unreadable(path, "this is not a regular file", "write the text to a file first");
     if (static_cast<std::uint64_t>(info.st_size) > largest) {
         return unreadable(path, "the file is larger than " + std::to_string(largest) + " bytes",
@@ -67,7 +69,8 @@ Result<File> read_file(const std::string& path, std::size_t largest) {
         if (got == 0) return file;
         file.text.append(buffer.data(), static_cast<std::size_t>(got));
         if (file.text.size() > largest)
-            return unreadable(path, "the file grew while it was being read", "write to a temporary file, then rename it");
+            return unreadable(path, "the file grew while it was being read",
+                              "write to a temporary file, then rename it");
     }
 }
 
@@ -204,7 +207,8 @@ private:
 
     void put_driver_key(const std::string& path, const Written& written) {
         if (written.value.list)
-            return blame(written.at, path, {"must be one value, not a list", "a driver's keys accept only single values"});
+            return blame(written.at, path,
+                         {"must be one value, not a list", "a driver's keys accept only single values"});
         auto& source = written.path[0] == "lock"    ? settings_.lock
                        : written.path[0] == "locks" ? settings_.locks[written.path[1]]
                                                     : settings_.data_sources[written.path[1]];
@@ -292,7 +296,8 @@ private:
                 const auto near = nearest(key, names);
                 blame(place(path), path,
                       {"driver '" + source.driver + "' has no such key",
-                       near ? "did you mean '" + std::string(*near) + "'?" : "docs/reference/configuration.md lists the keys of each driver"});
+                       near ? "did you mean '" + std::string(*near) + "'?"
+                            : "docs/reference/configuration.md lists the keys of each driver"});
                 continue;
             }
             if (all.contains(path)) check_driver_value(path, *found, value);
@@ -359,7 +364,8 @@ private:
             check_current("seal", "seals", settings_.seal);
         else if (settings_.seal.required)
             blame(place("seal.required"), "seal.required",
-                  {"would reject the unsealed records that this instance writes", "set seal.current to a key on every instance first"});
+                  {"would reject the unsealed records that this instance writes",
+                   "set seal.current to a key on every instance first"});
         if (settings_.seal.required && settings_.seal.keys.empty())
             blame(place("seal.required"), "seal.required",
                   {"sealed snapshots need a key", "set seal.keys.<id>.secret-file"});
@@ -372,7 +378,8 @@ private:
             if (key.file.empty()) {
                 if (others_can_read && place(path + ".secret").source == name_ &&
                     !expanded_.contains(path + ".secret")) {
-                    warn(place(path + ".secret"), "this file contains a secret, and every user of this machine can read it",
+                    warn(place(path + ".secret"),
+                         "this file contains a secret, and every user of this machine can read it",
                          "chmod o-r " + name_ + ", or use secret-file");
                 }
                 continue;

@@ -30,7 +30,10 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .choices = {"strict", "article"},
          .fleet = true,
-         .about = "A set of defaults. `strict` never runs a request again while its outcome is unknown. `article` uses the defaults of the original design: the request of a crashed owner runs again, unlisted exceptions allow a retry, leases are not renewed, and `fail-open` is off. Any key that you set overrides the profile."},
+         .about =
+             "A set of defaults. `strict` never runs a request again while its outcome is unknown. `article` uses the "
+             "defaults of the original design: the request of a crashed owner runs again, unlisted exceptions allow a "
+             "retry, leases are not renewed, and `fail-open` is off. Any key that you set overrides the profile."},
         {.path = "enabled",
          .field = [](T& t) -> Field { return &t.operation.enabled; },
          .kind = Kind::flag,
@@ -41,7 +44,8 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"enforce", "observe", "off"},
-         .about = "`observe` runs every request, stores nothing, and counts the requests that would have been rejected or replayed. `off` passes requests through unchanged."},
+         .about = "`observe` runs every request, stores nothing, and counts the requests that would have been rejected "
+                  "or replayed. `off` passes requests through unchanged."},
 
         // ---- which request is it
         {.path = "key-expression",
@@ -56,7 +60,9 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "the rule set in code; otherwise the header or one-time token if present, otherwise all parameters",
-         .about = "An expression that computes the key, such as `#request.orderId + ':' + #request.userId`. A null or blank result is an error. Changing the expression gives old requests new keys; see `key-rule-guard`."},
+         .about =
+             "An expression that computes the key, such as `#request.orderId + ':' + #request.userId`. A null or blank "
+             "result is an error. Changing the expression gives old requests new keys; see `key-rule-guard`."},
         {.path = "key-from-header",
          .field = [](T& t) -> Field {
              return KeyField{&t.operation.key, KeyRule::Kind::header};
@@ -82,7 +88,8 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "Use a one-time token as the key. It is read from this header or, if the header is missing, from this JSON pointer in the body: `[X-Idempotent-Token, /token]`."},
+         .about = "Use a one-time token as the key. It is read from this header or, if the header is missing, from "
+                  "this JSON pointer in the body: `[X-Idempotent-Token, /token]`."},
         {.path = "key-fields",
          .field = [](T& t) -> Field {
              return KeyField{&t.operation.key, KeyRule::Kind::fields};
@@ -119,7 +126,8 @@ std::vector<Row> operation_rows() {
          .alternative = "key",
          .fleet = true,
          .unset = "see `key-expression`",
-         .about = "`automatic` chooses the key source by priority, even if the code sets a rule. `all-parameters` hashes the whole request except its noise fields."},
+         .about = "`automatic` chooses the key source by priority, even if the code sets a rule. `all-parameters` "
+                  "hashes the whole request except its noise fields."},
         {.path = "accept-key-rule",
          .field = [](T& t) -> Field { return &t.operation.accept_key_rule; },
          .kind = Kind::text,
@@ -127,7 +135,10 @@ std::vector<Row> operation_rows() {
          .max = 64,
          .check = check_digest_start,
          .unset = "no change of the rule is accepted",
-         .about = "The digest of a new key rule that may replace the stored one; see `key-rule-guard`. The error for a changed rule shows this digest. The first instance that starts with the new rule stores it, and instances that start later with the old rule are rejected. Records created under the old rule can no longer be found, so wait until their retries have ended."},
+         .about = "The digest of a new key rule that may replace the stored one; see `key-rule-guard`. The error for a "
+                  "changed rule shows this digest. The first instance that starts with the new rule stores it, and "
+                  "instances that start later with the old rule are rejected. Records created under the old rule can "
+                  "no longer be found, so wait until their retries have ended."},
         {.path = "key-required",
          .field = [](T& t) -> Field { return &t.operation.key_required; },
          .kind = Kind::flag,
@@ -137,7 +148,8 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.strict_key_header; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "`true` accepts the key header only as a quoted Structured Field String, as the IETF draft requires. `false` also accepts unquoted text."},
+         .about = "`true` accepts the key header only as a quoted Structured Field String, as the IETF draft requires. "
+                  "`false` also accepts unquoted text."},
         {.path = "noise",
          .field = [](T& t) -> Field { return &t.operation.noise; },
          .kind = Kind::list,
@@ -145,26 +157,36 @@ std::vector<Row> operation_rows() {
          .max = 256,
          .check = check_json_pointer,
          .fleet = true,
-         .about = "Fields that change with each retry and are excluded from the request hash, as exact JSON pointers. `*` matches one level. `/nonce` also matches the query parameter and the form or multipart field `nonce`. In a function call, the first level is the argument: `/request/nonce`. An operation's list is added to the global list."},
+         .about = "Fields that change with each retry and are excluded from the request hash, as exact JSON pointers. "
+                  "`*` matches one level. `/nonce` also matches the query parameter and the form or multipart field "
+                  "`nonce`. In a function call, the first level is the argument: `/request/nonce`. An operation's list "
+                  "is added to the global list."},
         {.path = "default-noise",
          .field = [](T& t) -> Field { return &t.operation.default_noise; },
          .kind = Kind::flag,
          .operation = true,
          .fleet = true,
          .unset = "only `clientRequestTime` is excluded; `true` for an operation that release 0.1.0 registered",
-         .about = "`true` excludes `clientRequestTime`, `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId` from the request hash, at the top level of the body or of each argument. Two requests that differ only in these fields then count as the same. `false` excludes only the fields in `noise`."},
+         .about = "`true` excludes `clientRequestTime`, `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId` "
+                  "from the request hash, at the top level of the body or of each argument. Two requests that differ "
+                  "only in these fields then count as the same. `false` excludes only the fields in `noise`."},
         {.path = "check-previous-keys",
          .field = [](T& t) -> Field { return &t.operation.check_previous_keys; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "Applies to operations that release 0.1.0 registered, and to all operations with `key-rule-guard: false`. If 0.1.0 would give a request a different key, Nebis also looks for a record under that key and reserves it, which costs one more write. Set `false` once you will not roll back to 0.1.0 and its records have expired; see docs/operate/upgrade.md."},
+         .about = "Applies to operations that release 0.1.0 registered, and to all operations with `key-rule-guard: "
+                  "false`. If 0.1.0 would give a request a different key, Nebis also looks for a record under that key "
+                  "and reserves it, which costs one more write. Set `false` once you will not roll back to 0.1.0 and "
+                  "its records have expired; see docs/operate/upgrade.md."},
         {.path = "compare",
          .field = [](T& t) -> Field { return choice(t.operation.compare); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"request", "key"},
          .fleet = true,
-         .about = "`request` rejects a known key that arrives with a different request. `key` treats every request with a known key as a retry; use it for callbacks whose body is encrypted or signed again for each retry."},
+         .about =
+             "`request` rejects a known key that arrives with a different request. `key` treats every request with a "
+             "known key as a retry; use it for callbacks whose body is encrypted or signed again for each retry."},
         {.path = "hash-headers",
          .field = [](T& t) -> Field { return &t.operation.hash_headers; },
          .kind = Kind::list,
@@ -186,14 +208,18 @@ std::vector<Row> operation_rows() {
          .kind = Kind::flag,
          .operation = true,
          .fleet = true,
-         .about = "`true` compares request bodies byte for byte. Use it for bodies that are declared as JSON or a form but are not valid. A different member order, whitespace or timestamp then makes a different request, and noise paths have no effect."},
+         .about = "`true` compares request bodies byte for byte. Use it for bodies that are declared as JSON or a form "
+                  "but are not valid. A different member order, whitespace or timestamp then makes a different "
+                  "request, and noise paths have no effect."},
         {.path = "scope",
          .field = [](T& t) -> Field { return choice(t.operation.scope); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"caller", "tenant", "public"},
          .fleet = true,
-         .about = "Which callers share a key. `caller`: each tenant and principal has its own keys, so a caller never sees another caller's record. `tenant`: all callers of a tenant share keys. `public`: all callers share keys."},
+         .about = "Which callers share a key. `caller`: each tenant and principal has its own keys, so a caller never "
+                  "sees another caller's record. `tenant`: all callers of a tenant share keys. `public`: all callers "
+                  "share keys."},
         {.path = "scope-header",
          .field = [](T& t) -> Field { return &t.operation.scope_header; },
          .kind = Kind::text,
@@ -218,14 +244,20 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .choices = {"execute", "atomic", "hooked", "mark"},
          .fleet = true,
-         .about = "How the handler's effect and the record are committed. `execute`: in separate commits. `atomic`: the record is finished inside the handler's transaction. `hooked`: a transaction coordinator decides the outcome. `mark`: duplicates within the retention are rejected, and nothing is replayed. A handler that is bound to a database (`nebis::sqlite::atomic`) uses `atomic` unless its policy or its section under `operations` sets a mode."},
+         .about = "How the handler's effect and the record are committed. `execute`: in separate commits. `atomic`: "
+                  "the record is finished inside the handler's transaction. `hooked`: a transaction coordinator "
+                  "decides the outcome. `mark`: duplicates within the retention are rejected, and nothing is replayed. "
+                  "A handler that is bound to a database (`nebis::sqlite::atomic`) uses `atomic` unless its policy or "
+                  "its section under `operations` sets a mode."},
         {.path = "claim",
          .field = [](T& t) -> Field { return choice(t.operation.claim); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"before", "inside"},
          .fleet = true,
-         .about = "Applies to `atomic` only. `before` commits the record first, so duplicates see it immediately; use it for long handlers. `inside` inserts the record in the handler's transaction, so there is only one commit; use it for short handlers."},
+         .about = "Applies to `atomic` only. `before` commits the record first, so duplicates see it immediately; use "
+                  "it for long handlers. `inside` inserts the record in the handler's transaction, so there is only "
+                  "one commit; use it for short handlers."},
         {.path = "lock-expire-millis",
          .field = [](T& t) -> Field { return &t.operation.lease; },
          .kind = Kind::millis,
@@ -233,13 +265,15 @@ std::vector<Row> operation_rows() {
          .min = 10,
          .max = 60'000,
          .about = "The lease: how long an attempt keeps its right to execute without a renewal.",
-         .too_low = "a pause or a slow database makes a running attempt lose its lease, so its outcome becomes unknown or it is fenced off",
+         .too_low = "a pause or a slow database makes a running attempt lose its lease, so its outcome becomes unknown "
+                    "or it is fenced off",
          .too_high = "duplicates wait that long after an instance crashes"},
         {.path = "lock-renew.enabled",
          .field = [](T& t) -> Field { return &t.operation.renew; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "Renew the lease while the handler runs. Without renewal, every handler must finish within `lock-expire-millis`."},
+         .about = "Renew the lease while the handler runs. Without renewal, every handler must finish within "
+                  "`lock-expire-millis`."},
         {.path = "lock-renew.renew-interval-millis",
          .field = [](T& t) -> Field { return &t.operation.renew_interval; },
          .kind = Kind::millis,
@@ -267,7 +301,8 @@ std::vector<Row> operation_rows() {
          .min = 1,
          .max = year_hours,
          .alternative = "retention",
-         .about = "The retention: how long a finished record prevents duplicates. After it, the same key may run again. Set it longer than the time within which a client or broker may retry a request.",
+         .about = "The retention: how long a finished record prevents duplicates. After it, the same key may run "
+                  "again. Set it longer than the time within which a client or broker may retry a request.",
          .too_low = "a late retry runs a second time",
          .too_high = "the table grows"},
         {.path = "record-expire-millis",
@@ -288,7 +323,9 @@ std::vector<Row> operation_rows() {
          .min = 1,
          .max = year_millis,
          .unset = "none, so the retention is not checked",
-         .about = "The longest time after which a client or broker may still retry a request, including retry queues, redelivery and an outage of all instances. At start-up, Nebis rejects a retention that is not longer than this.",
+         .about = "The longest time after which a client or broker may still retry a request, including retry queues, "
+                  "redelivery and an outage of all instances. At start-up, Nebis rejects a retention that is not "
+                  "longer than this.",
          .too_low = "a later retry may run a second time without a warning",
          .too_high = "a sufficient retention is rejected"},
         {.path = "unknown-retention-hours",
@@ -299,7 +336,8 @@ std::vector<Row> operation_rows() {
          .max = year_hours,
          .alternative = "unknown-retention",
          .unset = "until settled",
-         .about = "How long a record with an unknown outcome blocks its key after its retention has ended. After that, the request may run again although its effect may already have happened (at-least-once).",
+         .about = "How long a record with an unknown outcome blocks its key after its retention has ended. After that, "
+                  "the request may run again although its effect may already have happened (at-least-once).",
          .too_low = "a request whose effect happened runs a second time",
          .too_high = "keys with an unknown outcome stay blocked until they are settled"},
         {.path = "unknown-retention-millis",
@@ -320,14 +358,18 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .operation = true,
          .choices = {"throw", "return", "wait"},
-         .about = "What a duplicate receives while the first attempt is in progress, while its outcome is unknown, or when the record is marked. `throw`: a RepeatSubmitException (HTTP 409). `return`: the value of the response producer. `wait`: the response if it is ready within `wait-millis`, otherwise the same as `throw`."},
+         .about =
+             "What a duplicate receives while the first attempt is in progress, while its outcome is unknown, or when "
+             "the record is marked. `throw`: a RepeatSubmitException (HTTP 409). `return`: the value of the response "
+             "producer. `wait`: the response if it is ready within `wait-millis`, otherwise the same as `throw`."},
         {.path = "wait-millis",
          .field = [](T& t) -> Field { return &t.operation.wait; },
          .kind = Kind::millis,
          .operation = true,
          .min = 1,
          .max = 3'600'000,
-         .about = "How long a duplicate waits with `duplicate-handler: wait`, or for an uncommitted attempt with `claim: inside`.",
+         .about = "How long a duplicate waits with `duplicate-handler: wait`, or for an uncommitted attempt with "
+                  "`claim: inside`.",
          .too_low = "duplicates are rejected although they could have received the response",
          .too_high = "waiting duplicates hold memory and their callers' connections"},
         {.path = "on-finished",
@@ -342,7 +384,9 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .choices = {"hold", "ask", "retry"},
          .fleet = true,
-         .about = "What happens to a duplicate when it is not known whether the effect happened. `hold`: it receives \"outcome unknown\" until the record is settled. `ask`: the outcome resolver checks the business data. `retry`: it runs again (at-least-once)."},
+         .about = "What happens to a duplicate when it is not known whether the effect happened. `hold`: it receives "
+                  "\"outcome unknown\" until the record is settled. `ask`: the outcome resolver checks the business "
+                  "data. `retry`: it runs again (at-least-once)."},
         {.path = "local-cache-millis",
          .field = [](T& t) -> Field { return &t.operation.local_cache; },
          .kind = Kind::millis,
@@ -369,14 +413,17 @@ std::vector<Row> operation_rows() {
          .operation = true,
          .choices = {"unknown", "fail"},
          .fleet = true,
-         .about = "The record's status after an exception that is in none of the lists. `unknown` is the safe choice for `execute`, where the effect may have happened. `fail` allows the request to run again. For `atomic` the default is `fail`, because the transaction was rolled back."},
+         .about = "The record's status after an exception that is in none of the lists. `unknown` is the safe choice "
+                  "for `execute`, where the effect may have happened. `fail` allows the request to run again. For "
+                  "`atomic` the default is `fail`, because the transaction was rolled back."},
         {.path = "retryable-exceptions",
          .field = [](T& t) -> Field { return &t.operation.retryable_exceptions; },
          .kind = Kind::list,
          .operation = true,
          .max = 256,
          .check = check_exception_type,
-         .about = "C++ exception types that mean that the request had no effect and may run again. Types that do not show the outcome (timeouts, lost connections) are rejected here unless `on-unknown` is `retry`."},
+         .about = "C++ exception types that mean that the request had no effect and may run again. Types that do not "
+                  "show the outcome (timeouts, lost connections) are rejected here unless `on-unknown` is `retry`."},
         {.path = "final-exceptions",
          .field = [](T& t) -> Field { return &t.operation.final_exceptions; },
          .kind = Kind::list,
@@ -422,20 +469,26 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return &t.operation.fail_open; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "Continue with the record table when the lock service is unavailable or slow. The table still prevents duplicates, but requests are slower."},
+         .about = "Continue with the record table when the lock service is unavailable or slow. The table still "
+                  "prevents duplicates, but requests are slower."},
         {.path = "on-store-failure",
          .field = [](T& t) -> Field { return choice(t.operation.on_store_failure); },
          .kind = Kind::choice,
          .operation = true,
          .choices = {"deny", "allow"},
-         .about = "What happens when the store is unavailable. `deny` answers 503. `allow` runs the request unprotected and counts it. If the store reports that it is busy, or there are too many concurrent requests, the answer is 503 with either value."},
+         .about = "What happens when the store is unavailable. `deny` answers 503. `allow` runs the request "
+                  "unprotected and counts it. If the store reports that it is busy, or there are too many concurrent "
+                  "requests, the answer is 503 with either value."},
         {.path = "budget-millis",
          .field = [](T& t) -> Field { return &t.operation.budget; },
          .kind = Kind::millis,
          .operation = true,
          .min = 5,
          .max = 60'000,
-         .about = "The maximum time that a call spends in Nebis, excluding the handler and waiting for another attempt. Each store call may use half of the remaining time, which leaves time to read back and to record the result. It must be shorter than the lease. If it is not set, it is at most half of the lease.",
+         .about =
+             "The maximum time that a call spends in Nebis, excluding the handler and waiting for another attempt. "
+             "Each store call may use half of the remaining time, which leaves time to read back and to record the "
+             "result. It must be shorter than the lease. If it is not set, it is at most half of the lease.",
          .too_low = "a brief delay in the store causes 503 responses",
          .too_high = "callers wait that long in an outage"},
     };

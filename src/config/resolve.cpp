@@ -157,7 +157,8 @@ private:
     void put(std::string_view key, const Value& value, Layer layer) {
         const Row* row = find_row(key);
         if (!row || !row->operation) {
-            blame(key, "'" + std::string(key) + "' is not a key of an operation", "see docs/reference/configuration.md");
+            blame(key, "'" + std::string(key) + "' is not a key of an operation",
+                  "see docs/reference/configuration.md");
             return;
         }
         if (layer != Layer::built_in) layers_.insert_or_assign(std::string(key), layer);

@@ -16,7 +16,10 @@ std::vector<Row> storage_rows() {
          .operation = true,
          .min = 0,
          .max = 10'000'000,
-         .about = "The number of new keys that one caller (principal and tenant) may use within `quota.window-millis`. Further new keys are rejected (HTTP 429). The whole quota may be used in one burst, and it refills at a constant rate. Known keys are never counted or rejected. Each instance counts separately, and anonymous callers share one quota. 0 disables the quota.",
+         .about = "The number of new keys that one caller (principal and tenant) may use within `quota.window-millis`. "
+                  "Further new keys are rejected (HTTP 429). The whole quota may be used in one burst, and it refills "
+                  "at a constant rate. Known keys are never counted or rejected. Each instance counts separately, and "
+                  "anonymous callers share one quota. 0 disables the quota.",
          .too_low = "normal bursts are rejected",
          .too_high = "one caller can fill the table with keys that are never repeated"},
         {.path = "quota.window-millis",
@@ -43,7 +46,9 @@ std::vector<Row> storage_rows() {
          .operation = true,
          .min = 0,
          .max = 16 * mebibyte,
-         .about = "The maximum size of a stored response. A larger response is returned once but not stored, and duplicates are told that the request has completed. `0` stores only the fact that the request has completed.",
+         .about =
+             "The maximum size of a stored response. A larger response is returned once but not stored, and duplicates "
+             "are told that the request has completed. `0` stores only the fact that the request has completed.",
          .too_low = "duplicates get no replayed response",
          .too_high = "large rows slow every write of the table"},
         {.path = "max-spilled-bytes",
@@ -52,22 +57,26 @@ std::vector<Row> storage_rows() {
          .operation = true,
          .min = 0,
          .max = 256 * mebibyte,
-         .about = "Responses larger than `max-response-bytes`, up to this size, are stored as files in `spill.folder`. `0` disables this.",
+         .about = "Responses larger than `max-response-bytes`, up to this size, are stored as files in `spill.folder`. "
+                  "`0` disables this.",
          .too_low = "duplicates get no replayed response",
-         .too_high = "each such response costs a disk flush and several times its size in memory, and each duplicate needs that memory again"},
+         .too_high = "each such response costs a disk flush and several times its size in memory, and each duplicate "
+                     "needs that memory again"},
         {.path = "store-request",
          .field = [](T& t) -> Field { return &t.operation.store_request; },
          .kind = Kind::flag,
          .operation = true,
-         .about = "Store a redacted snapshot of the request in the record. It helps operators settle unknown outcomes, but may contain personal data."},
+         .about = "Store a redacted snapshot of the request in the record. It helps operators settle unknown outcomes, "
+                  "but may contain personal data."},
         {.path = "redact",
          .field = [](T& t) -> Field { return &t.operation.redact; },
          .kind = Kind::list,
          .operation = true,
          .max = 64,
          .check = check_json_pointer,
-         .about =
-             "Fields of a JSON body that are replaced with `***` in the request snapshot, as exact JSON pointers. `*` matches one level: `[/card/number, /items/*/note]`. If the list is not empty, a body that is not JSON is not stored. An operation's list replaces the global list."},
+         .about = "Fields of a JSON body that are replaced with `***` in the request snapshot, as exact JSON pointers. "
+                  "`*` matches one level: `[/card/number, /items/*/note]`. If the list is not empty, a body that is "
+                  "not JSON is not stored. An operation's list replaces the global list."},
         {.path = "redactor",
          .field = [](T& t) -> Field { return &t.operation.redactor.name; },
          .kind = Kind::text,
@@ -115,7 +124,10 @@ std::vector<Row> storage_rows() {
          .check = check_shard,
          .fleet = true,
          .unset = "only `table-name`",
-         .about = "Several record tables, over which the keys are distributed by hash: `[records_0, records_1]`. Write `datasource/table` for a table in another data source. The order matters. To go from n to 2n tables, append n new tables on every instance, then run `nebis split`. Any other change to the list is rejected, because existing records would not be found.",
+         .about = "Several record tables, over which the keys are distributed by hash: `[records_0, records_1]`. Write "
+                  "`datasource/table` for a table in another data source. The order matters. To go from n to 2n "
+                  "tables, append n new tables on every instance, then run `nebis split`. Any other change to the list "
+                  "is rejected, because existing records would not be found.",
          .too_low = "one table, one disk and one server handle all the load",
          .too_high = "each table needs its own connections, and batches are smaller"},
     };

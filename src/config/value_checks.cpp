@@ -67,7 +67,9 @@ std::optional<Complaint> check_digest_start(std::string_view text) {
     if (text.size() >= telling &&
         std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); }))
         return std::nullopt;
-    return plain("is not a key rule digest", "copy the digest of this instance's rule, 16 or more hex digits, from the error about the changed rule");
+    return plain(
+        "is not a key rule digest",
+        "copy the digest of this instance's rule, 16 or more hex digits, from the error about the changed rule");
 }
 
 std::optional<Complaint> check_header_name(std::string_view text) {
@@ -107,7 +109,8 @@ std::optional<Complaint> check_exception_type(std::string_view text) {
 }
 
 std::optional<Complaint> check_listen(std::string_view text) {
-    const auto complaint = plain("is not an address and port", "write address:port, such as 127.0.0.1:8080 or [::1]:8080");
+    const auto complaint =
+        plain("is not an address and port", "write address:port, such as 127.0.0.1:8080 or [::1]:8080");
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos || colon == 0) return complaint;
     const auto host = text.substr(0, colon);

@@ -101,7 +101,8 @@ Result<void> Identifier::State::prepare_key() {
                                  std::move(error.hint));
         }
     }
-    if (kind == Kind::fields && rules.key.fields().empty()) return misconfigured(rules, "its list of key fields is empty");
+    if (kind == Kind::fields && rules.key.fields().empty())
+        return misconfigured(rules, "its list of key fields is empty");
     for (const std::string& pointer : rules.key.fields()) {
         auto path = split_pointer(pointer);
         if (!path) return misconfigured(rules, path.error().message(), path.error().hint());
@@ -244,7 +245,8 @@ Result<std::string> Identifier::State::from_generator(const Request& request) co
         if (!key) return key;
         if (base::trim(*key).empty()) return no_key("the key generator returned a blank key");
         if (key->size() > max_key_bytes) {
-            return Error(ErrorKind::rejected_input, "the key generator returned a key that is too long").with_code("key-invalid");
+            return Error(ErrorKind::rejected_input, "the key generator returned a key that is too long")
+                .with_code("key-invalid");
         }
         return key;
     } catch (...) {

@@ -137,7 +137,8 @@ Result<std::vector<LeaseAdvice>> lease_advice(std::string_view scrape) {
         if (line.empty() || line.starts_with('#')) continue;
         const auto sample = read_sample(line);
         if (!sample)
-            return Error(ErrorKind::misconfigured, "line " + std::to_string(number) + " is not in the Prometheus text format", {},
+            return Error(ErrorKind::misconfigured,
+                         "line " + std::to_string(number) + " is not in the Prometheus text format", {},
                          "pass the output of /metrics unchanged");
         add(*sample, measured);
     }

@@ -193,20 +193,24 @@ std::vector<Row> operation_rows() {
         counter("nebis_requests_total", "operation, outcome", "Requests answered.",
                 operation_field(&O::requests, "outcome", outcome_words)),
         histogram("nebis_request_duration_seconds", "operation, outcome",
-                  "Time spent in Nebis, excluding the handler and waiting for another attempt. Responses from memory are not timed.",
+                  "Time spent in Nebis, excluding the handler and waiting for another attempt. Responses from memory "
+                  "are not timed.",
                   operation_field(&O::request_duration, "outcome", outcome_words)),
         histogram("nebis_handler_duration_seconds", "operation, result",
                   "Time spent in the handler. Three times the p99 is a good lease.",
                   operation_field(&O::handler_duration, "result", handler_words)),
         counter("nebis_joined_total", "operation",
-                "Duplicates answered from an attempt in the same process, without any I/O.", operation_field(&O::joined)),
+                "Duplicates answered from an attempt in the same process, without any I/O.",
+                operation_field(&O::joined)),
         counter("nebis_record_inserts_total", "operation", "Records inserted: keys seen for the first time.",
                 operation_field(&O::inserts)),
         counter("nebis_record_conflicts_total", "operation, state",
-                "Requests that found an existing record, by its state. An expired record is past its retention, so the key runs as new. A sudden rise or a drop to zero suggests a wrong key rule.",
+                "Requests that found an existing record, by its state. An expired record is past its retention, so the "
+                "key runs as new. A sudden rise or a drop to zero suggests a wrong key rule.",
                 operation_field(&O::conflicts, "state", state_words)),
         counter("nebis_recoveries_total", "operation, to",
-                "Records recovered after their lease expired. A rise means that the lease is too short or that instances are crashing.",
+                "Records recovered after their lease expired. A rise means that the lease is too short or that "
+                "instances are crashing.",
                 operation_field(&O::recoveries, "to", recovered_words)),
         counter("nebis_takeovers_total", "operation", "Attempts that took over a record from an earlier attempt.",
                 operation_field(&O::takeovers)),
@@ -220,11 +224,12 @@ std::vector<Row> operation_rows() {
                 operation_field(&O::give_backs)),
         counter("nebis_fail_open_total", "operation", "Requests that continued without the lock service.",
                 operation_field(&O::fail_open)),
-        counter("nebis_tombstones_total", "operation", "Responses that were too large to store.", operation_field(&O::tombstones)),
-        counter(
-            "nebis_damaged_records_total", "operation",
-            "Requests rejected without execution because their record is damaged. An operator must repair or purge the record.",
-            operation_field(&O::damaged)),
+        counter("nebis_tombstones_total", "operation", "Responses that were too large to store.",
+                operation_field(&O::tombstones)),
+        counter("nebis_damaged_records_total", "operation",
+                "Requests rejected without execution because their record is damaged. An operator must repair or purge "
+                "the record.",
+                operation_field(&O::damaged)),
         counter("nebis_keyless_total", "operation",
                 "Requests without a key that ran unprotected (key-required: false).", operation_field(&O::keyless)),
         counter("nebis_observed_total", "operation, would", "Observe mode: what enforcement would have done.",
@@ -233,16 +238,18 @@ std::vector<Row> operation_rows() {
                 "Decisions of the quota on new keys: counted, allowed because the key was known, or rejected with 429.",
                 operation_field(&O::quota, "decision", quota_words)),
         counter("nebis_flood_filter_total", "operation, decision",
-                "Decisions of the key filter: new keys, which skipped the lock service, and possibly known keys, which used it.",
+                "Decisions of the key filter: new keys, which skipped the lock service, and possibly known keys, which "
+                "used it.",
                 operation_field(&O::filter, "decision", filter_words)),
         counter("nebis_stored_bytes_total", "operation, part",
                 "Bytes of snapshots written to records, before they are sealed.",
                 operation_field(&O::stored_bytes, "part", part_words)),
-        gauge(
-            "nebis_processing_records", "operation",
-            "PROCESSING records of all instances, counted periodically, up to 10000 per table. Every instance reports the same number, so aggregate with max.",
-            operation_field(&O::processing_records)),
-        gauge("nebis_unknown_records", "operation", "UNKNOWN records that are waiting to be settled, counted like nebis_processing_records.",
+        gauge("nebis_processing_records", "operation",
+              "PROCESSING records of all instances, counted periodically, up to 10000 per table. Every instance "
+              "reports the same number, so aggregate with max.",
+              operation_field(&O::processing_records)),
+        gauge("nebis_unknown_records", "operation",
+              "UNKNOWN records that are waiting to be settled, counted like nebis_processing_records.",
               operation_field(&O::unknown_records)),
         gauge("nebis_oldest_processing_age_seconds", "operation",
               "Age of the oldest attempt that was in progress when the records were last counted.",
@@ -259,7 +266,8 @@ std::vector<Row> operation_rows() {
                   sample(family, std::move(labels), seconds(lease_of(m)));
               })),
         gauge("nebis_lease_advised_seconds", "operation",
-              "Three times the p99 of the handler duration since start-up, at least 5; 0 until 100 handlers have run. A lease below this value is too short.",
+              "Three times the p99 of the handler duration since start-up, at least 5; 0 until 100 handlers have run. "
+              "A lease below this value is too short.",
               per_operation([](MetricFamily& family, LabelList labels, const O& m) {
                   const auto advice = advise_lease(cumulative(m.handler_duration), lease_of(m));
                   sample(family, std::move(labels), seconds(advice.advised));
@@ -278,7 +286,8 @@ std::vector<Row> store_rows() {
                                     m.ops[static_cast<StoreOp>(i)]);
                       }
                   })),
-        counter("nebis_store_batched_requests_total", "store, op", "Requests sent in batches to a store or lock service.",
+        counter("nebis_store_batched_requests_total", "store, op",
+                "Requests sent in batches to a store or lock service.",
                 per_store([](MetricFamily& family, const LabelList& labels, const StoreMetrics& m) {
                     sample_by(family, labels, "op", op_words, m.batched);
                 })),
@@ -299,13 +308,14 @@ std::vector<Row> store_rows() {
                   sample(family, with(labels, "state", "busy"), m.sessions_busy);
                   sample(family, with(labels, "state", "idle"), m.sessions_idle);
               })),
-        gauge("nebis_breaker_state", "store", "Circuit breaker state: 0 closed, 1 half open (one trial request), 2 open.",
-              store_field(&S::breaker)),
+        gauge("nebis_breaker_state", "store",
+              "Circuit breaker state: 0 closed, 1 half open (one trial request), 2 open.", store_field(&S::breaker)),
         counter("nebis_cleanup_deleted_total", "store", "Expired records deleted.", store_field(&S::cleaned)),
         gauge("nebis_cleanup_lag_seconds", "store",
               "How long the oldest remaining record had been due for clean-up when the records were last counted.",
               store_millis(&S::cleanup_lag_millis)),
-        gauge("nebis_clock_skew_seconds", "store", "This machine's clock minus the store's clock, measured at the last reply.",
+        gauge("nebis_clock_skew_seconds", "store",
+              "This machine's clock minus the store's clock, measured at the last reply.",
               store_millis(&S::clock_skew_millis)),
     };
 }

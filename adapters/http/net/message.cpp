@@ -55,11 +55,13 @@ HeadScanner::Found HeadScanner::scan(std::string_view bytes) {
         const auto end = bytes.find('\n', seen_);
         const auto until = std::min(end, bytes.size());
         const auto part = bytes.substr(seen_, until - seen_);
-        if (part.find('\0') != std::string_view::npos) return Fault{"bad-request", "the request head contains a NUL byte"};
+        if (part.find('\0') != std::string_view::npos)
+            return Fault{"bad-request", "the request head contains a NUL byte"};
         if (line_start_ < bytes.size() && lines_ > 0 && (bytes[line_start_] == ' ' || bytes[line_start_] == '\t'))
             return Fault{"bad-request", "a header line begins with whitespace: folded lines are not accepted"};
         if (lines_ == 0 && until - line_start_ > limits_.max_target + 64)
-            return Fault{"target-too-long", "the request target is longer than " + std::to_string(limits_.max_target) + " bytes"};
+            return Fault{"target-too-long",
+                         "the request target is longer than " + std::to_string(limits_.max_target) + " bytes"};
         if (until > limits_.max_bytes)
             return Fault{"headers-too-large",
                          "the headers are larger than " + std::to_string(limits_.max_bytes) + " bytes"};
@@ -73,7 +75,8 @@ HeadScanner::Found HeadScanner::scan(std::string_view bytes) {
         const auto line = bytes.substr(line_start_, end - line_start_);
         if (line.empty() || line.back() != '\r')
             return Fault{"bad-request", "a line of the request head ends without CR"};
-        if (line.find('\r') != line.size() - 1) return Fault{"bad-request", "a line of the request head contains a bare CR"};
+        if (line.find('\r') != line.size() - 1)
+            return Fault{"bad-request", "a line of the request head contains a bare CR"};
         line_start_ = seen_ = end + 1;
         if (line.size() == 1) return end + 1;  // the empty line
         if (++lines_ > limits_.max_lines + 1)  // the start line isn't a header
@@ -87,7 +90,8 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
     const auto bad = [](std::string detail) { return Fault{"bad-request", std::move(detail)}; };
     if (head.version != 10 && head.version != 11) return Fault{"version-not-supported", {}};
     if (head.method.empty()) return Fault{"not-implemented", "the method is unknown"};
-    if (head.method == "CONNECT" || head.method == "TRACE") return Fault{"not-implemented", "the method is not supported"};
+    if (head.method == "CONNECT" || head.method == "TRACE")
+        return Fault{"not-implemented", "the method is not supported"};
 
     HeadFacts facts;
     const Header* host = nullptr;

@@ -115,9 +115,10 @@ Result<std::optional<Reply>> Connection::listen(Deadline deadline) {
             return lost(std::move(got).error());
         }
         if (*got == 0)
-            return lost(Error(ErrorKind::unavailable, "Redis closed the connection", {},
-                              "check the Redis log; the server may be restarting or at its connection limit (maxclients)")
-                            .with_code("redis-closed"));
+            return lost(
+                Error(ErrorKind::unavailable, "Redis closed the connection", {},
+                      "check the Redis log; the server may be restarting or at its connection limit (maxclients)")
+                    .with_code("redis-closed"));
         reader_.feed({bytes.data(), *got});
     }
 }

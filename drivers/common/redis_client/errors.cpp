@@ -19,7 +19,8 @@ struct Known {
 
 // The first that fits counts.
 constexpr std::array known{
-    Known{"LOADING", ErrorKind::unavailable, "Redis is still loading its data", "wait until loading has finished", true},
+    Known{"LOADING", ErrorKind::unavailable, "Redis is still loading its data", "wait until loading has finished",
+          true},
     Known{"READONLY", ErrorKind::unavailable, "this Redis is a replica",
           "`address` must name the master; with Sentinels, set `topology: sentinel`", true},
     Known{"MASTERDOWN", ErrorKind::unavailable, "this Redis is a replica that has lost its master",

@@ -54,22 +54,24 @@ std::vector<DriverKey> server_keys() {
     using Kind = DriverKey::Kind;
     using driver::driver_key;
     using driver::driver_number;
-    DriverKey topology =
-        driver_key("topology", Kind::choice, "single",
-                   "The kind of deployment at `address`: a single server, Sentinels, or a Cluster.");
+    DriverKey topology = driver_key("topology", Kind::choice, "single",
+                                    "The kind of deployment at `address`: a single server, Sentinels, or a Cluster.");
     topology.choices = {"single", "sentinel", "cluster"};
     return {
-        driver_key(
-            "address", Kind::text, "127.0.0.1:6379",
-            "The address of Redis: `host:port`, `[v6]:port` or `unix:/path`. For Sentinel, list all Sentinels, separated by commas. For a Cluster, list some of its nodes."),
+        driver_key("address", Kind::text, "127.0.0.1:6379",
+                   "The address of Redis: `host:port`, `[v6]:port` or `unix:/path`. For Sentinel, list all Sentinels, "
+                   "separated by commas. For a Cluster, list some of its nodes."),
         topology,
         driver_key("master-name", Kind::text, "mymaster", "The name of the master in the Sentinels' configuration."),
         driver_key("username", Kind::text, "", "The ACL user. If not set, Redis uses `default`."),
         driver_key("password", Kind::secret, "", "The user's password. If not set, no AUTH is sent."),
-        driver_key("password-file", Kind::text, "",
-                   "A file that contains the password and that only its owner can read. A relative path starts at the working directory. The file is read for each new connection, so a password change needs no restart."),
+        driver_key(
+            "password-file", Kind::text, "",
+            "A file that contains the password and that only its owner can read. A relative path starts at the working "
+            "directory. The file is read for each new connection, so a password change needs no restart."),
         driver_key("sentinel-username", Kind::text, "", "The ACL user of the Sentinels."),
-        driver_key("sentinel-password", Kind::secret, "", "The password for the Sentinels. If not set, no AUTH is sent."),
+        driver_key("sentinel-password", Kind::secret, "",
+                   "The password for the Sentinels. If not set, no AUTH is sent."),
         driver_key("sentinel-password-file", Kind::text, "", "A file that contains the password for the Sentinels."),
         driver_number("database", "0", 0, most_databases, "The database number. A Cluster has only database 0."),
         driver_key("tls", Kind::flag, "false", "Use TLS. The server's certificate and host name are always verified."),
@@ -77,10 +79,12 @@ std::vector<DriverKey> server_keys() {
                    "PEM file with the trusted CA certificates. If not set, the system's are used."),
         driver_key("tls-cert-file", Kind::text, "", "PEM file with the client certificate, if Redis requires one."),
         driver_key("tls-key-file", Kind::text, "", "PEM file with the private key of the client certificate."),
-        driver_key("tls-server-name", Kind::text, "",
-                   "The host name to send (SNI) and to verify in the certificate. If not set, the host of `address` is used."),
+        driver_key(
+            "tls-server-name", Kind::text, "",
+            "The host name to send (SNI) and to verify in the certificate. If not set, the host of `address` is used."),
         driver_number("connect-timeout-millis", "500", 1, longest_connect,
-                      "Timeout for opening one connection, including TLS and login. Too short: a busy Redis is treated as unavailable. Too long: one attempt can use a request's whole time budget."),
+                      "Timeout for opening one connection, including TLS and login. Too short: a busy Redis is treated "
+                      "as unavailable. Too long: one attempt can use a request's whole time budget."),
     };
 }
 

@@ -29,7 +29,8 @@ std::string last_words() {
 
 Error bad_file(std::string_view key, const std::string& file) {
     return Error(ErrorKind::misconfigured, "a TLS file for Redis cannot be used", file + ": " + last_words(),
-                 "`" + std::string(key) + "` must name a readable, valid PEM file; the certificate and the key must match")
+                 "`" + std::string(key) +
+                     "` must name a readable, valid PEM file; the certificate and the key must match")
         .with_code("redis-tls-file");
 }
 
@@ -113,7 +114,8 @@ Result<void> Stream::shake_hands(const Address& address, const TlsContext& tls, 
                 ::ERR_clear_error();
                 return Error(ErrorKind::misconfigured, "the certificate of Redis failed verification",
                              ::X509_verify_cert_error_string(verdict),
-                             "`tls-ca-file` must contain the issuing CA, and the certificate must match the host in `address` or `tls-server-name`")
+                             "`tls-ca-file` must contain the issuing CA, and the certificate must match the host in "
+                             "`address` or `tls-server-name`")
                     .with_code("redis-certificate");
             }
             return Error(ErrorKind::misconfigured, "the TLS handshake with Redis failed", last_words(),

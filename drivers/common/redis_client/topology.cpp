@@ -254,8 +254,8 @@ Result<std::unique_ptr<Connection>> ServerTopology::connect_if_master(const Addr
     if (!role) return Error(ErrorKind::unavailable, role.error().message(), role.error().detail(), role.error().hint());
     if (role->is_error()) return error_of(*role, "querying the server's role");
     if (role->kind == Reply::Kind::array && !role->elements.empty() && role->elements[0].text == "master") return made;
-    return Error(ErrorKind::unavailable, "the server that the Sentinels report as master is not a master yet", address.text(),
-                 "retry when the failover has finished")
+    return Error(ErrorKind::unavailable, "the server that the Sentinels report as master is not a master yet",
+                 address.text(), "retry when the failover has finished")
         .with_code("redis-failover");
 }
 

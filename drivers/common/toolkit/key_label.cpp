@@ -17,9 +17,9 @@ Error damaged(std::string_view trace_id, std::string_view what) {
 }
 
 Error damaged_digest(std::string_view hex, std::string_view what) {
-    return Error(ErrorKind::corrupt, "the record of " + shown_digest(hex) + " is damaged: " + std::string(what),
-                 {},
-                 "it was changed outside Nebis or written by a newer version; requests with this key fail until the record is repaired or purged")
+    return Error(ErrorKind::corrupt, "the record of " + shown_digest(hex) + " is damaged: " + std::string(what), {},
+                 "it was changed outside Nebis or written by a newer version; requests with this key fail until the "
+                 "record is repaired or purged")
         .with_code("record-damaged");
 }
 

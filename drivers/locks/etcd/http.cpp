@@ -58,7 +58,8 @@ Result<Address> parse_address(const std::string& text) {
     start_curl();
     const std::unique_ptr<CURLU, decltype(&::curl_url_cleanup)> url(::curl_url(), &::curl_url_cleanup);
     if (!url) throw std::bad_alloc();
-    if (::curl_url_set(url.get(), CURLUPART_URL, ("http://" + text).c_str(), 0) != CURLUE_OK) return bad("is malformed");
+    if (::curl_url_set(url.get(), CURLUPART_URL, ("http://" + text).c_str(), 0) != CURLUE_OK)
+        return bad("is malformed");
     const auto part = [&](CURLUPart which) -> std::string {
         char* out = nullptr;
         if (::curl_url_get(url.get(), which, &out, 0) != CURLUE_OK) return {};
@@ -147,7 +148,8 @@ Result<HttpReply> HttpClient::post(const Address& address, std::string_view path
     using std::chrono::milliseconds;
     const auto rest = std::chrono::duration_cast<milliseconds>(deadline - std::chrono::steady_clock::now());
     if (rest <= milliseconds::zero())  // 0 would mean for ever
-        return Error(ErrorKind::unavailable, "the deadline passed before the request was sent to etcd").with_code("etcd-timeout");
+        return Error(ErrorKind::unavailable, "the deadline passed before the request was sent to etcd")
+            .with_code("etcd-timeout");
 
     const auto& tls = options_->tls;
     const std::string name = tls.server_name.empty() ? address.host : tls.server_name;
@@ -188,12 +190,14 @@ Error HttpClient::failed(int code, const Progress& progress, const Address& addr
     // TLS 1.3 tells only after the first bytes that ours was wanted; what it refuses, etcd has never seen.
     if (says(words, "certificate required") || says(words, "bad certificate"))
         return Error(ErrorKind::misconfigured, "etcd rejected the client certificate", detail,
-                     "`lock.tls-cert-file` and `lock.tls-key-file` must contain a certificate signed by a CA in etcd's --trusted-ca-file, and its key")
+                     "`lock.tls-cert-file` and `lock.tls-key-file` must contain a certificate signed by a CA in etcd's "
+                     "--trusted-ca-file, and its key")
             .with_code("etcd-our-certificate");
     if (progress.begun > 0) {
         if (progress.too_long)
             return Error(ErrorKind::maybe_applied, "the reply from etcd is too long", address.text(),
-                         "another application uses the lock's key, or the server is not etcd; check `key-prefix` and `lock.address`")
+                         "another application uses the lock's key, or the server is not etcd; check `key-prefix` and "
+                         "`lock.address`")
                 .with_code("etcd-reply");
         return Error(ErrorKind::maybe_applied, "the reply from etcd was lost", detail,
                      "check etcd's load, its log and the network; if the port uses TLS, set `lock.tls`")
@@ -202,12 +206,14 @@ Error HttpClient::failed(int code, const Progress& progress, const Address& addr
     switch (code) {
         case CURLE_PEER_FAILED_VERIFICATION:
             return Error(ErrorKind::misconfigured, "the certificate of etcd failed verification", detail,
-                         "`lock.tls-ca-file` must contain the issuing CA, and the certificate must match the host in `lock.address` or `lock.tls-server-name`")
+                         "`lock.tls-ca-file` must contain the issuing CA, and the certificate must match the host in "
+                         "`lock.address` or `lock.tls-server-name`")
                 .with_code("etcd-certificate");
         case CURLE_SSL_CACERT_BADFILE:
         case CURLE_SSL_CERTPROBLEM:
             return Error(ErrorKind::misconfigured, "a TLS file for etcd cannot be used", detail,
-                         "`lock.tls-ca-file`, `lock.tls-cert-file` and `lock.tls-key-file` must be readable, valid PEM files; the certificate and the key must match")
+                         "`lock.tls-ca-file`, `lock.tls-cert-file` and `lock.tls-key-file` must be readable, valid PEM "
+                         "files; the certificate and the key must match")
                 .with_code("etcd-tls-file");
         case CURLE_SSL_CONNECT_ERROR:
             if (says(words, "SSL_ERROR_SYSCALL") || says(words, "reset") || says(words, "unexpected eof"))

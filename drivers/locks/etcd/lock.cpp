@@ -51,7 +51,8 @@ public:
             if (!moved) return std::move(moved).error();
             if (!moved->succeeded) return false;
             if (!moved->kept)
-                return Error(ErrorKind::maybe_applied, "etcd did not return the previous value").with_code("etcd-reply");
+                return Error(ErrorKind::maybe_applied, "etcd did not return the previous value")
+                    .with_code("etcd-reply");
             // From here on the mark says more than the lease holds.
             const auto ttl = client_.keep_alive(moved->kept->lease, deadline);
             if (!ttl) return as(ErrorKind::maybe_applied, ttl.error());
@@ -146,13 +147,16 @@ Error bad(std::string message, std::string hint) {
 Result<std::shared_ptr<Lock>> lock(Options options) {
     if (auto fits = driver::check_prefix(options.key_prefix, "etcd-setting"); !fits) return std::move(fits).error();
     if (options.connect_timeout <= std::chrono::milliseconds::zero())
-        return bad("the etcd connect timeout must be greater than 0", "`lock.connect-timeout-millis` must be at least 1");
-    if (options.addresses.empty()) return bad("no etcd address is configured", "`lock.address` must name at least one member");
+        return bad("the etcd connect timeout must be greater than 0",
+                   "`lock.connect-timeout-millis` must be at least 1");
+    if (options.addresses.empty())
+        return bad("no etcd address is configured", "`lock.address` must name at least one member");
     const auto& who = options.credentials;
     if (who.username.empty() && !(who.password.empty() && who.password_file.empty()))
         return bad("an etcd password is set without a user name", "set `lock.username`");
     if (options.tls.cert_file.empty() != options.tls.key_file.empty())
-        return bad("the etcd client certificate is incomplete", "set both `lock.tls-cert-file` and `lock.tls-key-file`, or neither");
+        return bad("the etcd client certificate is incomplete",
+                   "set both `lock.tls-cert-file` and `lock.tls-key-file`, or neither");
     std::vector<Address> members;
     for (const auto& text : options.addresses) {
         auto one = parse_address(text);

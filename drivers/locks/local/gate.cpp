@@ -124,14 +124,16 @@ void add_to(Drivers& drivers) {
     results.fallback = "0";
     results.max = 10'000'000;
     results.about =
-        "The maximum number of finished results that the process caches for replay without reading the store. More results use more memory. 0 disables the cache.";
+        "The maximum number of finished results that the process caches for replay without reading the store. More "
+        "results use more memory. 0 disables the cache.";
     DriverKey life;
     life.name = "result-life-millis";
     life.kind = DriverKey::Kind::integer;
     life.fallback = "2000";
     life.max = 60'000;
     life.about =
-        "How long a result stays in that cache at most. Too short: more reads from the store. Too long: a purge by another process takes that long to have an effect here.";
+        "How long a result stays in that cache at most. Too short: more reads from the store. Too long: a purge by "
+        "another process takes that long to have an effect here.";
     drivers.gate_keys["local"] = {results, life};
 }
 

@@ -233,8 +233,8 @@ Result<std::shared_ptr<Gate>> gate(Options options) {
 
 Result<std::shared_ptr<Lock>> lock(Options options) {
     if (options.v1_compat)
-        return Error(ErrorKind::misconfigured, "a lock without a result cache does not support version 1 key names", "`v1_compat`",
-                     "use redis::gate, which combines the lock and the result cache")
+        return Error(ErrorKind::misconfigured, "a lock without a result cache does not support version 1 key names",
+                     "`v1_compat`", "use redis::gate, which combines the lock and the result cache")
             .with_code("redis-setting");
     auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();

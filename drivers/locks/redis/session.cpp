@@ -89,7 +89,8 @@ private:
         try {
             step();
         } catch (const std::exception& thrown) {  // no memory, or no thread for a look-up
-            for (auto& one : out) one = Error(ErrorKind::maybe_applied, "not enough resources to send a request to Redis", thrown.what());
+            for (auto& one : out)
+                one = Error(ErrorKind::maybe_applied, "not enough resources to send a request to Redis", thrown.what());
         }
     }
 

@@ -25,13 +25,17 @@ std::vector<DriverKey> keys() {
     auto all = server_keys();
     all.push_back(driver::driver_key(
         "results", DriverKey::Kind::flag, "true",
-        "Cache finished results for a few minutes, so that most duplicates do not reach the store. `false` uses Redis for locks only, which saves memory but costs a read from the store for each duplicate."));
+        "Cache finished results for a few minutes, so that most duplicates do not reach the store. `false` uses Redis "
+        "for locks only, which saves memory but costs a read from the store for each duplicate."));
     all.push_back(driver::driver_key(
         "wake", DriverKey::Kind::flag, "true",
         "Notify waiting duplicates in other processes when an attempt ends. With `false` they poll the store."));
-    all.push_back(driver::driver_key(
-        "v1-compat", DriverKey::Kind::flag, "false",
-        "Also take the version 1 lock, `idempotent:<key>` without a prefix, so that instances of both versions exclude each other during a rolling upgrade. Requires `fail-open: false`. It exposes the keys to anyone who can read Redis and costs two more round trips per request, so turn it off when the last version 1 instance has stopped."));
+    all.push_back(
+        driver::driver_key("v1-compat", DriverKey::Kind::flag, "false",
+                           "Also take the version 1 lock, `idempotent:<key>` without a prefix, so that instances of "
+                           "both versions exclude each other during a rolling upgrade. Requires `fail-open: false`. It "
+                           "exposes the keys to anyone who can read Redis and costs two more round trips per request, "
+                           "so turn it off when the last version 1 instance has stopped."));
     return all;
 }
 

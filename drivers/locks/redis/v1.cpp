@@ -26,7 +26,9 @@ bool named_by_v1(std::string_view name) {
            name.find("idempotent:record:") == std::string_view::npos;
 }
 
-Error strange(std::string_view what) { return {ErrorKind::unavailable, "Redis returned an unexpected reply", std::string(what)}; }
+Error strange(std::string_view what) {
+    return {ErrorKind::unavailable, "Redis returned an unexpected reply", std::string(what)};
+}
 
 /// Some commands sent together, their replies in order. An error among them ends it all.
 Result<std::vector<Reply>> ask_all(Connection& connection, const Commands& commands, Deadline deadline) {

@@ -9,7 +9,8 @@ namespace {
 
 Error bad(std::string_view why) {
     return Error(ErrorKind::misconfigured, "a ZooKeeper address " + std::string(why), {},
-                 "write host:port or [v6]:port; separate several addresses with commas; set a root path with `key-prefix`")
+                 "write host:port or [v6]:port; separate several addresses with commas; set a root path with "
+                 "`key-prefix`")
         .with_code("zookeeper-address");
 }
 

@@ -69,7 +69,8 @@ private:
         try {
             return step();
         } catch (const std::exception& thrown) {
-            return Error(ErrorKind::maybe_applied, "not enough resources to send a request to ZooKeeper", thrown.what());
+            return Error(ErrorKind::maybe_applied, "not enough resources to send a request to ZooKeeper",
+                         thrown.what());
         }
     }
 
@@ -170,7 +171,8 @@ Result<std::shared_ptr<Lock>> lock(Options options) {
         return bad("the ZooKeeper session timeout is out of range",
                    "`lock.session-timeout-millis` must be from 1 to 600000");
     if (options.connect_timeout <= std::chrono::milliseconds::zero())
-        return bad("the ZooKeeper connect timeout must be greater than 0", "`lock.connect-timeout-millis` must be at least 1");
+        return bad("the ZooKeeper connect timeout must be greater than 0",
+                   "`lock.connect-timeout-millis` must be at least 1");
     const auto& who = options.credentials;
     if (who.username.empty() && !(who.password.empty() && who.password_file.empty()))
         return bad("a ZooKeeper password is set without a user name", "set `lock.username`");

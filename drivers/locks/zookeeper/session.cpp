@@ -17,7 +17,8 @@ constexpr std::chrono::seconds longest_end{10};
 
 Error none_there() {
     return Error(ErrorKind::unavailable, "there is no session with ZooKeeper", {},
-                 "check `lock.address`, that a majority of the members is running, and that clients are allowed to connect")
+                 "check `lock.address`, that a majority of the members is running, and that clients are allowed to "
+                 "connect")
         .with_code("zookeeper-connect");
 }
 

@@ -30,18 +30,21 @@ void add_store_to(Drivers& drivers) {
         return store(std::move(options));
     };
     auto keys = server_keys();
-    keys.push_back(
-        driver::driver_key("key-prefix", DriverKey::Kind::text, "",
-                           "A prefix for every Redis key, to separate environments in one Redis: up to 64 letters, digits, `.`, `_`, `:`, `-` and `/`."));
-    keys.push_back(
-        driver::driver_number("wait-replicas", "0", 0, most_replicas,
-                              "The number of replicas that must confirm a write (WAIT). With 0, a failover may lose the latest records, and their requests can run again. With more than the number of replicas, no request runs."));
+    keys.push_back(driver::driver_key("key-prefix", DriverKey::Kind::text, "",
+                                      "A prefix for every Redis key, to separate environments in one Redis: up to 64 "
+                                      "letters, digits, `.`, `_`, `:`, `-` and `/`."));
     keys.push_back(driver::driver_number(
-        "wait-timeout-millis", "200", 1, longest_wait,
-        "How long to wait for the replicas. Too short: a busy replica makes requests fail. Too long: an unavailable replica delays every request by this time."));
-    keys.push_back(driver::driver_number(
-        "buckets", "0", 0, records::most_buckets,
-        "The number of Cluster slots that the records are spread over. 0 means 256 in a Cluster and 1 otherwise. It cannot be changed for an existing table. Too few: some nodes stay idle. Too many: a batch needs one script call per bucket."));
+        "wait-replicas", "0", 0, most_replicas,
+        "The number of replicas that must confirm a write (WAIT). With 0, a failover may lose the latest records, and "
+        "their requests can run again. With more than the number of replicas, no request runs."));
+    keys.push_back(driver::driver_number("wait-timeout-millis", "200", 1, longest_wait,
+                                         "How long to wait for the replicas. Too short: a busy replica makes requests "
+                                         "fail. Too long: an unavailable replica delays every request by this time."));
+    keys.push_back(
+        driver::driver_number("buckets", "0", 0, records::most_buckets,
+                              "The number of Cluster slots that the records are spread over. 0 means 256 in a Cluster "
+                              "and 1 otherwise. It cannot be changed for an existing table. Too few: some nodes stay "
+                              "idle. Too many: a batch needs one script call per bucket."));
     drivers.store_keys["redis"] = std::move(keys);
 }
 

@@ -186,26 +186,29 @@ private:
                 .with_code("redis-evicts");
         if (policy != "noeviction")
             caution(
-                "Redis has no memory limit, but would evict records if one were set; set `maxmemory-policy noeviction`");
+                "Redis has no memory limit, but would evict records if one were set; set `maxmemory-policy "
+                "noeviction`");
         if (const auto limit = number_in(line_of(info->text, "maxmemory"));
             limit > 0 && number_in(line_of(info->text, "used_memory")) >= limit)
             caution("Redis is out of memory and rejects new keys; raise `maxmemory`");
         if (line_of(info->text, "aof_enabled") == "0") {
             caution(
-                "Redis has no append-only file: a restart loses records, and their requests can run again; set `appendonly yes`");
+                "Redis has no append-only file: a restart loses records, and their requests can run again; set "
+                "`appendonly yes`");
         } else if (fsync->elements.size() != 2) {
-            caution(
-                "`appendfsync` could not be read (CONFIG GET); a crash may lose records unless it is `always`");
+            caution("`appendfsync` could not be read (CONFIG GET); a crash may lose records unless it is `always`");
         } else if (fsync->elements[1].text != "always") {
             caution(
-                "Redis replies before it syncs its append-only file: a crash may lose the latest records; set `appendfsync always`");
+                "Redis replies before it syncs its append-only file: a crash may lose the latest records; set "
+                "`appendfsync always`");
         }
         if (shared_->confirm.replicas > 0 &&
             number_in(line_of(info->text, "connected_slaves")) < shared_->confirm.replicas)
             caution("Redis has fewer replicas than `wait-replicas`: no record can be confirmed until it has enough");
         if (shared_->confirm.replicas == 0 && line_of(info->text, "connected_slaves") != "0")
             caution(
-                "writes are acknowledged before a replica has them: a failover may lose the latest records; set `wait-replicas`");
+                "writes are acknowledged before a replica has them: a failover may lose the latest records; set "
+                "`wait-replicas`");
         return {};
     }
 
@@ -223,7 +226,8 @@ private:
 
 Result<std::shared_ptr<Store>> store(StoreOptions options) {
     if (!good_table_name(options.table))
-        return Error(ErrorKind::misconfigured, "the table name is not valid", {}, "`table` accepts 1 to 55 characters from a-z, 0-9 and _")
+        return Error(ErrorKind::misconfigured, "the table name is not valid", {},
+                     "`table` accepts 1 to 55 characters from a-z, 0-9 and _")
             .with_code("redis-setting");
     if (options.wait_replicas < 0 || options.wait_timeout <= std::chrono::milliseconds::zero())
         return Error(ErrorKind::misconfigured, "the settings for waiting on replicas are out of range", {},

@@ -226,7 +226,8 @@ void SourceMerger::leaf(const Node& node, const Row* row, const std::vector<std:
         // A driver's own key may hold a password, so its value isn't shown.
         const bool show = row && row->kind != Kind::secret;
         blame(scalar.at,
-              "the value of " + name + (show ? ", " + scalar.text + "," : "") + " is not read as a string by every YAML parser",
+              "the value of " + name + (show ? ", " + scalar.text + "," : "") +
+                  " is not read as a string by every YAML parser",
               row && row->kind == Kind::choice ? "one of: " + type_text(*row) : "put it in double quotes");
         return true;
     };
@@ -284,7 +285,7 @@ bool SourceMerger::good_name(const std::vector<std::string>& path, const std::st
             for (const auto& row : telemetry::message_table()) ids.push_back(row.id);
             const auto near = nearest(name, ids);
             complaint = Complaint{"is not a message id", near ? "did you mean '" + std::string(*near) + "'?"
-                                                        : "docs/reference/configuration.md lists their ids"};
+                                                              : "docs/reference/configuration.md lists their ids"};
         }
     } else if (section == "token.keys" || section == "seal.keys") {
         complaint = check_plain_name(name);
@@ -354,8 +355,7 @@ void SourceMerger::read_environment(const std::map<std::string, std::string>& en
             }
         }
         if (ambiguous) {
-            blame(at, "this name matches several configured names",
-                  "write the name in its exact case");
+            blame(at, "this name matches several configured names", "write the name in its exact case");
         } else if (!understood || (slot && !slot->row && (!slot->children.empty() || slot->named))) {
             std::vector<std::string> names;
             for (const auto& row : table()) names.push_back(environment_name(row.path));

@@ -62,8 +62,7 @@ public:
 
     void OnAlias(const YAML::Mark& mark, YAML::anchor_t) override {
         if (in_application_section()) return OnNull(mark, 0);
-        blame(mark, "an alias (*name)",
-              "write the value itself in place of the alias");
+        blame(mark, "an alias (*name)", "write the value itself in place of the alias");
     }
 
     void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
@@ -240,8 +239,7 @@ std::string hint_for(const YAML::ParserException& fault, std::string_view text) 
     }
     if (what.find("end of map") != std::string::npos) return "check the indentation of this line and of the ones above";
     if (what.find("end of sequence") != std::string::npos) return "check the brackets and commas of this list";
-    if (what.find("unknown token") != std::string::npos)
-        return "quote a string that begins with a special character";
+    if (what.find("unknown token") != std::string::npos) return "quote a string that begins with a special character";
     return "see docs/reference/configuration.md for an example";
 }
 
@@ -276,7 +274,8 @@ bool holds_settings(const Node& root) {
 
 Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults) {
     if (text.size() > largest_file) {
-        faults.push_back({{name, 0, 0}, "the file is larger than 1 MiB", "check that the path names the configuration file"});
+        faults.push_back(
+            {{name, 0, 0}, "the file is larger than 1 MiB", "check that the path names the configuration file"});
         return {};
     }
     if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // some editors put a byte order mark there

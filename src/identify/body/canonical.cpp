@@ -315,7 +315,8 @@ private:
 
 Error fault_text(BodyWriter::Fault fault, const HashLimits& limits) {
     if (fault == BodyWriter::Fault::repeated_member) {
-        return Error(ErrorKind::rejected_input, "an object in the body has a duplicate member").with_code("body-invalid");
+        return Error(ErrorKind::rejected_input, "an object in the body has a duplicate member")
+            .with_code("body-invalid");
     }
     return Error(ErrorKind::rejected_input,
                  "a number in the body has more than " + std::to_string(limits.numbers.max_digits) +

@@ -189,7 +189,8 @@ void JsonTape::add(JsonKind kind, std::string_view name, std::string_view text) 
 
 std::string_view JsonTape::keep(std::string_view text) {
     // Growing the arena would invalidate the views that were handed out.
-    if (text.size() > arena_.capacity() - arena_.size()) throw std::length_error("the document is larger than its buffer");
+    if (text.size() > arena_.capacity() - arena_.size())
+        throw std::length_error("the document is larger than its buffer");
     const std::size_t offset = arena_.size();
     return std::string_view(arena_.append(text)).substr(offset);
 }
@@ -245,9 +246,11 @@ Result<void> JsonTape::parse_form(std::string_view body, const HashLimits& limit
         const std::string_view name = pair.substr(0, pair.find('='));
         const std::string_view value = pair.substr(std::min(pair.size(), name.size() + 1));
         const std::size_t name_start = arena_.size();
-        if (!append_decoded(arena_, name)) return invalid_body("the form has a % that is not followed by two hex digits");
+        if (!append_decoded(arena_, name))
+            return invalid_body("the form has a % that is not followed by two hex digits");
         const std::size_t value_start = arena_.size();
-        if (!append_decoded(arena_, value)) return invalid_body("the form has a % that is not followed by two hex digits");
+        if (!append_decoded(arena_, value))
+            return invalid_body("the form has a % that is not followed by two hex digits");
         const std::string_view arena(arena_);
         add(JsonKind::string, arena.substr(name_start, value_start - name_start), arena.substr(value_start));
     }

@@ -239,7 +239,8 @@ private:
             return call(token.text, token.begin, {});
         }
         if (in_template_) return token.text == "args" ? positional_argument(token.begin) : variable(token, token.begin);
-        fail(token.begin, "\"" + token.text + "\" is not a value", "put # before a variable, or quotes around a string");
+        fail(token.begin, "\"" + token.text + "\" is not a value",
+             "put # before a variable, or quotes around a string");
     }
 
     Expression postfix(Expression value) {

@@ -108,7 +108,7 @@ TEST_P(Clocks, a_server_whose_clock_was_never_set_is_refused_at_the_start) {
         ASSERT_FALSE(refused) << store->name();
         EXPECT_EQ(refused.error().kind(), ErrorKind::misconfigured);
         EXPECT_EQ(refused.error().code(), std::string(store->name()) + "-clock") << refused.error().text();
-        EXPECT_EQ(refused.error().hint(), "set it; let NTP keep it");
+        EXPECT_EQ(refused.error().hint(), "correct the clock and enable NTP");
     }
     set_clocks("+0");
     for (const auto& store : stores) EXPECT_TRUE(verified(*store)) << store->name();

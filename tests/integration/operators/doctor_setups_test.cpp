@@ -61,7 +61,7 @@ TEST_F(DoctorSetup, shows_the_cautions_of_a_Redis_store_and_refuses_a_user_that_
     server.ask({"ACL", "SETUSER", user.username, "-@write"});
     const Ended refused = doctor(settings);
     EXPECT_EQ(refused.code, 5);
-    EXPECT_THAT(refused.err, HasSubstr("lacks a right"));
+    EXPECT_THAT(refused.err, HasSubstr("lacks a required permission"));
 }
 
 TEST_F(DoctorSetup, an_unusable_lock_fails_only_if_an_operation_needs_it) {
@@ -79,7 +79,7 @@ TEST_F(DoctorSetup, an_unusable_lock_fails_only_if_an_operation_needs_it) {
     EXPECT_THAT(optional.err, HasSubstr("without the lock service"));
     const Ended required = doctor(store + redis_at(server, user) + needed);
     EXPECT_EQ(required.code, 5);
-    EXPECT_THAT(required.err, HasSubstr("refuses user or password"));
+    EXPECT_THAT(required.err, HasSubstr("rejected the user name or password"));
 }
 
 }  // namespace

@@ -265,7 +265,7 @@ TEST_P(Sharded, S42_a_list_that_is_not_the_fleet_s_is_refused) {
     EXPECT_TRUE(doubled) << doubled.error().text();
     const auto twice = Engine::open(file({"a", "primary/a"}), options());
     ASSERT_FALSE(twice);
-    EXPECT_THAT(twice.error().text(), HasSubstr("named twice"));
+    EXPECT_THAT(twice.error().text(), HasSubstr("listed twice"));
 }
 
 TEST_P(Sharded, S42_from_n_to_2n_beside_the_traffic_loses_no_record_and_lets_no_duplicate_through) {

@@ -189,7 +189,7 @@ TEST(RedisStoreFaults, a_Redis_that_evicts_is_refused_and_one_that_may_forget_is
     EXPECT_FALSE(says(cautions_of(server), "evict"));
     EXPECT_TRUE(says(cautions_of(server), "no append-only file"));
     server.ask({"CONFIG", "SET", "appendonly", "yes"});
-    EXPECT_TRUE(says(cautions_of(server), "syncs its append-only file later"));
+    EXPECT_TRUE(says(cautions_of(server), "replies before it syncs its append-only file"));
     server.ask({"CONFIG", "SET", "appendfsync", "always"});
     EXPECT_EQ(cautions_of(server).size(), 0U) << "nothing to be said against it";
     EXPECT_TRUE(says(cautions_of(server, 1), "fewer replicas than `wait-replicas`"));
@@ -351,7 +351,7 @@ TEST(RedisStoreFaults, the_rights_that_the_README_names_are_enough_and_each_othe
     ASSERT_TRUE(silent->verify(soon()));
     server.ask({"CONFIG", "SET", "appendonly", "yes"});
     ASSERT_TRUE(silent->verify(soon()));
-    EXPECT_TRUE(says(silent->cautions(), "couldn't be asked"));
+    EXPECT_TRUE(says(silent->cautions(), "could not be read (CONFIG GET)"));
 }
 
 }  // namespace

@@ -42,7 +42,7 @@ void expect_damaged(const Result<Outcome>& out, const std::string& how) {
     EXPECT_EQ(out.error().kind(), ErrorKind::corrupt) << how << ": " << out.error().text();
     EXPECT_EQ(out.error().code(), "record-damaged") << how;
     EXPECT_EQ(out.error().text().find("secret"), std::string::npos) << out.error().text();
-    EXPECT_NE(out.error().text().find("can't be trusted"), std::string::npos) << out.error().text();
+    EXPECT_NE(out.error().text().find("is damaged"), std::string::npos) << out.error().text();
     EXPECT_FALSE(out.error().hint().empty());
 }
 

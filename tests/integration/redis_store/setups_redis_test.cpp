@@ -151,12 +151,12 @@ TEST(RedisStoreSetup, a_user_that_lacks_a_write_right_is_refused_until_it_is_gra
     ASSERT_EQ(verdict_of(options), "accepted");
     for (const std::string command : {"zrem", "set", "del", "mset", "setrange", "zadd", "pexpireat", "eval"}) {
         server.ask({"ACL", "SETUSER", user, "-" + command});
-        EXPECT_THAT(verdict_of(options), HasSubstr("lacks a right")) << command;
+        EXPECT_THAT(verdict_of(options), HasSubstr("lacks a required permission")) << command;
         server.ask({"ACL", "SETUSER", user, "+" + command});
     }
     EXPECT_EQ(verdict_of(options), "accepted");
     server.ask({"ACL", "SETUSER", user, "-@write"});
-    EXPECT_THAT(verdict_of(options), HasSubstr("lacks a right"));
+    EXPECT_THAT(verdict_of(options), HasSubstr("lacks a required permission"));
 }
 
 TEST(RedisStoreSetup, a_master_that_refuses_writes_is_refused) {

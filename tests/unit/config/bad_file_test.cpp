@@ -44,19 +44,18 @@ std::string refusal_of_text(const std::string& text) { return refusal_of(load_te
 TEST(BadFile, B103_duplicate_key_is_refused_with_both_places) {
     EXPECT_THAT(
         refusal("lock-expire-millis: 5000\nmode: execute\nlock-expire-millis: 6000"),
-        AllOf(StartsWith("nebis.yaml:5:5:"), HasSubstr("'lock-expire-millis' stands here twice"), HasSubstr("line 3")));
+        AllOf(StartsWith("nebis.yaml:5:5:"), HasSubstr("'lock-expire-millis' occurs twice"), HasSubstr("line 3")));
 }
 
 TEST(BadFile, B103_duplicate_section_is_refused) {
     EXPECT_THAT(refusal("operations: {pay: {mode: atomic}}\noperations: {refund: {mode: atomic}}"),
-                HasSubstr("'operations' stands here twice"));
-    EXPECT_THAT(refusal_of_text("nebis: {}\nnebis: {}\n"),
-                HasSubstr("nebis.yaml:2:1: the key 'nebis' stands here twice"));
+                HasSubstr("'operations' occurs twice"));
+    EXPECT_THAT(refusal_of_text("nebis: {}\nnebis: {}\n"), HasSubstr("nebis.yaml:2:1: the key 'nebis' occurs twice"));
 }
 
 TEST(BadFile, B103_tab_in_the_indentation_is_refused) {
     EXPECT_THAT(refusal_of_text("nebis:\n\tidempotent:\n"),
-                AllOf(StartsWith("nebis.yaml:2:1: a tab in the indentation"), HasSubstr("spaces")));
+                AllOf(StartsWith("nebis.yaml:2:1: the indentation contains a tab"), HasSubstr("spaces")));
     EXPECT_THAT(refusal_of_text("nebis:\n  \tidempotent:\n"), StartsWith("nebis.yaml:2:3: a tab"));
 }
 
@@ -73,7 +72,7 @@ TEST(BadFile, B103_byte_order_mark_does_no_harm) {
 
 TEST(BadFile, B103_utf16_is_refused) {
     EXPECT_THAT(refusal_of_text(std::string("\xff\xfen\0e\0", 6)),
-                AllOf(StartsWith("nebis.yaml:1:1: this is UTF-16"), HasSubstr("UTF-8")));
+                AllOf(StartsWith("nebis.yaml:1:1: the file is encoded as UTF-16"), HasSubstr("UTF-8")));
 }
 
 TEST(BadFile, B103_crlf_does_no_harm) {
@@ -87,15 +86,15 @@ TEST(BadFile, B103_crlf_does_no_harm) {
 
 TEST(BadFile, B103_not_utf8_is_refused_where_it_stands) {
     EXPECT_THAT(refusal_of_text("nebis:\n  idempotent:\n    instance: caf\xe9\n"),
-                StartsWith("nebis.yaml:3:18: this is not UTF-8"));
-    EXPECT_THAT(refusal_of_text("nebis: \xc0\xaf"), HasSubstr("not UTF-8"));      // overlong
-    EXPECT_THAT(refusal_of_text("nebis: \xed\xa0\x80"), HasSubstr("not UTF-8"));  // surrogate
+                StartsWith("nebis.yaml:3:18: the file is not valid UTF-8"));
+    EXPECT_THAT(refusal_of_text("nebis: \xc0\xaf"), HasSubstr("not valid UTF-8"));      // overlong
+    EXPECT_THAT(refusal_of_text("nebis: \xed\xa0\x80"), HasSubstr("not valid UTF-8"));  // surrogate
 }
 
 TEST(BadFile, B103_control_characters_are_refused) {
     EXPECT_THAT(refusal_of_text(std::string("nebis:\n  a\0b: 1\n", 14)),
                 StartsWith("nebis.yaml:2:4: a control character"));
-    EXPECT_THAT(refusal("instance: \"a\\u001bb\""), HasSubstr("holds control characters"));
+    EXPECT_THAT(refusal("instance: \"a\\u001bb\""), HasSubstr("contains control characters"));
 }
 
 TEST(BadFile, B103_anchor_alias_and_merge_are_refused) {
@@ -113,7 +112,7 @@ TEST(BadFile, B103_anchor_bomb_is_refused_at_once) {
         bomb += "]\n";
     }
     const auto start = std::chrono::steady_clock::now();
-    EXPECT_THAT(refusal(bomb), HasSubstr("an anchor (&name) is not taken here"));
+    EXPECT_THAT(refusal(bomb), HasSubstr("an anchor (&name) is not allowed here"));
     EXPECT_LT(std::chrono::steady_clock::now() - start, std::chrono::seconds(2));
 }
 
@@ -146,7 +145,7 @@ TEST(BadFile, B103_hundred_mebibytes_are_refused_before_reading) {
 
 TEST(BadFile, B103_missing_file_is_named) {
     EXPECT_THAT(refusal_of(load("/nonexistent/nebis.yaml")),
-                AllOf(StartsWith("/nonexistent/nebis.yaml: there is no such file"), HasSubstr("all defaults")));
+                AllOf(StartsWith("/nonexistent/nebis.yaml: the file does not exist"), HasSubstr("all defaults")));
 }
 
 TEST(BadFile, B103_directory_is_refused) {
@@ -195,7 +194,7 @@ TEST(BadFile, B103_root_must_be_ours) {
     EXPECT_THAT(refusal_of_text("lock-expire-millis: 5000\n"), HasSubstr("it belongs under nebis: and idempotent:"));
     EXPECT_THAT(refusal_of_text("nebis:\n  idempotant: {}\n"),
                 AllOf(StartsWith("nebis.yaml:2:3:"), HasSubstr("'idempotent'")));
-    EXPECT_THAT(refusal_of_text("- nebis\n"), HasSubstr("is a map of keys"));
+    EXPECT_THAT(refusal_of_text("- nebis\n"), HasSubstr("configuration must be a map of keys"));
     EXPECT_THAT(refusal_of_text("nebis: 7\n"), HasSubstr("'nebis' must be a map"));
     EXPECT_THAT(refusal_of_text("nebis: {idempotent: true}\n"), HasSubstr("'idempotent' must be a map of keys"));
 }
@@ -203,20 +202,20 @@ TEST(BadFile, B103_root_must_be_ours) {
 TEST(BadFile, B103_syntax_errors_have_place_and_hint) {
     // The article's own example needs quotes.
     EXPECT_THAT(refusal("key-prefix: prod: # production"),
-                AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("needs quotes")));
+                AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("quote a value that contains")));
     EXPECT_THAT(refusal("retryable-exceptions: [a, b"), StartsWith("nebis.yaml:"));
     EXPECT_THAT(refusal("instance: \"open"), StartsWith("nebis.yaml:"));
     EXPECT_THAT(refusal("instance: @host"), StartsWith("nebis.yaml:3:"));
 }
 
 TEST(BadFile, B103_keys_must_be_words) {
-    EXPECT_THAT(refusal("? [a, b]\n: 1"), HasSubstr("a key must be one plain word"));
-    EXPECT_THAT(refusal("~: 1"), HasSubstr("a key must be one plain word"));
+    EXPECT_THAT(refusal("? [a, b]\n: 1"), HasSubstr("a key must be a plain string"));
+    EXPECT_THAT(refusal("~: 1"), HasSubstr("a key must be a plain string"));
 }
 
 TEST(BadFile, all_faults_are_told_at_once_in_order_and_at_most_twenty) {
     const auto text = refusal("lock-expire-millis: ten\nmode: atomik\nfail-open: maybe");
-    EXPECT_THAT(text, StartsWith("3 faults in the configuration\nnebis.yaml:3:"));
+    EXPECT_THAT(text, StartsWith("3 errors in the configuration\nnebis.yaml:3:"));
     EXPECT_LT(text.find("nebis.yaml:3:"), text.find("nebis.yaml:4:"));
     EXPECT_LT(text.find("nebis.yaml:4:"), text.find("nebis.yaml:5:"));
     std::string many;
@@ -266,7 +265,7 @@ TEST(SecretFile, B103_readable_by_everybody_is_warned_about) {
     ASSERT_TRUE(settings) << settings.error().text();
     ASSERT_EQ(settings->warnings.size(), 1u);
     EXPECT_THAT(settings->warnings[0],
-                AllOf(HasSubstr("nebis.yaml:3:"), HasSubstr("everybody"), HasSubstr("chmod o-r")));
+                AllOf(HasSubstr("nebis.yaml:3:"), HasSubstr("every user"), HasSubstr("chmod o-r")));
     const auto inline_secret =
         load(folder.file("open.yaml", under_root("token: {keys: {k1: {secret: " + secret + "}}}"), 0644));
     ASSERT_TRUE(inline_secret);
@@ -281,7 +280,7 @@ TEST(SecretFile, B103_missing_empty_or_short_is_refused_without_showing_it) {
         return refusal_of(
             load(folder.file("nebis.yaml", under_root("token: {keys: {k1: {secret-file: " + name + "}}}"))));
     };
-    EXPECT_THAT(with("absent"), AllOf(HasSubstr("nebis.yaml:3:"), HasSubstr("there is no such file")));
+    EXPECT_THAT(with("absent"), AllOf(HasSubstr("nebis.yaml:3:"), HasSubstr("the file does not exist")));
     EXPECT_THAT(with("short"),
                 AllOf(HasSubstr("7 bytes"), HasSubstr("32 to 1024"), ::testing::Not(HasSubstr("hunter2"))));
     EXPECT_THAT(with("empty"), HasSubstr("0 bytes"));

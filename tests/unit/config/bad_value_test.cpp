@@ -30,12 +30,13 @@ TEST(BadValue, B103_wrong_unit_in_the_key_is_recognised) {
 }
 
 TEST(BadValue, B103_key_in_the_wrong_section_is_pointed_to) {
-    EXPECT_THAT(refusal("renew-interval-millis: 3000"), HasSubstr("there is 'lock-renew.renew-interval-millis'"));
-    EXPECT_THAT(refusal("operations: {pay: {scheduler-enabled: true}}"), HasSubstr("for the whole instance"));
+    EXPECT_THAT(refusal("renew-interval-millis: 3000"), HasSubstr("did you mean 'lock-renew.renew-interval-millis'"));
+    EXPECT_THAT(refusal("operations: {pay: {scheduler-enabled: true}}"), HasSubstr("to the whole instance"));
 }
 
 TEST(BadValue, B103_wrong_unit_in_the_value_is_refused) {
-    EXPECT_THAT(refusal("lock-expire-millis: 10MB"), AllOf(HasSubstr("'10MB' is no whole number"), HasSubstr("10s")));
+    EXPECT_THAT(refusal("lock-expire-millis: 10MB"),
+                AllOf(HasSubstr("'10MB' is not a whole number"), HasSubstr("10s")));
     EXPECT_THAT(refusal("max-request-bytes: 1 s"), HasSubstr("such as 64KiB"));
 }
 
@@ -59,7 +60,7 @@ TEST(BadValue, B103_negative_overflow_and_out_of_range) {
 TEST(BadValue, B103_numbers_are_plain_decimal) {
     for (const std::string text :
          {"1e4", "0x2710", "1_000", "+5000", "5000.0", "5,000", "~5000", "五千", "0o17", "5000mss"}) {
-        EXPECT_THAT(refusal("lock-expire-millis: " + text), HasSubstr("is no whole number")) << text;
+        EXPECT_THAT(refusal("lock-expire-millis: " + text), HasSubstr("is not a whole number")) << text;
     }
     EXPECT_THAT(refusal("lock-expire-millis: 05000"), HasSubstr("octal"));
 }
@@ -98,10 +99,10 @@ TEST(BadValue, B103_shapes) {
     EXPECT_THAT(refusal("operations: [pay]"), HasSubstr("'operations' must be a map of keys"));
     EXPECT_THAT(refusal("operations: {pay: atomic}"), HasSubstr("'operations.pay' must be a map"));
     EXPECT_THAT(refusal("noise: /at"), AllOf(HasSubstr("must be a list"), HasSubstr("[/at]")));
-    EXPECT_THAT(refusal("noise: [{a: 1}]"), HasSubstr("must be texts"));
-    EXPECT_THAT(refusal("noise: [[/a]]"), HasSubstr("must be texts"));
-    EXPECT_THAT(refusal("noise: [~]"), HasSubstr("must be texts"));
-    EXPECT_THAT(refusal("noise: [/a, /a]"), HasSubstr("stands twice"));
+    EXPECT_THAT(refusal("noise: [{a: 1}]"), HasSubstr("must be strings"));
+    EXPECT_THAT(refusal("noise: [[/a]]"), HasSubstr("must be strings"));
+    EXPECT_THAT(refusal("noise: [~]"), HasSubstr("must be strings"));
+    EXPECT_THAT(refusal("noise: [/a, /a]"), HasSubstr("occurs twice"));
 }
 
 TEST(BadValue, B103_choices_have_suggestions) {
@@ -114,7 +115,7 @@ TEST(BadValue, B103_choices_have_suggestions) {
 TEST(BadValue, B104_table_name_is_an_identifier) {
     for (const std::string text :
          {"x; drop", "\"idempotent record\"", "a.b", "1abc", "\"x'--\"", "\"\u00fcber\"", "a-b"}) {
-        EXPECT_THAT(refusal("table-name: " + text), HasSubstr("is no table name")) << text;
+        EXPECT_THAT(refusal("table-name: " + text), HasSubstr("is not a valid table name")) << text;
     }
     EXPECT_THAT(refusal("table-name: " + std::string(49, 'a')), HasSubstr("too long"));
     EXPECT_EQ(loaded("operations: {pay: {table-name: pay_record}}").operations.at("pay").at("table-name"),
@@ -122,19 +123,19 @@ TEST(BadValue, B104_table_name_is_an_identifier) {
 }
 
 TEST(BadValue, texts_have_their_form) {
-    EXPECT_THAT(refusal("key-from-header: \"Idempotency-Key: x\""), HasSubstr("is no header name"));
-    EXPECT_THAT(refusal("key-fields: [orderId]"), AllOf(HasSubstr("is no JSON pointer"), HasSubstr("/orderId")));
+    EXPECT_THAT(refusal("key-from-header: \"Idempotency-Key: x\""), HasSubstr("is not a valid header name"));
+    EXPECT_THAT(refusal("key-fields: [orderId]"), AllOf(HasSubstr("is not a JSON pointer"), HasSubstr("/orderId")));
     EXPECT_THAT(refusal("noise: [/a~2]"), HasSubstr("~0 for ~"));
     EXPECT_THAT(refusal("key-expression: \"  \""), HasSubstr("is blank"));
     EXPECT_THAT(refusal("retryable-exceptions: [java.util.concurrent.TimeoutException]"),
                 AllOf(HasSubstr("Java class"), HasSubstr("C++ type")));
-    EXPECT_THAT(refusal("final-exceptions: [\"std::\"]"), HasSubstr("is no C++ type"));
-    EXPECT_THAT(refusal("key-prefix: \"a{b}\""), HasSubstr("is no key prefix"));
+    EXPECT_THAT(refusal("final-exceptions: [\"std::\"]"), HasSubstr("is not a C++ type"));
+    EXPECT_THAT(refusal("key-prefix: \"a{b}\""), HasSubstr("is not a valid key prefix"));
     EXPECT_THAT(refusal("scheduler-cron: \"0 2 * * ?\""), AllOf(HasSubstr("six fields"), HasSubstr("this one has 5")));
-    EXPECT_THAT(refusal("http: {documentation-url: docs.example}"), HasSubstr("is no web address"));
+    EXPECT_THAT(refusal("http: {documentation-url: docs.example}"), HasSubstr("is not a valid URL"));
     for (const std::string text :
          {"8080", "\":8080\"", "\"localhost:\"", "localhost:http", "localhost:70000", "\"a b:1\"", "::1"}) {
-        EXPECT_THAT(refusal("http: {listen: " + text + "}"), HasSubstr("no address and port")) << text;
+        EXPECT_THAT(refusal("http: {listen: " + text + "}"), HasSubstr("not an address and port")) << text;
     }
     EXPECT_EQ(loaded("http: {listen: \"[::1]:0\"}").http.listen, "[::1]:0");
 }
@@ -145,18 +146,19 @@ TEST(BadValue, S3_key_expressions_are_checked_with_their_place) {
         "stock: {key-expression: \"#request.sku\"}");
     EXPECT_THAT(text, AllOf(StartsWith("2 faults"), HasSubstr("nebis.yaml:5:45: operations.pay.key-expression:"),
                             HasSubstr("nebis.yaml:7:31: operations.refund.key-expression:"),
-                            HasSubstr("is no key expression: ")));
+                            HasSubstr("is not a valid key expression: ")));
     EXPECT_THAT(refusal("key-expression: '  '"), HasSubstr("is blank"));
-    EXPECT_THAT(refusal("", {.environment = {}, .sets = {"key-expression=#a + "}}), HasSubstr("is no key expression"));
+    EXPECT_THAT(refusal("", {.environment = {}, .sets = {"key-expression=#a + "}}),
+                HasSubstr("is not a valid key expression"));
 }
 
 TEST(BadValue, names_have_their_form) {
-    EXPECT_THAT(refusal("operations: {\"a;b\": {mode: atomic}}"), HasSubstr("is no operation name"));
+    EXPECT_THAT(refusal("operations: {\"a;b\": {mode: atomic}}"), HasSubstr("is not a valid operation name"));
     EXPECT_THAT(refusal("operations: {" + std::string(65, 'a') + ": {mode: atomic}}"),
-                HasSubstr("is no operation name"));
+                HasSubstr("is not a valid operation name"));
     EXPECT_EQ(loaded("operations: {\"POST /orders/{id}\": {mode: atomic}}").operations.size(), 1u);
-    EXPECT_THAT(refusal("datasources: {\"a b\": {driver: sqlite}}"), HasSubstr("is no plain name"));
-    EXPECT_THAT(refusal("token: {keys: {seventeen-letters: {secret-file: x}}}"), HasSubstr("is no key id"));
+    EXPECT_THAT(refusal("datasources: {\"a b\": {driver: sqlite}}"), HasSubstr("is not a valid name"));
+    EXPECT_THAT(refusal("token: {keys: {seventeen-letters: {secret-file: x}}}"), HasSubstr("is not a valid key id"));
     EXPECT_THAT(refusal("messages: {overrides: {in-progres: x}}"), HasSubstr("did you mean 'in-progress'?"));
 }
 
@@ -164,7 +166,7 @@ TEST(BadValue, B103_environment_of_wrong_type_names_the_variable) {
     const LoadOptions options{.environment = {{"NEBIS__IDEMPOTENT__LOCK_EXPIRE_MILLIS", "ten"}}, .sets = {}};
     EXPECT_THAT(refusal("", options),
                 AllOf(StartsWith("environment variable NEBIS__IDEMPOTENT__LOCK_EXPIRE_MILLIS: lock-expire-millis:"),
-                      HasSubstr("no whole number")));
+                      HasSubstr("not a whole number")));
 }
 
 TEST(BadValue, B103_unknown_environment_variable_is_refused) {
@@ -187,7 +189,7 @@ TEST(BadValue, B103_flags_are_checked_like_everything_else) {
     EXPECT_THAT(refusal("", {.environment = {}, .sets = {"lock-expire-millis=x"}}),
                 StartsWith("--set lock-expire-millis: lock-expire-millis: 'x'"));
     EXPECT_THAT(refusal("", {.environment = {}, .sets = {"operations.a;b.mode=atomic"}}),
-                HasSubstr("is no operation name"));
+                HasSubstr("is not a valid operation name"));
     EXPECT_THAT(refusal("", {.environment = {}, .sets = {"=5"}}), HasSubstr("no setting has this name"));
     EXPECT_THAT(refusal("", {.environment = {}, .sets = {"operations.pay=5"}}), HasSubstr("no setting has this name"));
 }

@@ -39,12 +39,12 @@ TEST(Contradiction, B104_lease_must_be_shorter_than_the_retention) {
 TEST(Contradiction, C53_the_retention_must_be_longer_than_the_longest_way_of_a_retry) {
     EXPECT_THAT(refusal("record-expire-hours: 1\nlongest-retry-millis: 86400000"),
                 AllOf(StartsWith("nebis.yaml:4:27:"), HasSubstr("would run a second time"),
-                      HasSubstr("make record-expire-hours greater")));
+                      HasSubstr("raise record-expire-hours")));
     EXPECT_THAT(refusal("longest-retry-millis: 86400000"), StartsWith("nebis.yaml:3:27:"));  // equal is too short
     EXPECT_THAT(refusal("operations: {pay: {record-expire-millis: 300000, longest-retry-millis: 7200000}}"),
                 AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("make record-expire-millis greater")));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .mode = Mode::mark, .retention = 5min, .longest_retry = 2h}),
-                StartsWith("operation 'pay': retries may come after 7200000 ms"));
+                StartsWith("operation 'pay': retries may arrive after 7200000 ms"));
     // What is said for all holds for an operation that remembers for less.
     EXPECT_THAT(refusal_of_policy(loaded("longest-retry-millis: 7200000"), {.operation = "pay", .retention = 1h}),
                 AllOf(StartsWith("nebis.yaml:3:27:"), HasSubstr("for operation 'pay'")));
@@ -54,9 +54,9 @@ TEST(Contradiction, C53_the_retention_must_be_longer_than_the_longest_way_of_a_r
 
 TEST(Contradiction, B104_noise_says_nothing_about_raw_bodies) {
     EXPECT_THAT(refusal("raw-bodies: true\nnoise: [/nonce]"),
-                AllOf(StartsWith("nebis.yaml:4:12:"), HasSubstr("leave one of the two out")));
+                AllOf(StartsWith("nebis.yaml:4:12:"), HasSubstr("remove one of the two keys")));
     EXPECT_THAT(refusal_of_policy(loaded("raw-bodies: true"), {.operation = "pay", .noise = {"/nonce"}}),
-                HasSubstr("'noise' says nothing with 'raw-bodies: true'"));
+                HasSubstr("'noise' has no effect with 'raw-bodies: true'"));
     EXPECT_TRUE(load_keys("noise: [/nonce]\noperations: {upload: {raw-bodies: true}}"));
 }
 
@@ -118,14 +118,14 @@ TEST(Contradiction, inside_needs_atomic) {
 
 TEST(Contradiction, a_mark_gives_nothing_to_wait_for) {
     EXPECT_THAT(refusal("operations: {pay: {mode: mark, duplicate-handler: wait}}"),
-                HasSubstr("makes no sense with 'mode: mark'"));
+                HasSubstr("cannot be used with 'mode: mark'"));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .mode = Mode::mark, .on_duplicate = OnDuplicate::wait}),
                 HasSubstr("use throw or return"));
 }
 
 TEST(Contradiction, S24_strict_refuses_time_outs_as_retryable_unless_running_twice_is_accepted) {
     EXPECT_THAT(refusal("retryable-exceptions: [std::system_error]"),
-                AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("leaves open whether the effect happened"),
+                AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("does not show whether the effect happened"),
                       HasSubstr("on-unknown: retry")));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .retryable_exceptions = {{"bank::ReadTimeout"}}}),
                 HasSubstr("'bank::ReadTimeout'"));
@@ -148,16 +148,16 @@ TEST(Contradiction, S24_names_that_leave_the_outcome_open) {
 
 TEST(Contradiction, one_type_in_two_lists) {
     EXPECT_THAT(refusal("final-exceptions: [shop::Bad]\nunknown-exceptions: [shop::Bad]"),
-                HasSubstr("stands in final-exceptions and in unknown-exceptions"));
+                HasSubstr("is listed in final-exceptions and in unknown-exceptions"));
 }
 
 TEST(Contradiction, two_spellings_of_one_value) {
     EXPECT_THAT(refusal("record-expire-hours: 24\nrecord-expire-millis: 60000"),
-                AllOf(StartsWith("nebis.yaml:4:"), HasSubstr("say the same thing twice"), HasSubstr("nebis.yaml:3:")));
+                AllOf(StartsWith("nebis.yaml:4:"), HasSubstr("set the same value"), HasSubstr("nebis.yaml:3:")));
     EXPECT_THAT(refusal("operations: {pay: {key-expression: \"#a\", key-from-header: Idempotency-Key}}"),
-                HasSubstr("say the same thing twice"));
+                HasSubstr("set the same value"));
     EXPECT_THAT(refusal("token: {keys: {k: {secret-file: x, secret: " + std::string(32, 's') + "}}}"),
-                HasSubstr("say the same thing twice"));
+                HasSubstr("set the same value"));
     // On another level it is an override.
     EXPECT_TRUE(load_keys("record-expire-hours: 24\noperations: {pay: {record-expire-millis: 60000}}"));
     EXPECT_TRUE(load_keys("operations: {pay: {record-expire-hours: 1}, refund: {record-expire-millis: 60000}}"));
@@ -165,8 +165,8 @@ TEST(Contradiction, two_spellings_of_one_value) {
 
 TEST(Contradiction, S5_tokens_must_die_before_their_record) {
     const std::string keys = "token: {lifetime-millis: 3600000, keys: {k1: {secret: " + std::string(32, 's') + "}}}\n";
-    EXPECT_THAT(refusal(keys + "record-expire-hours: 1"), HasSubstr("could be spent twice"));
-    EXPECT_THAT(refusal(keys + "operations: {pay: {record-expire-hours: 1}}"), HasSubstr("could be spent twice"));
+    EXPECT_THAT(refusal(keys + "record-expire-hours: 1"), HasSubstr("could be used twice"));
+    EXPECT_THAT(refusal(keys + "operations: {pay: {record-expire-hours: 1}}"), HasSubstr("could be used twice"));
     EXPECT_TRUE(load_keys(keys + "operations: {pay: {record-expire-hours: 1, key-expression: \"#id\"}}"));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .key = one_time_token()}),
                 HasSubstr("token.keys.<id>.secret-file"));
@@ -178,9 +178,10 @@ TEST(Contradiction, token_keys_must_say_who_signs) {
                 HasSubstr("there is no key 'k2'"));
     EXPECT_THAT(refusal("token: {keys: {k1: {secret: " + secret + "}, k2: {secret: " + secret + "}}}"),
                 HasSubstr("token.current"));
-    EXPECT_THAT(refusal("seal: {keys: {none: {secret: " + secret + "}}}"), HasSubstr("is the word for no key"));
+    EXPECT_THAT(refusal("seal: {keys: {none: {secret: " + secret + "}}}"),
+                HasSubstr("is reserved and means \"no key\""));
     EXPECT_THAT(refusal("seal: {keys: {k1: {secret: " + secret + "}}, current: none, required: true}"),
-                HasSubstr("would refuse what this instance writes"));
+                HasSubstr("would reject the unsealed records that this instance writes"));
 }
 
 TEST(Contradiction, missing_parts) {
@@ -214,9 +215,9 @@ TEST(Contradiction, a_policy_is_held_to_the_same_ranges) {
         refusal_of_policy({.operation = "pay", .lease = 61s}),
         AllOf(StartsWith("operation 'pay': lock-expire-millis: '61000' is too high"), HasSubstr("10 to 60000")));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .lease = 0ms}), HasSubstr("too low"));
-    EXPECT_THAT(refusal_of_policy({.operation = "pay", .noise = {"at"}}), HasSubstr("is no JSON pointer"));
-    EXPECT_THAT(refusal_of_policy({.operation = ""}), HasSubstr("is no operation name"));
-    EXPECT_THAT(refusal_of_policy({.operation = "a\nb"}), HasSubstr("is no operation name"));
+    EXPECT_THAT(refusal_of_policy({.operation = "pay", .noise = {"at"}}), HasSubstr("is not a JSON pointer"));
+    EXPECT_THAT(refusal_of_policy({.operation = ""}), HasSubstr("is not a valid operation name"));
+    EXPECT_THAT(refusal_of_policy({.operation = "a\nb"}), HasSubstr("is not a valid operation name"));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .lease = 70s, .wait = -1ms}),
                 AllOf(HasSubstr("2 faults"), HasSubstr("wait-millis")));
 }

@@ -115,15 +115,15 @@ TEST(Cron, bad_schedules_are_refused_with_the_field) {
     EXPECT_THAT(refusal("0 0 0 ? 13 *"), HasSubstr("month is out of range"));
     EXPECT_THAT(refusal("0 0 0 ? * 8"), HasSubstr("day of week is out of range"));
     EXPECT_THAT(refusal("0 0 0 ? * ?"), HasSubstr("only one of the two day fields"));
-    EXPECT_THAT(refusal("? 0 0 * * ?"), HasSubstr("can't be ?"));
-    EXPECT_THAT(refusal("0 0 5-3 * * ?"), HasSubstr("runs backwards"));
+    EXPECT_THAT(refusal("? 0 0 * * ?"), HasSubstr("cannot be ?"));
+    EXPECT_THAT(refusal("0 0 5-3 * * ?"), HasSubstr("ends before it starts"));
     EXPECT_THAT(refusal("0 */0 0 * * ?"), HasSubstr("step"));
     EXPECT_THAT(refusal("0 */x 0 * * ?"), HasSubstr("step"));
-    EXPECT_THAT(refusal("0 1, 0 * * ?"), HasSubstr("minute can't be"));
-    EXPECT_THAT(refusal("0 -1 0 * * ?"), HasSubstr("minute can't be"));
-    EXPECT_THAT(refusal("0 1-2-3 0 * * ?"), HasSubstr("minute can't be"));
-    EXPECT_THAT(refusal("0 99999999999 0 * * ?"), HasSubstr("minute can't be"));
-    EXPECT_THAT(refusal("0 0 0 1 JANUARY ?"), HasSubstr("month can't be"));
+    EXPECT_THAT(refusal("0 1, 0 * * ?"), HasSubstr("minute cannot be"));
+    EXPECT_THAT(refusal("0 -1 0 * * ?"), HasSubstr("minute cannot be"));
+    EXPECT_THAT(refusal("0 1-2-3 0 * * ?"), HasSubstr("minute cannot be"));
+    EXPECT_THAT(refusal("0 99999999999 0 * * ?"), HasSubstr("minute cannot be"));
+    EXPECT_THAT(refusal("0 0 0 1 JANUARY ?"), HasSubstr("month cannot be"));
 }
 
 }  // namespace

@@ -51,7 +51,7 @@ TEST(Layers, environment_finds_names_of_the_file) {
     EXPECT_EQ(loaded("", options).operations.at("payOrder").at("lock-renew.enabled"), Value("false"));
     options.environment = {{"NEBIS__IDEMPOTENT__OPERATIONS__PAY_ORDER__MODE", "atomic"}};
     EXPECT_THAT(refusal("operations: {pay-order: {claim: inside}, pay_order: {claim: inside}}", options),
-                HasSubstr("several names"));
+                HasSubstr("several configured names"));
     options.environment = {{"NEBIS__IDEMPOTENT__DATASOURCES__PRIMARY__PATH", "/srv/a.db"},
                            {"NEBIS__IDEMPOTENT__DATASOURCES__PRIMARY__BUSY_TIMEOUT_MILLIS", "5"}};
     EXPECT_EQ(loaded("", options).data_sources.at("primary").values.at("path"), "/srv/a.db");
@@ -66,7 +66,7 @@ TEST(Layers, flags_take_names_with_dots_and_lists) {
                               .sets = {"operations.shop.order.create.lock-renew.enabled=false", "noise=[/at, /nonce]",
                                        "operations.a.noise=/x,/y", "operations.a.final-exceptions=[]", "instance=a=b"}};
     auto settings = load_keys("", options);
-    EXPECT_THAT(refusal_of(settings), HasSubstr("'a=b' is no plain name"));
+    EXPECT_THAT(refusal_of(settings), HasSubstr("'a=b' is not a valid name"));
     LoadOptions good = options;
     good.sets.pop_back();
     const auto taken = loaded("", good);

@@ -138,7 +138,7 @@ TEST(Load, drivers_declare_their_keys) {
                                                  HasSubstr("'synchronous'"), HasSubstr("nebis.yaml:3:")));
     EXPECT_THAT(with("synchronous: ful"), HasSubstr("did you mean 'full'?"));
     EXPECT_THAT(with("connections: 0"), HasSubstr("too low"));
-    EXPECT_THAT(with("connections: many"), HasSubstr("no whole number"));
+    EXPECT_THAT(with("connections: many"), HasSubstr("not a whole number"));
     EXPECT_THAT(with("shared: maybe"), HasSubstr("write true or false"));
     EXPECT_EQ(loaded("datasources.primary: {driver: sqlite, path: x, shared: TRUE}", options)
                   .data_sources.at("primary")
@@ -148,7 +148,7 @@ TEST(Load, drivers_declare_their_keys) {
     EXPECT_THAT(refusal("datasources: {primary: {driver: sqlite}}", options),
                 AllOf(HasSubstr("needs the key 'path'"), HasSubstr("the file")));
     EXPECT_THAT(refusal("datasources: {primary: {driver: sqllite, path: x}}", options),
-                AllOf(HasSubstr("did you mean 'sqlite'?"), HasSubstr("it has: memory, sqlite")));
+                AllOf(HasSubstr("did you mean 'sqlite'?"), HasSubstr("available drivers: memory, sqlite")));
     EXPECT_THAT(refusal("lock: {driver: redis}", options), HasSubstr("no lock driver 'redis'"));
     EXPECT_EQ(loaded("lock: {driver: none}", options).lock.driver, "none");
     EXPECT_THAT(refusal("locks: {near: {driver: redis}}", options),
@@ -161,7 +161,7 @@ TEST(Load, drivers_declare_their_keys) {
     const LoadOptions built{.environment = {}, .sets = {}, .drivers = &fewer};
     EXPECT_THAT(refusal("datasources: {primary: {driver: postgres, address: x}}", built),
                 AllOf(HasSubstr("nebis.yaml:3:"), HasSubstr("built without the store driver 'postgres'"),
-                      HasSubstr("-DNEBIS_WITH_POSTGRES=ON"), HasSubstr("it has: memory, sqlite")));
+                      HasSubstr("-DNEBIS_WITH_POSTGRES=ON"), HasSubstr("available drivers: memory, sqlite")));
     EXPECT_THAT(refusal("lock: {driver: redis}", built),
                 AllOf(HasSubstr("built without the lock driver 'redis'"), HasSubstr("-DNEBIS_WITH_REDIS=ON")));
     // A driver without declared keys takes any.

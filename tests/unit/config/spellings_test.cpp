@@ -116,7 +116,7 @@ TEST(Spellings, ambiguous_or_inexact_quantities_are_refused) {
         EXPECT_THAT(refusal("scheduler-interval-millis: " + text), HasSubstr("such as 800ms")) << text;
     EXPECT_THAT(refusal("record-expire-hours: 90m"), HasSubstr("whole hours"));
     EXPECT_THAT(refusal("lock-expire-millis: 2m"), HasSubstr("too high"));
-    EXPECT_THAT(refusal("batch-max: 5s"), HasSubstr("no whole number"));
+    EXPECT_THAT(refusal("batch-max: 5s"), HasSubstr("not a whole number"));
 }
 
 TEST(Spellings, flags_and_choices_ignore_case) {

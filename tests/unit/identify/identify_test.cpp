@@ -355,7 +355,7 @@ TEST(IdentifierMake, S3_says_where_an_expression_is_wrong) {
 }
 
 TEST(IdentifierMake, refuses_what_cannot_work) {
-    EXPECT_THAT(make_error(fields({})).message(), HasSubstr("no field"));
+    EXPECT_THAT(make_error(fields({})).message(), HasSubstr("list of key fields is empty"));
     EXPECT_THAT(make_error(fields({"orderId"})).message(), HasSubstr("orderId"));
     EXPECT_THAT(make_error(generator("mine")).message(), HasSubstr("mine"));
     EXPECT_THAT(make_error(one_time_token()).message(), HasSubstr("token"));

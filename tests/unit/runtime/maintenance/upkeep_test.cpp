@@ -238,7 +238,7 @@ TEST(OwnRows, S20_an_instance_without_a_name_keeps_that_of_its_host_over_a_resta
     EXPECT_NE(name("c", ""), name("d", ""));
     const auto warnings = keeper(store, own_rows).warnings();
     ASSERT_EQ(warnings.size(), 1U);
-    EXPECT_THAT(warnings[0], testing::HasSubstr("doesn't come back stay in progress for 600000 ms"));
+    EXPECT_THAT(warnings[0], testing::HasSubstr("does not restart stay in progress for 600000 ms"));
 }
 
 }  // namespace
