@@ -56,7 +56,8 @@ TEST(BadFile, B103_duplicate_section_is_refused) {
 TEST(BadFile, B103_tab_in_the_indentation_is_refused) {
     EXPECT_THAT(refusal_of_text("nebis:\n\tidempotent:\n"),
                 AllOf(StartsWith("nebis.yaml:2:1: the indentation contains a tab"), HasSubstr("spaces")));
-    EXPECT_THAT(refusal_of_text("nebis:\n  \tidempotent:\n"), StartsWith("nebis.yaml:2:3: a tab"));
+    EXPECT_THAT(refusal_of_text("nebis:\n  \tidempotent:\n"),
+                StartsWith("nebis.yaml:2:3: the indentation contains a tab"));
 }
 
 TEST(BadFile, B103_tab_elsewhere_does_no_harm) {
@@ -93,7 +94,7 @@ TEST(BadFile, B103_not_utf8_is_refused_where_it_stands) {
 
 TEST(BadFile, B103_control_characters_are_refused) {
     EXPECT_THAT(refusal_of_text(std::string("nebis:\n  a\0b: 1\n", 14)),
-                StartsWith("nebis.yaml:2:4: a control character"));
+                StartsWith("nebis.yaml:2:4: the file contains a control character"));
     EXPECT_THAT(refusal("instance: \"a\\u001bb\""), HasSubstr("contains control characters"));
 }
 
@@ -220,7 +221,7 @@ TEST(BadFile, all_faults_are_told_at_once_in_order_and_at_most_twenty) {
     EXPECT_LT(text.find("nebis.yaml:4:"), text.find("nebis.yaml:5:"));
     std::string many;
     for (int i = 0; i < 50; ++i) many += "unknown" + std::to_string(i) + ": 1\n";
-    EXPECT_THAT(refusal(many), AllOf(StartsWith("50 faults"), HasSubstr("… and 30 more")));
+    EXPECT_THAT(refusal(many), AllOf(StartsWith("50 errors"), HasSubstr("… and 30 more")));
 }
 
 TEST(BadFile, B103_random_bytes_never_crash_and_are_never_taken_for_keys) {

@@ -144,7 +144,7 @@ TEST(BadValue, S3_key_expressions_are_checked_with_their_place) {
     const auto text = refusal(
         "operations:\n  pay:\n    key-expression: \"#request.orderId + \"\n  refund:\n    key-expression: '#a + ?'\n  "
         "stock: {key-expression: \"#request.sku\"}");
-    EXPECT_THAT(text, AllOf(StartsWith("2 faults"), HasSubstr("nebis.yaml:5:45: operations.pay.key-expression:"),
+    EXPECT_THAT(text, AllOf(StartsWith("2 errors"), HasSubstr("nebis.yaml:5:45: operations.pay.key-expression:"),
                             HasSubstr("nebis.yaml:7:31: operations.refund.key-expression:"),
                             HasSubstr("is not a valid key expression: ")));
     EXPECT_THAT(refusal("key-expression: '  '"), HasSubstr("is blank"));

@@ -42,7 +42,7 @@ TEST(Contradiction, C53_the_retention_must_be_longer_than_the_longest_way_of_a_r
                       HasSubstr("raise record-expire-hours")));
     EXPECT_THAT(refusal("longest-retry-millis: 86400000"), StartsWith("nebis.yaml:3:27:"));  // equal is too short
     EXPECT_THAT(refusal("operations: {pay: {record-expire-millis: 300000, longest-retry-millis: 7200000}}"),
-                AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("make record-expire-millis greater")));
+                AllOf(StartsWith("nebis.yaml:3:"), HasSubstr("raise record-expire-millis")));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .mode = Mode::mark, .retention = 5min, .longest_retry = 2h}),
                 StartsWith("operation 'pay': retries may arrive after 7200000 ms"));
     // What is said for all holds for an operation that remembers for less.
@@ -219,7 +219,7 @@ TEST(Contradiction, a_policy_is_held_to_the_same_ranges) {
     EXPECT_THAT(refusal_of_policy({.operation = ""}), HasSubstr("is not a valid operation name"));
     EXPECT_THAT(refusal_of_policy({.operation = "a\nb"}), HasSubstr("is not a valid operation name"));
     EXPECT_THAT(refusal_of_policy({.operation = "pay", .lease = 70s, .wait = -1ms}),
-                AllOf(HasSubstr("2 faults"), HasSubstr("wait-millis")));
+                AllOf(HasSubstr("2 errors"), HasSubstr("wait-millis")));
 }
 
 TEST(Contradiction, the_place_of_an_override_is_named) {
