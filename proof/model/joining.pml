@@ -63,15 +63,15 @@ proctype request(byte me) {
         :: recorded -> answer()
         :: else -> at[me] = WAITING
         fi }
-    // code: src/runtime/call/flight_member.cpp Call::mark_running
-    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::running
+    // code: src/runtime/call/flight_member.cpp FlightMember::mark_running
+    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::mark_running
     :: d_step { at[me] == LEADING && !recorded -> running = true; tell(BUSY, false); at[me] = RUNNING }
-    // code: src/runtime/call/flight_member.cpp Call::shared_kind
+    // code: src/runtime/call/flight_member.cpp FlightMember::kind_of
     :: d_step { at[me] == LEADING && recorded -> outcome = ANSWER; at[me] = LANDING }
     // fault: it is fenced off, never starts, or its caller leaves
-    // code: src/runtime/call/flight_member.cpp Call::shared_kind
+    // code: src/runtime/call/flight_member.cpp FlightMember::kind_of
     :: d_step { (at[me] == LEADING || at[me] == RUNNING) && faults -> faults--; outcome = AGAIN; at[me] = LANDING }
-    // code: src/runtime/call/handler_runner.cpp Call::call_handler
+    // code: src/runtime/call/handler_steps.cpp Call::call_handler
     :: d_step { at[me] == RUNNING ->
         effects++;
         assert(effects == 1);  // I1: no double effect
@@ -80,17 +80,17 @@ proctype request(byte me) {
     // code: src/runtime/call/backend_steps.cpp Call::finish
     :: d_step { at[me] == ENDING -> recorded = true; at[me] = WRITTEN }
     // fault: the store refuses; it is asked again
-    // code: src/runtime/call/backend_steps.cpp Call::failed
+    // code: src/runtime/call/call.cpp Call::failed
     :: d_step { at[me] == ENDING && faults -> faults--; ending = false; tell(BUSY, false); at[me] = REFUSED }
     // code: src/runtime/call/backend_steps.cpp Call::finish
     :: d_step { at[me] == REFUSED -> ending = true; at[me] = ENDING }
     // code: src/runtime/call/backend_steps.cpp Call::finished
     :: d_step { at[me] == WRITTEN -> outcome = ANSWER; at[me] = LANDING }
-    // code: src/runtime/call/flight_member.cpp Call::land
-    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::landed
+    // code: src/runtime/call/flight_member.cpp FlightMember::complete
+    // code: src/runtime/duplicates/single_flight.cpp SingleFlight::complete
 #ifdef WRONG_LANDING  // the flight ends only after its joiners were told: who joins in between is forgotten
     :: d_step { at[me] == LANDING && outcome != NOTHING -> tell(outcome, true); told[me] = outcome; outcome = NOTHING }
-    // code: src/runtime/call/flight_member.cpp Call::land
+    // code: src/runtime/call/flight_member.cpp FlightMember::complete
     :: d_step { at[me] == LANDING && outcome == NOTHING ->
 #else
     :: d_step { at[me] == LANDING -> tell(outcome, true); told[me] = outcome; outcome = NOTHING;
@@ -103,7 +103,7 @@ proctype request(byte me) {
         :: else -> at[me] = WAITING
         fi;
         told[me] = NOTHING }
-    // code: src/runtime/call/flight_member.cpp Call::heard
+    // code: src/runtime/call/wait_steps.cpp Call::apply_flight_result
     :: d_step { at[me] == JOINED && told[me] != NOTHING ->
         if
         :: told[me] == ANSWER -> answer()

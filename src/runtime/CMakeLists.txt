@@ -3,6 +3,8 @@ nebis_core_part(runtime
             attempt/coordinator.cpp
             attempt/classify_exception.cpp attempt/execution.cpp attempt/lease_renewer.cpp attempt/stored_response.cpp
             backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
+            call/admit.cpp call/attempt_result.cpp call/delivery.cpp call/handler_steps.cpp call/request_hasher.cpp
+            call/wait_steps.cpp
             call/answer_builder.cpp call/backend_steps.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
             call/correction.cpp call/flight_member.cpp call/handler_runner.cpp call/out_of_resources.cpp
             call/previous_keys.cpp call/quota_ticket.cpp call/request_log.cpp call/unprotected.cpp

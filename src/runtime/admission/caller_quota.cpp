@@ -13,7 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
 
-nanoseconds each(const CallerQuota::Terms& terms) {
+nanoseconds time_per_key(const CallerQuota::Terms& terms) {
     return nanoseconds(terms.window) / static_cast<nanoseconds::rep>(terms.keys);
 }
 
@@ -29,7 +29,7 @@ CallerQuota::Caller CallerQuota::caller(std::string_view operation, std::string_
     return caller;
 }
 
-CallerQuota::Clock::time_point& CallerQuota::all_back(const Caller& caller) {
+CallerQuota::Clock::time_point& CallerQuota::full_at(const Caller& caller) {
     if (const auto known = young_.find(caller); known != young_.end()) return known->second;
     Clock::time_point moment{};
     if (const auto known = old_.find(caller); known != old_.end()) moment = known->second;
@@ -39,24 +39,24 @@ CallerQuota::Clock::time_point& CallerQuota::all_back(const Caller& caller) {
 
 milliseconds CallerQuota::take(const Caller& caller, const Terms& terms, Clock::time_point now) {
     const std::lock_guard lock(mutex_);
-    Clock::time_point& back = all_back(caller);
-    const Clock::time_point then = std::max(back, now) + each(terms);
+    Clock::time_point& full = full_at(caller);
+    const Clock::time_point then = std::max(full, now) + time_per_key(terms);
     if (const auto late = then - (now + terms.window); late.count() > 0)
         return std::max(milliseconds(1), std::chrono::ceil<milliseconds>(late));
-    back = then;
+    full = then;
     return milliseconds(0);
 }
 
 void CallerQuota::give_back(const Caller& caller, const Terms& terms) {
     const std::lock_guard lock(mutex_);
-    all_back(caller) -= each(terms);
+    full_at(caller) -= time_per_key(terms);
 }
 
 void CallerQuota::count(const Caller& caller, const Terms& terms, Clock::time_point now) {
     const std::lock_guard lock(mutex_);
-    Clock::time_point& back = all_back(caller);
-    // What was let through beyond the quota keeps new keys out for a window more at most.
-    back = std::min(std::max(back, now) + each(terms), now + 2 * terms.window);
+    Clock::time_point& full = full_at(caller);
+    // Keys beyond the quota block new keys for at most one more window.
+    full = std::min(std::max(full, now) + time_per_key(terms), now + 2 * terms.window);
 }
 
 std::size_t CallerQuota::callers() const {

@@ -12,28 +12,28 @@
 
 namespace nebis::runtime {
 
-/// How many new keys a caller may make (S59): so many at once, and as time passes room comes back evenly. One moment is
-/// kept for each caller: when all its room will be back. **Threads**: safe.
+/// Limits how many new keys a caller may create. A caller may use its whole quota at once, and the quota refills evenly
+/// over the window. One time is stored per caller: when its quota will be full again. **Threads**: safe.
 class CallerQuota {
 public:
     using Clock = std::chrono::steady_clock;
-    /// A digest: no name of a caller is kept, and no two callers share one by intent.
+    /// A cryptographic digest, so that no caller's name is stored and no caller can collide with another on purpose.
     using Caller = std::array<unsigned char, 16>;
     struct Terms {
         std::size_t keys = 0;
         std::chrono::milliseconds window{0};
     };
 
-    /// At most that many callers are remembered; those not heard of for longest are forgotten and have all their room.
+    /// Tracks at most `max_callers`. The least recently seen are dropped, which resets their quota.
     explicit CallerQuota(std::size_t max_callers) : per_generation_(max_callers < 2 ? 1 : max_callers / 2) {}
 
     static Caller caller(std::string_view operation, std::string_view tenant, std::string_view principal);
 
-    /// 0: there was room, and it is taken. Else how long until there is some.
+    /// Takes one key from the quota and returns 0, or returns how long it is until one is available.
     std::chrono::milliseconds take(const Caller& caller, const Terms& terms, Clock::time_point now);
-    /// It turned out not to be a new key.
+    /// Undoes `take` for a key that was not new.
     void give_back(const Caller& caller, const Terms& terms);
-    /// A new key for which no room had been taken: counted all the same.
+    /// Counts a new key for which `take` had failed.
     void count(const Caller& caller, const Terms& terms, Clock::time_point now);
     std::size_t callers() const;
 
@@ -47,7 +47,7 @@ private:
         }
     };
     using Table = boost::unordered_flat_map<Caller, Clock::time_point, Hash>;
-    Clock::time_point& all_back(const Caller& caller);
+    Clock::time_point& full_at(const Caller& caller);
 
     const std::size_t per_generation_;
     mutable std::mutex mutex_;

@@ -9,10 +9,10 @@ telemetry::Would DryRunTable::begin(std::string_view trace_id, const RequestHash
     using telemetry::Would;
     const std::lock_guard lock(mutex_);
     if (const auto place = by_trace_id_.find(trace_id); place != by_trace_id_.end()) {
-        Seen& seen = *place->second;
-        if (seen.expires > now) {
-            if (seen.hash != hash) return Would::refuse_mismatch;
-            switch (seen.status) {
+        Entry& entry = *place->second;
+        if (entry.expires > now) {
+            if (entry.hash != hash) return Would::refuse_mismatch;
+            switch (entry.status) {
                 case RecordStatus::processing: return Would::refuse_in_progress;
                 case RecordStatus::success:
                 case RecordStatus::rejected: return Would::replay;
@@ -21,9 +21,9 @@ telemetry::Would DryRunTable::begin(std::string_view trace_id, const RequestHash
                 case RecordStatus::fail: break;
             }
         }
-        seen.hash = hash;
-        seen.status = RecordStatus::processing;
-        seen.expires = Clock::time_point::max();
+        entry.hash = hash;
+        entry.status = RecordStatus::processing;
+        entry.expires = Clock::time_point::max();
         return Would::run;
     }
     if (oldest_first_.size() >= max_entries) {

@@ -10,19 +10,19 @@
 namespace nebis::runtime {
 namespace {
 
-constexpr double wrongly_met = 0.01;
-constexpr std::size_t fewest = 1'000;  // the library takes no fewer
+constexpr double false_positive_rate = 0.01;
+constexpr std::size_t min_filter_keys = 1'000;  // libbloom's minimum
 
-/// One filter of the library's; it can add and look, but not forget.
+/// Owns one libbloom filter.
 struct Filter {
     Filter() = default;
     ~Filter() { bloom_free(&bloom); }
     Filter(const Filter&) = delete;
     Filter& operator=(const Filter&) = delete;
 
-    bool make(std::size_t keys) { return bloom_init(&bloom, static_cast<int>(keys), wrongly_met) == 0; }
+    bool make(std::size_t keys) { return bloom_init(&bloom, static_cast<int>(keys), false_positive_rate) == 0; }
     bool holds(std::string_view key) { return bloom_check(&bloom, key.data(), static_cast<int>(key.size())) == 1; }
-    /// True: it was new.
+    /// Returns true if the key was new.
     bool add(std::string_view key) { return bloom_add(&bloom, key.data(), static_cast<int>(key.size())) == 0; }
 
     ::bloom bloom{};
@@ -30,8 +30,8 @@ struct Filter {
 
 }  // namespace
 
-/// Two generations, because a filter can't forget: when the younger one is full, the older one is emptied and begins
-/// anew as the younger. So neither memory nor the share of wrong answers grows.
+/// A Bloom filter cannot remove keys, so there are two generations. When the younger is full, the older is cleared and
+/// they swap roles. This bounds both the memory and the false positive rate.
 struct alignas(64) KeyFilter::Shard {
     std::mutex mutex;
     std::array<Filter, 2> generations;
@@ -41,7 +41,7 @@ struct alignas(64) KeyFilter::Shard {
 
 KeyFilter::KeyFilter(std::size_t keys) {
     if (keys == 0) return;
-    const std::size_t each = std::max(fewest, (keys + shard_count - 1) / shard_count);
+    const std::size_t each = std::max(min_filter_keys, (keys + shard_count - 1) / shard_count);
     shards_ = std::make_unique<Shard[]>(shard_count);
     for (std::size_t i = 0; i < shard_count; ++i)
         for (auto& generation : shards_[i].generations) ready_ = ready_ && generation.make(each);
@@ -49,7 +49,7 @@ KeyFilter::KeyFilter(std::size_t keys) {
 
 KeyFilter::~KeyFilter() = default;
 
-bool KeyFilter::meet(const base::HashedKey& key) {
+bool KeyFilter::test_and_add(const base::HashedKey& key) {
     Shard& shard = shards_[key.shard(shard_count)];
     const std::lock_guard lock(shard.mutex);
     const bool older = shard.generations[1 - shard.young].holds(key.text);

@@ -9,22 +9,22 @@
 
 namespace nebis::runtime {
 
-/// Keys that this process has met, as a Bloom filter (S30). It errs in both ways: a key that was never met may look met
-/// (one in a hundred, when full), and one that was met is forgotten after a while, at a restart, or was met by another
-/// instance. So it is good for sparing somebody a question, never for an answer. **Threads**: safe.
+/// A Bloom filter of the keys that this process has seen. It can be wrong either way: a new key may look known (1 %
+/// when full), and a known key may have aged out, predate a restart, or have gone to another instance. Use it only to
+/// skip a query, never to decide an answer. **Threads**: safe.
 class KeyFilter {
 public:
-    /// Remembers about the last `keys` meetings, and at most twice as many; 0: nothing.
+    /// Holds about the last `keys` keys, and at most twice as many. 0 disables the filter.
     explicit KeyFilter(std::size_t keys);
     ~KeyFilter();
     KeyFilter(const KeyFilter&) = delete;
     KeyFilter& operator=(const KeyFilter&) = delete;
 
     bool on() const noexcept { return shards_ != nullptr; }
-    bool ready() const noexcept { return ready_; }  ///< false: there was no memory for it
-    /// Whether it may have been met before; it has been from now on.
-    bool meet(const base::HashedKey& key);
-    /// What it holds, whatever comes.
+    bool ready() const noexcept { return ready_; }  ///< false if allocation failed
+    /// Adds the key. Returns true if it may have been added before.
+    bool test_and_add(const base::HashedKey& key);
+    /// The memory in use, which is constant.
     std::size_t bytes() const noexcept;
 
 private:

@@ -33,7 +33,7 @@ void add_types(const std::type_info* type, std::vector<std::string>& names) {
     }
 }
 
-struct Seen {
+struct ExceptionFacts {
     std::vector<std::string> types;
     std::string text = "the handler failed";
     const NotExecuted* not_executed = nullptr;
@@ -50,23 +50,23 @@ bool leaves_open(const std::error_code& code) {
 }
 
 /// The exception lives as long as `failure`, so pointers into it may be kept.
-Seen look_at(const std::exception_ptr& failure) {
-    Seen seen;
+ExceptionFacts inspect_exception(const std::exception_ptr& failure) {
+    ExceptionFacts facts;
     try {
         std::rethrow_exception(failure);
     } catch (const std::exception& e) {
-        seen.text = e.what();
-        seen.not_executed = dynamic_cast<const NotExecuted*>(&e);
-        seen.rejected = dynamic_cast<const Rejected*>(&e);
-        seen.repeat = dynamic_cast<const RepeatSubmitException*>(&e);
-        seen.unknown = dynamic_cast<const OutcomeUnknown*>(&e);
+        facts.text = e.what();
+        facts.not_executed = dynamic_cast<const NotExecuted*>(&e);
+        facts.rejected = dynamic_cast<const Rejected*>(&e);
+        facts.repeat = dynamic_cast<const RepeatSubmitException*>(&e);
+        facts.unknown = dynamic_cast<const OutcomeUnknown*>(&e);
         if (const auto* system = dynamic_cast<const std::system_error*>(&e))
-            seen.connection_lost = leaves_open(system->code());
-        add_types(abi::__cxa_current_exception_type(), seen.types);
+            facts.connection_lost = leaves_open(system->code());
+        add_types(abi::__cxa_current_exception_type(), facts.types);
     } catch (...) {
-        if (const std::type_info* type = abi::__cxa_current_exception_type()) add_types(type, seen.types);
+        if (const std::type_info* type = abi::__cxa_current_exception_type()) add_types(type, facts.types);
     }
-    return seen;
+    return facts;
 }
 
 bool listed(const std::vector<std::string>& list, const std::vector<std::string>& types) {
@@ -75,18 +75,18 @@ bool listed(const std::vector<std::string>& list, const std::vector<std::string>
     });
 }
 
-Classification refused(const Seen& seen) {
-    Classification ending{RecordStatus::rejected,
-                          {seen.rejected ? seen.rejected->status() : 422, {}, seen.text, false}};
-    if (!seen.types.empty()) add_refusal_type(ending.refusal, seen.types.front());
-    return ending;
+Classification refused(const ExceptionFacts& facts) {
+    Classification rejection{RecordStatus::rejected,
+                             {facts.rejected ? facts.rejected->status() : 422, {}, facts.text, false}};
+    if (!facts.types.empty()) add_refusal_type(rejection.refusal, facts.types.front());
+    return rejection;
 }
 
-Classification by_certainty(Certainty certainty, const Seen& seen, RecordStatus unlisted) {
+Classification by_certainty(Certainty certainty, const ExceptionFacts& facts, RecordStatus unlisted) {
     switch (certainty) {
         case Certainty::done: return {RecordStatus::success, {200, {}, {}, false}};
         case Certainty::not_executed: return {RecordStatus::fail, {}};
-        case Certainty::rejected: return refused(seen);
+        case Certainty::rejected: return refused(facts);
         case Certainty::unknown: return {RecordStatus::unknown, {}};
         case Certainty::unlisted: break;
     }
@@ -97,31 +97,31 @@ Classification by_certainty(Certainty certainty, const Seen& seen, RecordStatus 
 
 Classification classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept {
     try {
-        const Seen seen = look_at(failure);
+        const ExceptionFacts facts = inspect_exception(failure);
         if (settings.exception_classifier.object) {
             Certainty certainty = Certainty::unlisted;
             try {
                 certainty = settings.exception_classifier.object->classify(
-                    failure, seen.types.empty() ? "" : seen.types.front());
+                    failure, facts.types.empty() ? "" : facts.types.front());
             } catch (...) {
-                certainty = Certainty::unlisted;  // it has no opinion
+                certainty = Certainty::unlisted;
             }
-            if (certainty != Certainty::unlisted) return by_certainty(certainty, seen, RecordStatus::unknown);
+            if (certainty != Certainty::unlisted) return by_certainty(certainty, facts, RecordStatus::unknown);
         }
-        if (seen.not_executed || seen.repeat) return {RecordStatus::fail, {}};
-        if (seen.rejected) return refused(seen);
-        if (seen.unknown) return {RecordStatus::unknown, {}};
-        if (listed(settings.unknown_exceptions, seen.types)) return {RecordStatus::unknown, {}};
-        if (listed(settings.final_exceptions, seen.types)) return refused(seen);
-        if (listed(settings.retryable_exceptions, seen.types)) return {RecordStatus::fail, {}};
+        if (facts.not_executed || facts.repeat) return {RecordStatus::fail, {}};
+        if (facts.rejected) return refused(facts);
+        if (facts.unknown) return {RecordStatus::unknown, {}};
+        if (listed(settings.unknown_exceptions, facts.types)) return {RecordStatus::unknown, {}};
+        if (listed(settings.final_exceptions, facts.types)) return refused(facts);
+        if (listed(settings.retryable_exceptions, facts.types)) return {RecordStatus::fail, {}};
         if (settings.mode == Mode::atomic) return {RecordStatus::fail, {}};
-        const bool open = seen.connection_lost ||
-                          std::any_of(seen.types.begin(), seen.types.end(),
+        const bool open = facts.connection_lost ||
+                          std::any_of(facts.types.begin(), facts.types.end(),
                                       [](const std::string& type) { return config::leaves_outcome_open(type); });
         if (open) return {RecordStatus::unknown, {}};
         return {settings.unlisted == Unlisted::fail ? RecordStatus::fail : RecordStatus::unknown, {}};
     } catch (...) {
-        return {RecordStatus::unknown, {}};  // out of memory: nobody knows is the safe word
+        return {RecordStatus::unknown, {}};  // out of memory; UNKNOWN is the safe result
     }
 }
 

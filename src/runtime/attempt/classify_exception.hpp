@@ -14,13 +14,13 @@ namespace nebis::runtime {
 /// What a handler's exception says about the effect.
 struct Classification {
     RecordStatus status = RecordStatus::unknown;  ///< SUCCESS, FAIL, REJECTED or UNKNOWN
-    Response refusal;                             ///< REJECTED: what every duplicate is told
+    Response refusal;                             ///< for REJECTED: the response for every duplicate
 };
 
-/// By certainty, not by kind (protocol, step 5): the operation's ExceptionClassifier first, then the typed signals,
-/// then the configured lists (a listed type stands for the types derived from it), then known time-outs and lost
-/// connections, then `unlisted`. In an `atomic` transaction, which surely rolled back, what isn't said to be rejected
-/// or unknown is FAIL. Never throws.
+/// Decides by how certain the effect is, in this order: the operation's ExceptionClassifier, Nebis's own exception
+/// types, the configured lists (a listed type includes its derived types), known timeouts and lost connections, and
+/// finally `unlisted`. An `atomic` transaction has certainly rolled back, so there an exception is FAIL unless it is
+/// marked as rejected or unknown.
 Classification classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept;
 
 }  // namespace nebis::runtime

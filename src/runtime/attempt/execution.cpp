@@ -9,8 +9,8 @@
 namespace nebis {
 namespace {
 
-/// For a handler that asks when there is no memory to watch its lease: that is as good as lost. Made at the start.
-const std::stop_source spent = [] {
+/// Used when there is no memory for a handler's own stop source; the lease then counts as lost. Created at start-up.
+const std::stop_source stopped_source = [] {
     std::stop_source source;
     source.request_stop();
     return source;
@@ -28,7 +28,7 @@ std::stop_token Execution::stop_token() const noexcept {
     try {
         return state_->stop_token();
     } catch (const std::bad_alloc&) {
-        return spent.get_token();
+        return stopped_source.get_token();
     }
 }
 bool Execution::holds_lease() const noexcept { return state_->holds_lease(); }

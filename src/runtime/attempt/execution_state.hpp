@@ -21,11 +21,9 @@ class Sealer;
 
 namespace nebis::runtime {
 
-/// What an `Execution` points at. Written by the call that runs the attempt and by the renewer, read by handlers on any
-/// thread.
+/// The state behind an `Execution`. The call and the LeaseRenewer write it, and handlers read it on any thread.
 ///
-/// The loss of the lease is sticky: once `lose()` was called, or the monotonic end passed and somebody saw it, nothing
-/// brings it back.
+/// Losing the lease is permanent: it happens when `lose()` is called or `holds_lease()` finds the lease expired.
 struct ExecutionState {
     using Clock = std::chrono::steady_clock;
 
@@ -37,23 +35,22 @@ struct ExecutionState {
     std::atomic<std::uint64_t> version{0};  ///< set by the runner in `claim: inside`, once the record is inserted
     std::atomic<std::uint32_t> attempt{1};
 
-    /// Monotonic end of the lease, margin taken off. The greatest value means: no lease to lose (`claim: inside`,
+    /// The end of the lease minus the safety margin. The maximum value means that there is no lease (`claim: inside`,
     /// unprotected).
     std::atomic<Clock::rep> lease_end{std::numeric_limits<Clock::rep>::max()};
 
-    const payload::Sealer* sealing =
-        nullptr;  ///< of the engine, which outlives this; what a runner writes goes through it
+    const payload::Sealer* sealing = nullptr;  ///< the engine's; seals what a transaction runner writes
 
-    payload::SpillFiles* answer_files = nullptr;  ///< of the engine; null: this operation keeps no answer in files
-    std::size_t spilled_max = 0;                  ///< no larger body goes there
-    std::optional<Response> spilled;              ///< what stands for the last one that went
+    payload::SpillFiles* answer_files = nullptr;  ///< the engine's; null if the operation does not spill responses
+    std::size_t spilled_max = 0;                  ///< the largest body that is spilled
+    std::optional<Response> spilled;              ///< the reference to the last spilled response
 
     bool keeps_no_answer = false;  ///< `atomic` with max-response-bytes 0: the record is a tombstone
 
     std::size_t store_limit = std::numeric_limits<std::size_t>::max();  ///< see StoreClient::response_limit
     std::string refusal_type;  ///< `atomic`: the type of the `Rejected` that the body threw
 
-    std::uint32_t lease_slot = 0;  ///< the renewer's own
+    std::uint32_t lease_slot = 0;  ///< used only by the LeaseRenewer
 
     bool holds_lease() noexcept {
         if (lost_.load(std::memory_order_acquire)) return false;
@@ -62,12 +59,12 @@ struct ExecutionState {
         return false;
     }
 
-    /// Less than 0: it is over.
+    /// Negative if the lease has expired.
     Clock::duration lease_left(Clock::time_point now) const noexcept {
         return Clock::duration(lease_end.load(std::memory_order_acquire)) - now.time_since_epoch();
     }
 
-    /// Fires the stop token, once and for good.
+    /// Marks the lease as lost and fires the stop token.
     void lose() noexcept {
         if (lost_.exchange(true, std::memory_order_acq_rel)) return;
         std::optional<std::stop_source> source;
@@ -79,14 +76,14 @@ struct ExecutionState {
     }
     bool lost() const noexcept { return lost_.load(std::memory_order_acquire); }
 
-    /// A later end only: a renewal's reply that arrives late never shortens the lease, and nothing revives a lost one.
+    /// Only extends the lease, so a renewal's late reply never shortens it. A lost lease stays lost.
     void prolong(Clock::time_point end) noexcept {
         Clock::rep current = lease_end.load(std::memory_order_relaxed);
         const Clock::rep wanted = end.time_since_epoch().count();
         while (current < wanted && !lease_end.compare_exchange_weak(current, wanted, std::memory_order_acq_rel)) {}
     }
 
-    /// Made when first asked for: most handlers never do.
+    /// Created on first use, because most handlers never ask for it.
     std::stop_token stop_token() {
         const std::lock_guard lock(mutex_);
         if (!stop_) {

@@ -14,16 +14,16 @@ namespace {
 using protocol::LeaseSchedule;
 using std::chrono::milliseconds;
 
-/// A renewal that isn't answered within a third of its lease, or by then, counts as failed and is tried again; the
-/// store may still apply it, which harms nobody.
+/// A renewal fails and is retried if it has no reply within a third of its lease, clamped to these bounds. It is
+/// harmless if the store applies it later.
 constexpr std::int64_t longest_reply_wait = 1'000;
 constexpr std::int64_t shortest_reply_wait = 50;
-/// After an error: soon enough to matter, not so soon that it floods a sick store.
+/// The pause after an error. It keeps retries from flooding a failing store.
 constexpr auto retry_step = milliseconds(100);
 
 }  // namespace
 
-/// One batch of renewals under way. Shared with the workers, which may answer after the round has been given up.
+/// One batch of renewals. Shared with the workers, which may reply after the round has timed out.
 struct LeaseRenewer::Round final : JobSink, std::enable_shared_from_this<LeaseRenewer::Round> {
     struct Row {
         Slot slot = 0;
@@ -55,14 +55,14 @@ struct LeaseRenewer::Round final : JobSink, std::enable_shared_from_this<LeaseRe
 LeaseRenewer::Slot LeaseRenewer::add(std::int64_t sent, const LeaseSchedule::Terms& terms,
                                      std::shared_ptr<ExecutionState> execution, StoreClient* store, GateClient* gate) {
     const auto lock = base::lock_with_spin(mutex_);
-    const bool alone = background_ && !stopping_;
-    // What may fail comes first: a lease is in the book whole, or not at all.
-    if (alone && !thread_.joinable()) thread_ = std::thread([this] { loop(); });
-    if (leases_.size() <= book_.size()) leases_.resize(book_.size() + 1);
-    const Slot slot = book_.add(sent, terms, execution.get());
+    const bool threaded = background_ && !stopping_;
+    // Everything that may throw comes first, so that a lease is added completely or not at all.
+    if (threaded && !thread_.joinable()) thread_ = std::thread([this] { loop(); });
+    if (leases_.size() <= schedule_.size()) leases_.resize(schedule_.size() + 1);
+    const Slot slot = schedule_.add(sent, terms, execution.get());
     execution->lease_slot = slot;
     leases_[slot] = Lease{stopping_ ? nullptr : std::move(execution), store, gate, false, false};
-    if (!alone) return slot;
+    if (!threaded) return slot;
     const std::int64_t due = sent + std::max<std::int64_t>(1, std::min(terms.interval, terms.lease / 3));
     added_due_ = std::min(added_due_, due);
     if (due < wakes_at_) changed_.notify_one();
@@ -70,23 +70,23 @@ LeaseRenewer::Slot LeaseRenewer::add(std::int64_t sent, const LeaseSchedule::Ter
 }
 
 void LeaseRenewer::remove(Slot slot) {
-    std::shared_ptr<ExecutionState> dropped;  // perhaps the last handle of its call: let go without the mutex
+    std::shared_ptr<ExecutionState> dropped;  // may be the call's last owner, so it is destroyed after the unlock
     const auto lock = base::lock_with_spin(mutex_);
     leases_[slot].removed = true;
     if (leases_[slot].in_flight) return;
     dropped = std::move(leases_[slot].execution);
-    book_.remove(slot);
+    schedule_.remove(slot);
 }
 
-void LeaseRenewer::ended(std::int64_t now) {
+void LeaseRenewer::expire_leases(std::int64_t now) {
     std::vector<void*> over;
     std::vector<std::shared_ptr<ExecutionState>> executions;
     {
         const std::lock_guard lock(mutex_);
-        if (book_.next() > now) return;
-        over.reserve(book_.size());  // each is told once: none may get lost on the way
-        executions.reserve(book_.size());
-        book_.collect_ended(now, over);
+        if (schedule_.next() > now) return;
+        over.reserve(schedule_.size());  // an expired lease is reported only once, so nothing below may throw
+        executions.reserve(schedule_.size());
+        schedule_.collect_ended(now, over);
         for (void* tag : over) {
             const Slot slot = static_cast<ExecutionState*>(tag)->lease_slot;
             executions.push_back(leases_[slot].execution);
@@ -96,31 +96,31 @@ void LeaseRenewer::ended(std::int64_t now) {
     for (const auto& execution : executions) execution->lose();
 }
 
-/// Once for each lease, whether its end or the store's word was seen first. Under the mutex.
+/// Counts a lease once, whether it expired or the store reported it lost. Requires `mutex_`.
 void LeaseRenewer::count_lost(Slot slot) {
     if (!std::exchange(leases_[slot].lost, true)) metrics_.renewals[telemetry::Renewal::lost].add();
 }
 
-/// The answer about a lease has come, or none will: the book may look at it again. Under the mutex.
-void LeaseRenewer::back(Slot slot) {
+/// Ends a renewal without extending the lease, and frees the slot if the lease was removed. Requires `mutex_`.
+void LeaseRenewer::end_renewal(Slot slot) {
     Lease& lease = leases_[slot];
     lease.in_flight = false;
-    if (!lease.removed) return book_.failed(slot);
-    lease.execution.reset();  // the round holds it still
-    book_.remove(slot);
+    if (!lease.removed) return schedule_.failed(slot);
+    lease.execution.reset();  // the round still owns it
+    schedule_.remove(slot);
 }
 
-/// False: there is no memory to ask for them; they are due still.
+/// Adds the due leases to `round`. Returns false if memory ran out; they then stay due.
 bool LeaseRenewer::collect(Round& round, std::int64_t now) {
     std::vector<LeaseSchedule::Due> due;
     std::vector<Round::Row> rows;
     const std::lock_guard lock(mutex_);
     try {
-        book_.collect_due(now, due);
+        schedule_.collect_due(now, due);
         rows.reserve(due.size());
         round.jobs.reserve(due.size());
     } catch (const std::bad_alloc&) {
-        for (const LeaseSchedule::Due& one : due) book_.failed(one.slot);
+        for (const LeaseSchedule::Due& one : due) schedule_.failed(one.slot);
         return false;
     }
     for (const LeaseSchedule::Due& one : due) {
@@ -133,16 +133,16 @@ bool LeaseRenewer::collect(Round& round, std::int64_t now) {
 }
 
 LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
-    const std::lock_guard one_at_a_time(ticking_);
+    const std::lock_guard tick_lock(ticking_);
     if (const std::lock_guard lock(mutex_); stopping_) return Clock::time_point::max();
     const Clock::time_point started = Clock::now();
     const std::int64_t now = millis_of(started);
     auto round = std::make_shared<Round>();
     if (!collect(*round, now)) return started + retry_step;
     if (!round->rows.empty()) {
-        std::int64_t patience = longest_reply_wait;
-        for (const Round::Row& row : round->rows) patience = std::min(patience, row.asked / 3);
-        const auto reply_wait = milliseconds(std::max(patience, shortest_reply_wait));
+        std::int64_t wait_millis = longest_reply_wait;
+        for (const Round::Row& row : round->rows) wait_millis = std::min(wait_millis, row.asked / 3);
+        const auto reply_wait = milliseconds(std::max(wait_millis, shortest_reply_wait));
         try {
             for (const Round::Row& row : round->rows) {
                 const ExecutionState& execution = *row.execution;
@@ -157,7 +157,7 @@ LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
             }
         } catch (const std::bad_alloc&) {
             const std::lock_guard lock(mutex_);
-            for (const Round::Row& row : round->rows) back(row.slot);
+            for (const Round::Row& row : round->rows) end_renewal(row.slot);
             round->jobs.clear();
             return started + retry_step;
         }
@@ -166,7 +166,8 @@ LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
             const Round::Row& row = round->rows[i];
             try {
                 row.store->submit(std::static_pointer_cast<StoreJob>(round->jobs[i]));
-                // Whose lease is over keeps nobody from the table any more: that decides who goes on.
+                // The lock of a lost lease is not renewed. Duplicates must reach the store, which decides who
+                // continues.
                 if (!row.gate || row.execution->lost()) continue;
                 const LockRenewRequest request{row.execution->trace_id, row.execution->owner, row.asked,
                                                row.execution->key};
@@ -174,7 +175,7 @@ LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
                     (void)row.gate->renew(request, started + reply_wait);
                 else
                     row.gate->submit(std::make_shared<GateJob>(request, started + reply_wait, row.execution));
-            } catch (const std::exception&) {  // it counts as one without an answer
+            } catch (const std::exception&) {  // counts as a renewal without a reply
             }
         }
         std::vector<Round::Row> rows;
@@ -182,34 +183,33 @@ LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
             std::unique_lock lock(round->mutex);
             round->done.wait_until(lock, started + reply_wait + retry_step, [&] { return round->open == 0; });
             rows.swap(round->rows);
-            round->jobs.clear();  // who answers from now on is not heard
+            round->jobs.clear();  // later replies are ignored
         }
-        const Clock::time_point heard = Clock::now();
-        bool trouble = false;
+        const Clock::time_point replied_at = Clock::now();
+        bool any_failed = false;
         for (const Round::Row& row : rows) {
             const bool answered = row.outcome && row.outcome->has_value();
             const auto kind = answered ? (*row.outcome)->kind : RenewOutcome::Kind::locked;
             {
                 const std::lock_guard lock(mutex_);
                 if (leases_[row.slot].removed) {
-                    back(row.slot);
+                    end_renewal(row.slot);
                     continue;
                 }
                 leases_[row.slot].in_flight = false;
                 if (!answered) {
-                    book_.failed(row.slot);
+                    schedule_.failed(row.slot);
                     metrics_.renewals[telemetry::Renewal::failed].add();
-                    trouble = true;
+                    any_failed = true;
                     continue;
                 }
                 if (kind == RenewOutcome::Kind::lost) {
-                    book_.lost(row.slot);
+                    schedule_.lost(row.slot);
                     count_lost(row.slot);
                 } else {
-                    // A locked row is somebody alive, and only its owner's own transaction locks it: it counts as
-                    // renewed.
-                    metrics_.lease_margin.observe(row.execution->lease_left(heard));
-                    const std::int64_t end = book_.renewed(row.slot, now, row.asked);
+                    // Only the owner's own transaction locks the row, so a locked row counts as renewed.
+                    metrics_.lease_margin.observe(row.execution->lease_left(replied_at));
+                    const std::int64_t end = schedule_.renewed(row.slot, now, row.asked);
                     row.execution->prolong(Clock::time_point(milliseconds(end)));
                 }
             }
@@ -221,14 +221,14 @@ LeaseRenewer::Clock::time_point LeaseRenewer::tick() {
                                                                   : telemetry::Renewal::locked]
                     .add();
         }
-        ended(millis_of(Clock::now()));
-        // From when it was asked: one that has waited in vain, behind busy sessions perhaps, has had its pause.
-        if (trouble) return std::max(Clock::now(), started + std::min(retry_step, reply_wait));
+        expire_leases(millis_of(Clock::now()));
+        // The pause counts from the start of the round, so a renewal that timed out is retried at once.
+        if (any_failed) return std::max(Clock::now(), started + std::min(retry_step, reply_wait));
     } else {
-        ended(now);
+        expire_leases(now);
     }
     const std::lock_guard lock(mutex_);
-    const std::int64_t next = book_.next();
+    const std::int64_t next = schedule_.next();
     return next == LeaseSchedule::none ? Clock::time_point::max() : Clock::time_point(milliseconds(next));
 }
 
@@ -236,13 +236,13 @@ void LeaseRenewer::loop() {
     base::is_engine_thread = true;
     std::unique_lock lock(mutex_);
     while (!stopping_) {
-        wakes_at_ = 0;  // busy: looks at `added_due_` before it sleeps
+        wakes_at_ = 0;  // no need to notify: `added_due_` is read before the next sleep
         added_due_ = LeaseSchedule::none;
         lock.unlock();
         Clock::time_point next = Clock::now() + retry_step;
         try {
             next = tick();
-        } catch (const std::bad_alloc&) {  // what was due is due still
+        } catch (const std::bad_alloc&) {  // the leases stay due
         }
         lock.lock();
         if (stopping_) return;
@@ -264,10 +264,10 @@ void LeaseRenewer::stop() {
         changed_.notify_all();
     }
     if (thread.joinable()) thread.join();
-    // What is left of an attempt that closing didn't wait for any longer is held by its lease alone, and would hold us.
-    const std::lock_guard one_at_a_time(ticking_);
+    // An attempt that outlasted the drain may be owned only by its lease, and it owns this renewer. Break that cycle.
+    const std::lock_guard tick_lock(ticking_);
     for (std::size_t slot = 0;; ++slot) {
-        std::shared_ptr<ExecutionState> left;  // let go without the mutex
+        std::shared_ptr<ExecutionState> left;  // destroyed after the unlock
         const std::lock_guard lock(mutex_);
         if (slot >= leases_.size()) break;
         left.swap(leases_[slot].execution);

@@ -18,9 +18,8 @@
 
 namespace nebis::runtime {
 
-/// Keeps the leases of all running attempts of this process alive: whatever is due goes out in one batch per store, and
-/// to the gate. A lease that can't be renewed fires its attempt's stop token. Which and when: protocol::LeaseSchedule.
-/// **Threads**: safe.
+/// Renews the leases of all running attempts in this process, in one batch per store, and at the gate. If a lease
+/// cannot be renewed, its attempt's stop token fires. protocol::LeaseSchedule decides what is due. **Threads**: safe.
 class LeaseRenewer {
 public:
     using Clock = std::chrono::steady_clock;
@@ -30,14 +29,14 @@ public:
     explicit LeaseRenewer(telemetry::InstanceMetrics& metrics) : metrics_(metrics) {}
     ~LeaseRenewer() { stop(); }
 
-    /// `execution` keeps alive what `store` and `gate` (null: none) belong to.
+    /// `execution` keeps `store` and `gate` alive. `gate` may be null.
     Slot add(std::int64_t sent, const protocol::LeaseSchedule::Terms& terms, std::shared_ptr<ExecutionState> execution,
              StoreClient* store, GateClient* gate);
     void remove(Slot slot);
 
-    /// Renews what is due, waiting for the answers a bounded time. Returns when it wants to be called again.
+    /// Renews the leases that are due and waits a bounded time for the replies. Returns when the next call is due.
     Clock::time_point tick();
-    /// A thread of its own calls `tick`; it starts with the first lease.
+    /// Makes a background thread call `tick`. The thread starts with the first lease.
     void run_in_background() { background_ = true; }
     void stop();
 
@@ -47,23 +46,23 @@ private:
         StoreClient* store = nullptr;
         GateClient* gate = nullptr;
         bool in_flight = false;
-        bool removed = false;  ///< its slot is kept until the answer under way has come
-        bool lost = false;     ///< and counted as such
+        bool removed = false;  ///< the slot stays in use until the pending renewal ends
+        bool lost = false;     ///< already counted as lost
     };
     struct Round;
     void loop();
     bool collect(Round& round, std::int64_t now);
-    void back(Slot slot);
+    void end_renewal(Slot slot);
     void count_lost(Slot slot);
-    void ended(std::int64_t now);
+    void expire_leases(std::int64_t now);
 
     telemetry::InstanceMetrics& metrics_;
     std::mutex mutex_;
     std::condition_variable changed_;
-    protocol::LeaseSchedule book_;
+    protocol::LeaseSchedule schedule_;
     std::vector<Lease> leases_;  // by slot
     std::int64_t wakes_at_ = protocol::LeaseSchedule::none;
-    std::int64_t added_due_ = protocol::LeaseSchedule::none;  // earliest of those added since the last tick began
+    std::int64_t added_due_ = protocol::LeaseSchedule::none;  // earliest renewal of the leases added during this tick
     bool background_ = false;
     bool stopping_ = false;
     std::mutex ticking_;  // one round at a time

@@ -1,208 +1,86 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/call/call.hpp"
 
-#include "base/futex.hpp"
+#include "base/coverage_point.hpp"
 #include "base/owner_id.hpp"
 #include "base/recycling_allocator.hpp"
-#include "runtime/context/handler_checks.hpp"
+#include "runtime/call/request_log.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace nebis::runtime {
 namespace {
 
-/// Wrong wiring that was not told at the registration is told at the first call, as an answer like any other.
-std::optional<Error> wiring(const EngineContext& services, const OperationState& operation, const Handler& handler) {
-    if (auto wrong =
-            check_runner(services.settings, operation.settings, operation.shards.all(), handler.runner().get()))
-        return wrong;
-    if (!handler.blocking() && !handler.later() && !handler.in_transaction())
-        return Error(ErrorKind::misconfigured, "operation '" + *operation.name + "' was called with an empty handler");
-    return std::nullopt;
-}
-
-}  // namespace
-
-Call::Call(std::shared_ptr<EngineContext> services, std::shared_ptr<OperationState> operation)
-    : services_(std::move(services)),
-      operation_(std::move(operation)),
-      home_(&operation_->shards.first()),
-      machine_(&operation_->rules),
-      budget_(operation_->settings.budget.count()) {
-    execution_.sealing = services_->sealing.get();
-    if (const auto& settings = operation_->settings; settings.spilled_max > 0 && settings.max_response_bytes > 0) {
-        execution_.answer_files = &services_->answer_files;
-        execution_.spilled_max = settings.spilled_max;
-    }
-}
-
-/// A call that is dropped half-way (a cancelled thread unwinds through an extension point) leaves its record to its
-/// lease, and nothing else behind.
-Call::~Call() {
-    end_attempt();
-    key_is(false);
-    if (leads_) {
-        Answer dropped;
-        dropped.outcome = Outcome::fenced_off;
-        land(dropped, protocol::Verdict::fenced_off);
-    }
-    if (counted_) services_->drain.leave();
-    if (options_.done) {  // dropped on the way out of a process: its caller is answered all the same
-        std::exchange(options_.done, nullptr)(made([this] {
-            Answer dropped = bare(Outcome::unavailable);
-            dropped.error = Error(ErrorKind::unavailable, "the engine was closed before this request ended");
-            return dropped;
-        }));
-    }
-}
-
-// ---- in
-
-Call::Admission Call::admit(EngineContext& services, OperationState& operation, const Request& request,
-                            const Handler& handler) {
-    Admission admission;
-    admission.at = Clock::now();
-    const auto refuse = [&](Error error, Outcome outcome = Outcome::refused) {
-        Answer answer;
-        answer.outcome = outcome;
-        answer.message = services.telemetry->messages.text(error.code(), error.message());
-        answer.request_id = request.request_id;
-        answer.error = std::move(error);
-        operation.metrics.answered(answer);
-        admission.answer = std::move(answer);
-    };
-    if (services.drain.closed()) {
-        refuse(Error(ErrorKind::unavailable, "the engine is shutting down").with_code("unavailable"),
-               Outcome::unavailable);
-        return admission;
-    }
-    if (auto wrong = wiring(services, operation, handler)) {
-        refuse(*std::move(wrong));
-        return admission;
-    }
-    if (operation.settings.enforcement == Enforcement::off) {
-        admission.identity.keyed = false;
-        return admission;
-    }
-    if (request.principal.empty() && operation.watches_credentials.load(std::memory_order_relaxed))
-        warn_of_credentials(services, operation, request);
-    if (request.body.size() > operation.settings.max_request_bytes) {
-        refuse(
-            Error(ErrorKind::rejected_input, "the request is larger than this operation takes", {}, "max-request-bytes")
-                .with_code("request-too-large"));
-        return admission;
-    }
-    identify::Identification who(operation.identifier, request);
-    LocalCache::Found near;
-    auto identity = who.key();
-    if (identity && identity->keyed) {
-        admission.hash = base::HashedKey(identity->trace_id).hash;
-        near = look_near(services, operation, {identity->trace_id, admission.hash}, admission.at);
-        auto hash = hash_of(services, who, near, {identity->trace_id, admission.hash});
-        if (hash)
-            identity->hash = *hash;
-        else
-            identity = std::move(hash).error();
-    }
-    if (!identity) {
-        if (operation.settings.enforcement == Enforcement::observe) {
-            operation.metrics.observed[telemetry::Would::refuse_key].add();
-            admission.identity.keyed = false;
-            return admission;
-        }
-        refuse(std::move(identity).error());
-        return admission;
-    }
-    admission.identity = *std::move(identity);
-    if (!admission.identity.keyed) return admission;
-    if (operation.noise_watch.due(admission.at))
-        for (const std::string& pointer : who.look_for_noise(operation.noise_watch, admission.identity))
-            warn_of_noise(services, operation, pointer);
-    if (near.result) admission.answer = from_cache(services, operation, request, admission.identity, *near.result);
-    if (!admission.answer) admission.previous_keys = who.previous_identities(admission.identity);
-    return admission;
-}
-
-/// A finished result that this very process has seen lately.
-LocalCache::Found Call::look_near(EngineContext& services, const OperationState& operation, const base::HashedKey& key,
-                                  Clock::time_point now) {
-    if (operation.settings.local_cache.count() == 0 || operation.settings.enforcement != Enforcement::enforce)
-        return {};
-    auto found = services.cache.find(key, now);
-    if (!found.result) services.telemetry->metrics.instance().local_cache[telemetry::CacheResult::miss].add();
-    return found;
-}
-
-/// The request hash, without making it when the very same bytes were hashed before.
-Result<RequestHash> Call::hash_of(EngineContext& services, identify::Identification& who, const LocalCache::Found& near,
-                                  const base::HashedKey& key) {
-    if (!near.result || who.hashed()) return who.hash();
-    const auto& known = near.result->request_hash;
-    const base::Digest verbatim = who.verbatim();
-    if (near.verbatim == verbatim && known.scheme == who.scheme()) return known;
-    auto made = who.hash();
-    if (made && *made == known) services.cache.learn(key, near.result, verbatim);
-    return made;
-}
-
-std::optional<Answer> Call::from_cache(EngineContext& services, OperationState& operation, const Request& request,
-                                       const identify::Identity& identity, const CachedResult& hit) {
-    auto& counters = services.telemetry->metrics.instance().local_cache;
-    if (hit.request_hash != identity.hash) {
-        counters[telemetry::CacheResult::other_request].add();
-        return std::nullopt;  // the store's word decides about a mismatch
-    }
-    counters[telemetry::CacheResult::hit].add();
-    Answer answer;
-    if (operation.settings.on_finished == OnFinished::refuse) {
-        answer.outcome = Outcome::duplicate;
-        answer.message = services.telemetry->messages.text(telemetry::Message::duplicate);
-    } else {
-        answer.outcome = Outcome::replayed;
-        answer.response = hit.response;
-        answer.rejected = hit.status == RecordStatus::rejected;
-    }
-    answer.joined = true;
-    answer.fencing_token = hit.version;
-    answer.attempt = hit.attempts;
-    answer.request_id = identify::request_id_for(request, identity);
-    operation.metrics.joined.add();
-    operation.metrics.answered(answer);
-    return answer;
-}
-
-Answer Call::forked_answer() {
+Answer forked_answer() {
     Answer answer;
     answer.error = base::forked_error();
     answer.message = answer.error->text();
     return answer;
 }
 
-/// The handler called fork() and returned in the child. The attempt and its record are the parent's.
-Call::Next Call::leave_to_parent() {
-    base::never_destroy(shared_from_this());
-    answer_ = forked_answer();
-    answer_->handler_ran = true;
-    return std::nullopt;
+bool is_backend_query(protocol::Action::Kind kind) {
+    using Kind = protocol::Action::Kind;
+    return kind == Kind::enter || kind == Kind::begin || kind == Kind::find || kind == Kind::run_atomic ||
+           kind == Kind::note || kind == Kind::finish || kind == Kind::reserve;
 }
 
-Answer Call::run(const std::shared_ptr<EngineContext>& services, const std::shared_ptr<OperationState>& operation,
+bool is_backend_reply(protocol::Event::Kind kind) {
+    using Kind = protocol::Event::Kind;
+    return kind == Kind::entered || kind == Kind::begun || kind == Kind::found || kind == Kind::atomic_ended ||
+           kind == Kind::finished || kind == Kind::reserved;
+}
+
+bool runs_application_code(protocol::Action::Kind kind) {
+    using Kind = protocol::Action::Kind;
+    return kind == Kind::run || kind == Kind::run_atomic || kind == Kind::hook_before || kind == Kind::hook_commit ||
+           kind == Kind::hook_rollback || kind == Kind::ask;
+}
+
+}  // namespace
+
+Call::Call(std::shared_ptr<EngineContext> engine, std::shared_ptr<OperationState> operation)
+    : ctx_(std::move(engine), std::move(operation)), machine_(&ctx_.rules()), budget_(ctx_.settings().budget.count()) {
+    ctx_.execution.sealing = ctx_.engine->sealing.get();
+    if (const auto& settings = ctx_.settings(); settings.spilled_max > 0 && settings.max_response_bytes > 0) {
+        ctx_.execution.answer_files = &ctx_.engine->answer_files;
+        ctx_.execution.spilled_max = settings.spilled_max;
+    }
+}
+
+/// A call may be destroyed before it ends, for example when a cancelled thread unwinds through an extension point.
+/// Everything is released except the record, whose lease expires.
+Call::~Call() {
+    runner_.end_attempt();
+    quota_.release();
+    flight_.abandon();
+    if (in_drain_latch_) ctx_.engine->drain.leave();
+    if (options_.done) {  // dropped at shutdown; the caller still gets an answer
+        std::exchange(options_.done, nullptr)(answers_.or_fallback([this] {
+            Answer dropped = answers_.basic(Outcome::unavailable);
+            dropped.error = Error(ErrorKind::unavailable, "the engine was closed before this request ended");
+            return dropped;
+        }));
+    }
+}
+
+// ---- entry
+
+Answer Call::run(const std::shared_ptr<EngineContext>& engine, const std::shared_ptr<OperationState>& operation,
                  const Request& request, const Handler& handler) {
-    if (services->inherited()) return forked_answer();
+    if (engine->inherited()) return forked_answer();
     std::shared_ptr<Call> call;
     try {
-        Admission admission = admit(*services, *operation, request, handler);
+        Admission admission = admit(*engine, *operation, request, handler);
         if (admission.answer) {
-            make_whole(*services, *admission.answer);
+            load_spilled_response(*engine, *admission.answer);
             return *std::move(admission.answer);
         }
-        call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), services, operation);
-        call->request_ = &request;
-        call->handler_ = &handler;
-        call->identified(std::move(admission));
+        call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), engine, operation);
+        call->ctx_.request = &request;
+        call->runner_.set_handler(&handler);
+        call->adopt(std::move(admission));
     } catch (const std::exception& fault) {
-        Answer answer = plain_answer(*services, fault, false);
+        Answer answer = out_of_resources_answer(*engine, fault, false);
         operation->metrics.answered(answer);
         return answer;
     }
@@ -210,21 +88,19 @@ Answer Call::run(const std::shared_ptr<EngineContext>& services, const std::shar
     return call->take_answer();
 }
 
-void Call::start(const std::shared_ptr<EngineContext>& services, const std::shared_ptr<OperationState>& operation,
+void Call::start(const std::shared_ptr<EngineContext>& engine, const std::shared_ptr<OperationState>& operation,
                  Request request, Handler handler, CallOptions options) {
-    if (services->inherited()) return options.done(forked_answer());  // the executor may have no threads here
+    if (engine->inherited()) return options.done(forked_answer());  // the executor may have no threads in a child
     std::shared_ptr<Call> call;
     std::optional<Answer> answer;
     try {
-        Admission admission = admit(*services, *operation, request, handler);
+        Admission admission = admit(*engine, *operation, request, handler);
         answer = std::move(admission.answer);
         if (!answer) {
-            call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), services, operation);
-            call->own_request_.emplace(std::move(request));
-            call->own_handler_.emplace(std::move(handler));
-            call->request_ = &*call->own_request_;
-            call->handler_ = &*call->own_handler_;
-            call->identified(std::move(admission));
+            call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), engine, operation);
+            call->ctx_.request = &call->own_request_.emplace(std::move(request));
+            call->runner_.set_handler(&call->own_handler_.emplace(std::move(handler)));
+            call->adopt(std::move(admission));
             call->options_ = std::move(options);
             if (call->options_.caller_gone.stop_possible()) {
                 call->on_caller_gone_.emplace(call->options_.caller_gone, [weak = std::weak_ptr<Call>(call)] {
@@ -234,64 +110,99 @@ void Call::start(const std::shared_ptr<EngineContext>& services, const std::shar
         }
     } catch (const std::exception& fault) {
         if (call && call->options_.done) options = std::exchange(call->options_, {});
-        answer = plain_answer(*services, fault, false);
+        answer = out_of_resources_answer(*engine, fault, false);
         operation->metrics.answered(*answer);
     }
-    if (answer) return hand_over(services, options, *std::move(answer));
+    if (answer) return post_answer(engine, options, *std::move(answer));
     call->begin_work();
 }
 
-void Call::identified(Admission admission) {
+void Call::adopt(Admission admission) {
     identify::Identity& identity = admission.identity;
-    started_ = now_ = admission.at;
-    trace_hash_ = admission.hash;
-    keyed_ = identity.keyed;
-    hash_ = identity.hash;
-    key_source_ = identity.source;
+    ctx_.started = ctx_.now = admission.at;
+    ctx_.trace_hash = admission.trace_hash;
+    ctx_.keyed = identity.keyed;
+    hash_.set(identity.hash);
+    correction_.set_key_source(identity.source);
     previous_keys_ = std::move(admission.previous_keys);
-    execution_.request_id = identify::request_id_for(*request_, identity);
-    execution_.key = std::move(identity.key);
-    execution_.trace_id = std::move(identity.trace_id);
-    home_ = &operation_->shards.of(execution_.trace_id);
-    execution_.operation = operation_->name;
-    execution_.owner = base::new_owner_id();
+    ctx_.execution.request_id = identify::request_id_for(*ctx_.request, identity);
+    ctx_.execution.key = std::move(identity.key);
+    ctx_.execution.trace_id = std::move(identity.trace_id);
+    ctx_.shard = &ctx_.operation->shards.of(ctx_.execution.trace_id);
+    ctx_.execution.operation = ctx_.operation->name;
+    ctx_.execution.owner = base::new_owner_id();
 }
 
-void Call::count_call() {
-    if (!std::exchange(counted_, true)) services_->drain.enter();
+void Call::enter_drain_latch() {
+    if (!std::exchange(in_drain_latch_, true)) ctx_.engine->drain.enter();
+}
+
+void Call::reserve_previous_keys() {
+    std::shared_ptr<KeyReservation> reservation;
+    try {
+        reservation = std::make_shared<KeyReservation>(shared_from_this(), ctx_, hash_, answers_,
+                                                       std::exchange(previous_keys_, {}), blocking());
+    } catch (const std::exception& fault) {
+        return end_with(out_of_resources_answer(*ctx_.engine, fault, false));
+    }
+    enter_drain_latch();
+    reservation->run();
+}
+
+void Call::on_keys_reserved(std::optional<Answer> refusal) {
+    if (refusal) return end_with(*std::move(refusal));
+    begin_work();
 }
 
 void Call::begin_work() {
-    if (!previous_keys_.empty() && !home_->store->store()->waits_for_this_thread()) return reserve_previous_keys();
+    if (!previous_keys_.empty() && !ctx_.store().store()->waits_for_this_thread()) return reserve_previous_keys();
     Next first;
     try {
         first = first_step();
     } catch (const std::exception& fault) {
-        return end_with(plain_answer(*services_, fault, false));
+        return end_with(out_of_resources_answer(*ctx_.engine, fault, false));
     }
     if (first) drive(*first);
 }
 
-/// Nothing: it has been answered, or waits for its leader.
+/// Returns nothing if the call has been answered or waits for its leader.
 Call::Next Call::first_step() {
-    const auto end = [this](Answer answer) -> Next {
-        end_with(std::move(answer));
+    const auto refuse = [this](Error error, Outcome outcome) -> Next {
+        end_with(answers_.refused(std::move(error), outcome));
         return std::nullopt;
     };
-    count_call();
-    if (services_->drain.closed())
-        return end(refused(Error(ErrorKind::unavailable, "the engine is shutting down"), Outcome::unavailable));
-    if (!keyed_ || operation_->settings.enforcement != Enforcement::enforce) return event(Event::Kind::start);
-    if (home_->store->store()->waits_for_this_thread())
-        return end(refused(Error(ErrorKind::unsupported, "a protected call inside an atomic body of the same database",
-                                 {}, "make it before or after the body, or in another database")));
-    if (services_->attempts.load(std::memory_order_relaxed) >=
-        static_cast<std::int64_t>(services_->settings.limits.attempts_max))
-        return end(
-            refused(Error(ErrorKind::overloaded, "too many attempts run in this process", {}, "limits.attempts-max"),
-                    Outcome::unavailable));
+    EngineContext& engine = *ctx_.engine;
+    enter_drain_latch();
+    if (engine.drain.closed())
+        return refuse(Error(ErrorKind::unavailable, "the engine is shutting down"), Outcome::unavailable);
+    if (!ctx_.enforced()) return make_event(Event::Kind::start);
+    if (ctx_.store().store()->waits_for_this_thread())
+        return refuse(
+            Error(ErrorKind::unsupported, "a protected call cannot run inside an atomic body of the same database", {},
+                  "make the call before or after the body, or use another database"),
+            Outcome::refused);
+    if (engine.attempts.load(std::memory_order_relaxed) >=
+        static_cast<std::int64_t>(engine.settings.limits.attempts_max))
+        return refuse(Error(ErrorKind::overloaded, "too many attempts are running in this process", {},
+                            "retry later, or raise `limits.attempts-max`"),
+                      Outcome::unavailable);
     if (!join_or_lead()) return std::nullopt;
-    return first_event();
+    return start_event();
+}
+
+/// Consults the quota and the key filter, which limit the cost of a flood of new keys. Neither lets a request run: only
+/// the store's begin does.
+protocol::Event Call::start_event() {
+    Event start = make_event(Event::Kind::start, false);
+    start.waited = std::chrono::duration_cast<std::chrono::milliseconds>(ctx_.now - ctx_.started).count();
+    start.over_quota = !quota_.take();
+    KeyFilter& filter = ctx_.engine->seen_keys;
+    // An in-process gate answers as fast as the filter.
+    if (start.over_quota || !filter.on() || !ctx_.rules().gate_is_optional() || ctx_.operation->gate->direct())
+        return start;
+    start.unseen = !filter.test_and_add(ctx_.key());
+    ctx_.metrics().filter[start.unseen ? telemetry::FilterDecision::skipped : telemetry::FilterDecision::asked].add();
+    return start;
 }
 
 // ---- the loop
@@ -301,107 +212,146 @@ void Call::drive(Event first) {
 }
 
 Call::Next Call::step(Event& event) {
-    if (services_->inherited()) return leave_to_parent();
+    if (ctx_.engine->inherited()) {
+        // The handler called fork() and returned in the child. The attempt and its record belong to the parent.
+        base::never_destroy(shared_from_this());
+        answer_ = forked_answer();
+        answer_->handler_ran = true;
+        return std::nullopt;
+    }
     try {
-        note_time(event);
-        if (gone_.load(std::memory_order_acquire) && !told_gone_) {
-            told_gone_ = true;
-            if (!handler_ran_) {
-                const Action action = next_action(this->event(Event::Kind::abandon));
-                // It was waiting, and stops: what ended the wait doesn't matter any more.
+        update_budget(event);
+        if (caller_gone_.load(std::memory_order_acquire) && !abandon_sent_) {
+            abandon_sent_ = true;
+            if (!result_.handler_ran()) {
+                const Action action = next_action(make_event(Event::Kind::abandon));
+                // The machine was waiting and has stopped, so the event that ended the wait is dropped.
                 if (action.kind != Action::Kind::none) return perform(action);
             }
         }
         return perform(next_action(event));
     } catch (const std::exception& fault) {
-        return broken_off(fault);
+        return action_interrupted(fault);
     }
 }
 
+/// A call that has waited for another attempt begins again with a full budget.
+void Call::update_budget(Event& event) {
+    const bool waited = event.kind == Event::Kind::timer && waits_for_change_.load(std::memory_order_relaxed);
+    if (event.kind == Event::Kind::start || waited) budget_.start(event.now);
+    budget_.resume(event.now);
+    event.spent = budget_.spent(event.now);
+}
+
 protocol::Action Call::next_action(const Event& event) {
-    const bool enforced = keyed_ && operation_->settings.enforcement == Enforcement::enforce;
-    return enforced ? machine_.on(event) : unprotected(event);
+    return ctx_.enforced() ? machine_.on(event) : unprotected_.on(event, hash_.value());
+}
+
+/// Makes `action` the one in progress and limits its deadline by the budget. After the answer there is no limit,
+/// because the caller is not waiting.
+void Call::prepare(Action& action) {
+    const protocol::Millis now = millis_of(ctx_.now);
+    if (runs_application_code(action.kind))
+        budget_.pause(now);
+    else if (action.kind != Action::Kind::wait && !machine_.answered())
+        action.until = budget_.step(now, action.until, result_.handler_ran() && action.kind == Action::Kind::finish);
+    action_ = action;
+    if (is_backend_query(action.kind)) flight_.query_sent(ctx_.now);
+}
+
+Call::Next Call::perform(Action action) {
+    prepare(action);
+    switch (action.kind) {
+        case Action::Kind::none: return std::nullopt;
+        case Action::Kind::enter: return enter(action);
+        case Action::Kind::begin: return begin(action);
+        case Action::Kind::find: return find(action);
+        case Action::Kind::run: return run_handler(action);
+        case Action::Kind::run_atomic: return run_atomic(action);
+        case Action::Kind::hook_before:
+        case Action::Kind::hook_commit:
+        case Action::Kind::hook_rollback: return run_hook(action);
+        case Action::Kind::note:
+        case Action::Kind::finish: return finish(action);
+        case Action::Kind::reserve: return reserve(action);
+        case Action::Kind::ask: return ask_resolver(action);
+        case Action::Kind::wait: return wait(action);
+        case Action::Kind::leave: return leave(action);
+        case Action::Kind::answer: return answer(action);
+        case Action::Kind::done: finish_call(); return std::nullopt;
+    }
+    return std::nullopt;
+}
+
+protocol::Event Call::make_event(Event::Kind kind, bool read_clock) {
+    if (read_clock) ctx_.now = Clock::now();
+    if (is_backend_reply(kind)) flight_.query_answered();
+    Event event;
+    event.kind = kind;
+    event.now = millis_of(ctx_.now);
+    return event;
+}
+
+/// The machine learns only what failed and whether it may have been applied. The error is kept for the caller.
+protocol::Event Call::failed(Event::Kind kind, Error error) {
+    Event event = make_event(kind);
+    event.ambiguous = error.kind() == ErrorKind::maybe_applied;
+    const bool write = kind == Event::Kind::begin_failed || kind == Event::Kind::finish_failed;
+    // A lost note is not read back. Its transaction is rolled back instead.
+    if (event.ambiguous && write && action_.kind != Action::Kind::note) ambiguous_ = telemetry::Resolved::unresolved;
+    answers_.set_error(std::move(error));
+    if (write || kind == Event::Kind::find_failed || kind == Event::Kind::reserved) answers_.note_store_failure();
+    const bool own_finish = action_.kind == Action::Kind::finish && action_.what == Action::Finish::own;
+    if (kind == Event::Kind::finish_failed && own_finish && !ambiguous_) flight_.cancel_ending();
+    return event;
 }
 
 void Call::job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept {
     const auto self = shared_from_this();
-    go_on([&]() -> Next {
+    resume([&]() -> Next {
         if (lost) return lost_job(*std::move(lost));
         if (auto* const store = dynamic_cast<StoreJob*>(job.get())) return from_store(*store);
         return entered(std::move(std::get<Result<EnterOutcome>>(static_cast<GateJob&>(*job).out)));
     });
 }
 
-// ---- out
+// ---- delivery
 
-/// S53: an answer that lies in a file is read by whoever may block: the caller, or the executor of the answers. What
-/// stays a tombstone says so in the catalogue's words.
-void Call::make_whole(const EngineContext& services, Answer& answer) {
-    if (!answer.response.tombstone) return;
-    try {
-        if (payload::is_spilled(answer.response)) answer.response = services.answer_files.whole(answer.response);
-        if (answer.response.tombstone)
-            answer.message = services.telemetry->messages.text(telemetry::Message::done_not_stored);
-    } catch (const std::exception& fault) {
-        answer = plain_answer(services, fault, answer.handler_ran);
+Call::Next Call::answer(const Action& action) {
+    answers_.cache(action, hash_.value());
+    quota_.count_verdict(action.verdict);
+    flight_.set_answered(action.status);
+    Answer answer = answers_.or_fallback([&] { return answers_.build(action); });
+    if (action.recorded || action.unprotected || action.verdict != protocol::Verdict::fresh) {
+        runner_.end_attempt();
+        flight_.complete(answer, action.verdict);
+    } else {
+        NEBIS_COVER("answered before the record was written");
     }
+    // With an in-process store the clock is not read at each step, so the overhead is not measured.
+    if (ctx_.store().direct())
+        ctx_.metrics().answered(answer);
+    else
+        ctx_.metrics().answered(answer, ctx_.now - ctx_.started - ctx_.excluded);
+    deliver(std::move(answer));
+    return make_event(Event::Kind::proceed, false);
 }
 
-/// An answer goes to its caller's executor; it is told on this very thread if that takes no more work, or if there is
-/// no memory to ask it.
-void Call::hand_over(const std::shared_ptr<EngineContext>& services, CallOptions& options, Answer answer) {
-    struct Told {
-        std::shared_ptr<EngineContext> services;
-        std::function<void(Answer)> done;  ///< kept until all is over: it may own the executor
-        Answer answer;
-        bool told = false;
-        void run() {
-            told = true;
-            make_whole(*services, answer);
-            done(std::move(answer));
-        }
-    };
-    Executor& executor = options.answers ? *options.answers : *options.executor;
-    Told here{services, std::exchange(options.done, nullptr), std::move(answer)};
-    if (&executor == &inline_executor()) return here.run();
-    std::shared_ptr<Told> there;
-    try {
-        there = std::make_shared<Told>();
-        *there = std::move(here);
-        executor.post([there] { there->run(); });
-    } catch (...) {
-        if (!there) return here.run();
-        if (there->told) throw;  // it ran here, and the caller's own code threw or ended this thread
-        there->run();
-    }
-}
-
-/// An answer without the machine.
+/// Ends a call whose machine has not started.
 void Call::end_with(Answer answer) {
-    operation_->metrics.answered(answer);
+    ctx_.metrics().answered(answer);
     deliver(std::move(answer));
     finish_call();
 }
 
 void Call::deliver(Answer answer) {
-    report(answer);
-    if (options_.executor) return hand_over(services_, options_, std::move(answer));
-    make_whole(*services_, answer);
+    log_answer(ctx_, result_, answers_, answer);
+    if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));
+    load_spilled_response(*ctx_.engine, answer);
     answer_ = std::move(answer);
-    left_ = true;  // what is still to be done is done without the caller
-    request_ = nullptr;
-    handler_ = nullptr;
-}
-
-void Call::finish_call() {
-    if (ambiguous_) resolved(*ambiguous_);
-    end_attempt();
-    key_is(false);  // unless it was found to be new
-    land_late();
-    if (counted_) {
-        counted_ = false;
-        services_->drain.leave();
-    }
+    caller_returned_ = true;  // the remaining steps must not block or use the caller's arguments
+    ctx_.request = nullptr;
+    runner_.set_handler(nullptr);
 }
 
 Answer Call::take_answer() {
@@ -410,11 +360,12 @@ Answer Call::take_answer() {
     return answer;
 }
 
-void Call::caller_left() {
-    if (gone_.exchange(true, std::memory_order_acq_rel)) return;
-    const auto self = shared_from_this();
-    leader_is_late(signal_.load(std::memory_order_acquire), true);  // if it waits for one
-    if (waits_for_change_.load(std::memory_order_acquire)) woken(signal_.load(std::memory_order_acquire));
+void Call::finish_call() {
+    if (ambiguous_) count_ambiguous_write(*ambiguous_);
+    runner_.end_attempt();
+    quota_.release();
+    flight_.complete_after_answer(machine_.version());
+    if (std::exchange(in_drain_latch_, false)) ctx_.engine->drain.leave();
 }
 
 }  // namespace nebis::runtime

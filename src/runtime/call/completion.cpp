@@ -8,8 +8,8 @@
 namespace nebis {
 namespace {
 
-/// Without the memory for it the failure is that there is none, which says as little about the effect.
-std::exception_ptr unknown(const char* why) noexcept {
+/// Returns an OutcomeUnknown, or the bad_alloc from creating it. Neither says whether the effect happened.
+std::exception_ptr outcome_unknown(const char* why) noexcept {
     try {
         return std::make_exception_ptr(OutcomeUnknown(why));
     } catch (...) {
@@ -22,17 +22,19 @@ std::exception_ptr unknown(const char* why) noexcept {
 void Completion::answer(Response response) const { state_->end(std::move(response), nullptr); }
 
 void Completion::fail(std::exception_ptr failure) const {
-    if (!failure) failure = unknown("the handler failed without saying how");
+    if (!failure) failure = outcome_unknown("the handler called Completion::fail without an exception");
     state_->end(std::nullopt, std::move(failure));
 }
 
 namespace runtime {
 
-CompletionState::~CompletionState() { end(std::nullopt, unknown("the handler went away without an answer")); }
+CompletionState::~CompletionState() {
+    end(std::nullopt, outcome_unknown("the handler destroyed its Completion without answering"));
+}
 
 void CompletionState::end(std::optional<Response> response, std::exception_ptr failure) {
     if (ended.exchange(true, std::memory_order_acq_rel)) return;
-    std::exchange(call, nullptr)->completed(std::move(response), std::move(failure));
+    std::exchange(call, nullptr)->completed({std::move(response), std::move(failure)});
 }
 
 }  // namespace runtime

@@ -12,8 +12,8 @@ namespace nebis::runtime {
 
 class Call;
 
-/// What all copies of one Completion share. The first word counts; if the last copy goes without a word, the attempt
-/// was abandoned.
+/// The state that all copies of a Completion share. The first answer counts. If the last copy is destroyed without one,
+/// the outcome is unknown.
 struct CompletionState {
     explicit CompletionState(std::shared_ptr<Call> of) : call(std::move(of)) {}
     ~CompletionState();

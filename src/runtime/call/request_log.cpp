@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// The log lines about single requests: handler exceptions, unknown outcomes, store errors, unscoped credentials.
+#include "runtime/call/request_log.hpp"
+
 #include "base/coverage_point.hpp"
 #include "base/credential_headers.hpp"
 #include "base/digest.hpp"
 #include "base/exception_info.hpp"
-#include "runtime/call/call.hpp"
 
 #include <cctype>
 #include <unordered_map>
@@ -53,12 +53,136 @@ void hide_body_parts(std::string& text, std::string_view body) {
     text = std::move(hidden);
 }
 
+/// Writes lines about one call, with the fields that identify its record and its request.
+class RequestLines {
+public:
+    /// `record` is the record as last read, or null.
+    RequestLines(const CallContext& context, const Record* record, std::string_view request_id) noexcept
+        : ctx_(context), record_(record), request_id_(request_id) {}
+
+    void exception(const std::exception_ptr& failure, const AttemptResult& result) const {
+        const bool unknown = result.thrown_as() == RecordStatus::unknown;
+        telemetry::Event event{.level = unknown ? telemetry::Level::error : telemetry::Level::warn,
+                               .message = "the handler threw an exception",
+                               .outcome = to_string(result.thrown_as())};
+        if (result.thrown_as() == RecordStatus::rejected) event.level = telemetry::Level::info;
+        if (!(unknown ? ctx_.operation->unknown_exception_lines : ctx_.operation->exception_lines).admit(event)) return;
+        base::Thrown thrown = base::describe(failure);
+        event.error_kind = thrown.type;
+        if (ctx_.engine->settings.log.exception_text) {
+            hide_secrets(thrown.text);
+            event.detail = thrown.text;
+        }
+        if (result.from_inner_call() && unknown)
+            event.hint =
+                "the exception came from a protected call inside the handler, so it says nothing about this "
+                "effect; if nothing has happened, catch it and throw a new nebis::NotExecuted";
+        write(event);
+    }
+
+    void error(telemetry::LogLimit& limit, telemetry::Event event, const Error* cause) const {
+        if (!limit.admit(event)) return;
+        const std::string detail = cause ? cause->text() : std::string();
+        if (cause) event.error_kind = to_string(cause->kind());
+        event.detail = detail;
+        write(event);
+    }
+
+private:
+    void hide_secrets(std::string& text) const {
+        const Request* const request = ctx_.request;
+        if (request) {
+            hide(text, request->body, "[body]");
+            for (const Header& header : request->headers)
+                if (base::holds_credentials(header)) hide(text, header.value, "[credentials]");
+        }
+        hide(text, ctx_.execution.key, "[key]");
+        if (request) hide_body_parts(text, request->body);
+    }
+
+    void write(telemetry::Event event) const {
+        const std::string key_hash = ctx_.keyed ? telemetry::key_hash(ctx_.execution.trace_id) : "";
+        event.operation = *ctx_.operation->name;
+        event.key_hash = key_hash;
+        event.store = ctx_.store().data_source();
+        event.request_id = request_id_;
+        const std::uint64_t own = ctx_.execution.version.load(std::memory_order_relaxed);
+        if (!event.version && own != 0) event.version = own;
+        if (!event.version && record_) event.version = record_->version;
+        ctx_.engine->telemetry->log->write(event);
+    }
+
+    const CallContext& ctx_;
+    const Record* const record_;
+    const std::string_view request_id_;
+};
+
 }  // namespace
 
-void Call::warn_of_credentials(EngineContext& services, OperationState& operation, const Request& request) {
+void log_answer(const CallContext& context, const AttemptResult& result, const AnswerBuilder& answers,
+                Answer& answer) noexcept {
+    const std::exception_ptr& failure = result.thrown() ? result.thrown() : answer.failure;
+    const bool unknown = answer.outcome == Outcome::outcome_unknown || answer.outcome == Outcome::fenced_off;
+    const bool unavailable = answer.outcome == Outcome::unavailable;
+    if (!failure && !unknown && !unavailable && !answers.store_failed()) return;
+    try {
+        // A request without a key has no derived id, and its client must get the one that is logged.
+        if (answer.request_id.empty()) answer.request_id = base::to_hex(context.execution.owner.bytes);
+        const std::optional<Record>& record = answers.record();
+        const RequestLines lines(context, record ? &*record : nullptr, answer.request_id);
+        if (failure) lines.exception(failure, result);
+        const std::optional<Error>& cause = answer.error && unavailable ? answer.error : answers.error();
+        const Error* const error = cause ? &*cause : nullptr;
+        telemetry::Event event{.level = telemetry::Level::warn, .outcome = to_string(answer.outcome)};
+        if (answer.fencing_token != 0) event.version = answer.fencing_token;
+        if (unknown) {
+            event.message = answer.outcome == Outcome::fenced_off
+                                ? "an attempt lost its record to another one; its result was not recorded"
+                                : "the outcome of a request is unknown";
+            lines.error(context.operation->unknown_lines, event, error);
+        } else if (unavailable) {
+            event.level = telemetry::Level::error;
+            event.message = error && error->kind() == ErrorKind::corrupt
+                                ? "a record is damaged; the request was refused"
+                                : "a request could not be served";
+            lines.error(context.operation->store_lines, event, error);
+        } else if (answers.store_failed()) {
+            event.message = answer.unprotected ? "a store failed; the request ran without protection"
+                            : !answer.recorded ? "a store failed; the result is not recorded yet"
+                                               : "a store failed; the request was still answered";
+            lines.error(context.operation->store_lines, event, error);
+        }
+    } catch (const std::bad_alloc&) {
+        NEBIS_COVER("no memory for a log line");
+    }
+}
+
+void log_missing_response(const CallContext& context, const Record& record) {
+    RequestLines(context, &record, context.execution.request_id)
+        .error(context.operation->store_lines,
+               {.level = telemetry::Level::error,
+                .message = "a finished record has no response; the request was answered as done, not stored",
+                .version = record.version},
+               nullptr);
+}
+
+void log_expired_unknown(const CallContext& context, const BeginOutcome& taken) {
+    context.engine->telemetry->log->write(
+        {.level = telemetry::Level::warn,
+         .message = "an unknown outcome was never settled, and its request runs again: at-least-once",
+         .operation = *context.operation->name,
+         .outcome = to_string(RecordStatus::unknown),
+         .key_hash = telemetry::key_hash(context.execution.trace_id),
+         .attempt = taken.attempts,
+         .version = taken.version,
+         .store = context.store().data_source(),
+         .detail = "unknown-retention has expired"});
+}
+
+void log_unscoped_credentials(EngineContext& engine, OperationState& operation, const Request& request) {
     const auto header = std::ranges::find_if(request.headers, base::holds_credentials);
     if (header == request.headers.end() || !operation.watches_credentials.exchange(false)) return;
-    services.telemetry->log->write(
+    engine.telemetry->log->write(
         {.level = telemetry::Level::warn,
          .message = "a request has credentials but no principal, so callers who use the same key share one answer",
          .operation = *operation.name,
@@ -67,95 +191,13 @@ void Call::warn_of_credentials(EngineContext& services, OperationState& operatio
                  "`scope-header: Authorization`; set `scope: public` if callers are meant to share keys"});
 }
 
-void Call::warn_of_noise(EngineContext& services, const OperationState& operation, const std::string& pointer) {
-    services.telemetry->log->write(
+void log_suspected_noise(EngineContext& engine, const OperationState& operation, const std::string& pointer) {
+    engine.telemetry->log->write(
         {.level = telemetry::Level::warn,
          .message = "two requests differ only in a field that looks like noise, so they count as different",
          .operation = *operation.name,
          .detail = "the field is " + pointer,
          .hint = "if they are retries of one request, add the field to operations." + *operation.name + ".noise"});
-}
-
-/// Adds what leads to the record and to the request.
-void Call::log_request(telemetry::Event event, std::string_view request_id) const {
-    const std::string key_hash = keyed_ ? telemetry::key_hash(execution_.trace_id) : "";
-    event.operation = *operation_->name;
-    event.key_hash = key_hash;
-    event.store = home_->store->data_source();
-    event.request_id = request_id;
-    const std::uint64_t own = execution_.version.load(std::memory_order_relaxed);
-    if (!event.version && own != 0) event.version = own;
-    if (!event.version && record_) event.version = record_->version;
-    services_->telemetry->log->write(event);
-}
-
-void Call::log_exception(const std::exception_ptr& failure, std::string_view request_id) const {
-    const bool unknown = thrown_as_ == RecordStatus::unknown;
-    telemetry::Event event{.level = unknown ? telemetry::Level::error : telemetry::Level::warn,
-                           .message = "the handler threw an exception",
-                           .outcome = to_string(thrown_as_)};
-    if (thrown_as_ == RecordStatus::rejected) event.level = telemetry::Level::info;
-    if (!(unknown ? operation_->unknown_exception_lines : operation_->exception_lines).admit(event)) return;
-    base::Thrown thrown = base::describe(failure);
-    event.error_kind = thrown.type;
-    if (services_->settings.log.exception_text) {
-        if (request_) {
-            hide(thrown.text, request_->body, "[body]");
-            for (const Header& header : request_->headers)
-                if (base::holds_credentials(header)) hide(thrown.text, header.value, "[credentials]");
-        }
-        hide(thrown.text, execution_.key, "[key]");
-        if (request_) hide_body_parts(thrown.text, request_->body);
-        event.detail = thrown.text;
-    }
-    if (inner_failure_ && unknown)
-        event.hint =
-            "the exception came from a protected call inside the handler, so it says nothing about this "
-            "effect; if nothing has happened, catch it and throw a new nebis::NotExecuted";
-    log_request(event, request_id);
-}
-
-void Call::log_error(telemetry::LogLimit& limit, telemetry::Event event, const Error* error,
-                     std::string_view request_id) const {
-    if (!limit.admit(event)) return;
-    const std::string detail = error ? error->text() : std::string();
-    if (error) event.error_kind = to_string(error->kind());
-    event.detail = detail;
-    log_request(event, request_id);
-}
-
-void Call::report(Answer& answer) const noexcept {
-    const std::exception_ptr& failure = thrown_ ? thrown_ : answer.failure;
-    const bool unknown = answer.outcome == Outcome::outcome_unknown || answer.outcome == Outcome::fenced_off;
-    const bool unavailable = answer.outcome == Outcome::unavailable;
-    if (!failure && !unknown && !unavailable && !store_failed_) return;
-    try {
-        // A request without a key has no derived id, and its client must get the one that is logged.
-        if (answer.request_id.empty()) answer.request_id = base::to_hex(execution_.owner.bytes);
-        if (failure) log_exception(failure, answer.request_id);
-        const Error* const error = answer.error && unavailable ? &*answer.error : error_ ? &*error_ : nullptr;
-        telemetry::Event event{.level = telemetry::Level::warn, .outcome = to_string(answer.outcome)};
-        if (answer.fencing_token != 0) event.version = answer.fencing_token;
-        if (unknown) {
-            event.message = answer.outcome == Outcome::fenced_off
-                                ? "an attempt lost its record to another one; its result was not recorded"
-                                : "the outcome of a request is unknown";
-            log_error(operation_->unknown_lines, event, error, answer.request_id);
-        } else if (unavailable) {
-            event.level = telemetry::Level::error;
-            event.message = error && error->kind() == ErrorKind::corrupt
-                                ? "a record is damaged; the request was refused"
-                                : "a request could not be served";
-            log_error(operation_->store_lines, event, error, answer.request_id);
-        } else if (store_failed_) {
-            event.message = answer.unprotected ? "a store failed; the request ran without protection"
-                            : !answer.recorded ? "a store failed; the result is not recorded yet"
-                                               : "a store failed; the request was answered all the same";
-            log_error(operation_->store_lines, event, error, answer.request_id);
-        }
-    } catch (const std::bad_alloc&) {
-        NEBIS_COVER("no memory for a log line");
-    }
 }
 
 }  // namespace nebis::runtime

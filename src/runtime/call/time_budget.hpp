@@ -7,37 +7,37 @@
 
 namespace nebis::runtime {
 
-/// What a call may take of its caller's time (`budget-millis`): Nebis' own steps alone. Handlers, hooks, resolvers and
-/// the wait for another attempt are time out.
+/// The time that Nebis's own steps may add to a call (`budget-millis`). Handlers, hooks, resolvers and waits for
+/// another attempt do not count.
 class Budget {
 public:
     using Millis = protocol::Millis;
 
-    explicit Budget(Millis whole) noexcept : whole_(whole) {}
+    explicit Budget(Millis total) noexcept : total_(total) {}
 
-    void start(Millis now) noexcept { end_ = now + whole_; }
-    void pause(Millis now) noexcept { out_since_ = now; }
+    void start(Millis now) noexcept { end_ = now + total_; }
+    void pause(Millis now) noexcept { paused_at_ = now; }
     void resume(Millis now) noexcept {
-        if (out_since_ == in) return;
-        end_ += std::max<Millis>(0, now - out_since_);
-        out_since_ = in;
+        if (paused_at_ == not_paused) return;
+        end_ += std::max<Millis>(0, now - paused_at_);
+        paused_at_ = not_paused;
     }
 
-    Millis spent(Millis now) const noexcept { return std::clamp<Millis>(whole_ - (end_ - now), 0, whole_); }
+    Millis spent(Millis now) const noexcept { return std::clamp<Millis>(total_ - (end_ - now), 0, total_); }
 
-    /// When a step must end. None takes more than half of what is left, but the `last` one: so there is time to read
-    /// back after a reply that doesn't come, to send again, and to record what the handler did.
+    /// Returns a step's deadline. Each step but the `last` gets at most half of the remaining time. That leaves time to
+    /// read back after a lost reply, to send again, and to record the handler's result.
     Millis step(Millis now, Millis until, bool last) const noexcept {
         const Millis left = std::max<Millis>(0, end_ - now);
         return std::min(until, now + (last ? left : (left + 1) / 2));
     }
 
 private:
-    static constexpr Millis in = -1;
+    static constexpr Millis not_paused = -1;
 
-    Millis whole_;
+    Millis total_;
     Millis end_ = 0;
-    Millis out_since_ = in;
+    Millis paused_at_ = not_paused;
 };
 
 }  // namespace nebis::runtime

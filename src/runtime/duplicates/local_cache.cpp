@@ -8,7 +8,7 @@
 namespace nebis::runtime {
 
 std::size_t LocalCache::bytes_of(const CachedResult& result) noexcept {
-    constexpr std::size_t tables = sizeof(Kept) + sizeof(base::HashedKey) + sizeof(Age) + 32;
+    constexpr std::size_t tables = sizeof(Slot) + sizeof(base::HashedKey) + sizeof(QueueItem) + 32;
     std::size_t bytes = sizeof(CachedResult) + tables + result.trace_id.size() + result.response.body.size();
     for (const Header& header : result.response.headers)
         bytes += sizeof(Header) + header.name.size() + header.value.size();
@@ -16,12 +16,12 @@ std::size_t LocalCache::bytes_of(const CachedResult& result) noexcept {
 }
 
 void LocalCache::Shard::erase(Table::iterator at) {
-    const Entry keeps_the_key = std::move(at->second.result);
+    const Entry key_owner = std::move(at->second.result);
     table.erase(at);
 }
 
-void LocalCache::Shard::forget_oldest() {
-    const Age oldest = std::move(oldest_first.front());
+void LocalCache::Shard::evict_oldest() {
+    const QueueItem oldest = std::move(oldest_first.front());
     oldest_first.pop_front();
     bytes -= oldest.bytes;
     const auto at = table.find(base::HashedKey(oldest.result->trace_id, oldest.hash));
@@ -38,14 +38,14 @@ LocalCache::Found LocalCache::find(const base::HashedKey& key, Clock::time_point
     return {};
 }
 
-void LocalCache::learn(const base::HashedKey& key, const Entry& result, const base::Digest& verbatim) {
+void LocalCache::set_verbatim(const base::HashedKey& key, const Entry& result, const base::Digest& verbatim) {
     Shard& shard = shard_of(key);
     const auto lock = base::lock_with_spin(shard.mutex);
     const auto at = shard.table.find(key);
     if (at != shard.table.end() && at->second.result == result) at->second.verbatim = verbatim;
 }
 
-void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration life) {
+void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration ttl) {
     const std::size_t bytes = bytes_of(*result);
     if (bytes > max_bytes_per_shard_) return;
     const base::HashedKey key(result->trace_id, hash);
@@ -57,10 +57,10 @@ void LocalCache::put(Entry result, std::size_t hash, Clock::time_point now, Cloc
     }
     while (!shard.oldest_first.empty() &&
            (shard.bytes + bytes > max_bytes_per_shard_ || shard.oldest_first.front().expires <= now))
-        shard.forget_oldest();
+        shard.evict_oldest();
     const std::uint64_t number = ++shard.number;
-    shard.oldest_first.push_back({result, hash, number, now + life, bytes});
-    shard.table.emplace(key, Kept{std::move(result), now + life, number});
+    shard.oldest_first.push_back({result, hash, number, now + ttl, bytes});
+    shard.table.emplace(key, Slot{std::move(result), now + ttl, number});
     shard.bytes += bytes;
 }
 

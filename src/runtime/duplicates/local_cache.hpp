@@ -18,10 +18,9 @@
 
 namespace nebis::runtime {
 
-/// Finished results of this process, for `local-cache-millis`: a duplicate is answered without any I/O. Bounded by
-/// bytes; the oldest go first, which with one lifetime for all is the order of expiry too, and with each that comes
-/// those go whose time is over. A purge in another process takes effect when they expire.
-/// **Threads**: safe.
+/// Caches finished results for `local-cache-millis`, so that a duplicate is answered without I/O. The size is bounded
+/// in bytes. Each insert evicts from the oldest end: expired results, and more if space is needed. A purge in another
+/// process takes effect here when the result expires. **Threads**: safe.
 class LocalCache {
 public:
     using Clock = std::chrono::steady_clock;
@@ -30,44 +29,44 @@ public:
     explicit LocalCache(std::size_t max_bytes) : max_bytes_per_shard_(max_bytes / shard_count) {}
 
     struct Found {
-        Entry result;                          ///< null: not there
-        std::optional<base::Digest> verbatim;  ///< of a request whose hash is the result's, once one was learnt
+        Entry result;                          ///< null on a miss
+        std::optional<base::Digest> verbatim;  ///< see `set_verbatim`
     };
-    /// Whether the hash fits is the caller's to look at.
+    /// The caller must compare the request hash.
     Found find(const base::HashedKey& key, Clock::time_point now);
-    /// A request with this verbatim digest has the hash of `result`: its next repeat need not be hashed again.
-    void learn(const base::HashedKey& key, const Entry& result, const base::Digest& verbatim);
+    /// Notes that a request with this verbatim digest has the hash of `result`, so that its repeats need no hashing.
+    void set_verbatim(const base::HashedKey& key, const Entry& result, const base::Digest& verbatim);
     /// An older version never replaces a newer one.
-    void put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration life);
+    void put(Entry result, std::size_t hash, Clock::time_point now, Clock::duration ttl);
     void drop(const base::HashedKey& key);
 
     static std::size_t bytes_of(const CachedResult& result) noexcept;
 
 private:
     static constexpr std::size_t shard_count = 16;
-    struct Kept {
+    struct Slot {
         Entry result;
         Clock::time_point expires;
         std::uint64_t number = 0;
         std::optional<base::Digest> verbatim = {};
     };
-    struct Age {
-        Entry result;  ///< keeps the key's text alive, and so its memory: what was erased counts until its turn comes
+    struct QueueItem {
+        Entry result;  ///< owns the key; an erased result counts towards `bytes` until it is evicted
         std::size_t hash;
         std::uint64_t number;
         Clock::time_point expires;
         std::size_t bytes;
     };
-    using Table = boost::unordered_flat_map<base::HashedKey, Kept, base::HashedKeyHash>;
+    using Table = boost::unordered_flat_map<base::HashedKey, Slot, base::HashedKeyHash>;
     struct alignas(64) Shard {
         std::mutex mutex;
-        Table table;  ///< keys live in the results
-        std::deque<Age> oldest_first;
+        Table table;  ///< the results own the keys
+        std::deque<QueueItem> oldest_first;
         std::uint64_t number = 0;
         std::size_t bytes = 0;
 
         void erase(Table::iterator at);
-        void forget_oldest();
+        void evict_oldest();
     };
     Shard& shard_of(const base::HashedKey& key) noexcept { return shards_[key.shard(shard_count)]; }
 

@@ -13,19 +13,19 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-/// How long one wait for a change may last: bounds how late the thread sees that nobody waits any more.
-constexpr auto longest_look = milliseconds(250);
-/// A busy store changes all the time; the waiters' records are looked at no more often than this.
-constexpr auto shortest_step = milliseconds(2);
-/// A gate that can't tell just now is asked again after this; meanwhile the store is.
-constexpr auto gate_pause = milliseconds(1'000);
-/// After running out of memory, say.
-constexpr auto look_again = milliseconds(10);
-/// Its messages are drawn no longer than this when nobody waits for them.
-constexpr auto longest_idle = milliseconds(1'000);
+/// Bounds one wait for a change, and so how late the thread notices that no duplicate waits.
+constexpr auto max_change_wait = milliseconds(250);
+/// A busy store changes constantly. The records are read at most this often.
+constexpr auto min_check_interval = milliseconds(2);
+/// The pause before subscribing to the gate again. Meanwhile the store is watched.
+constexpr auto resubscribe_pause = milliseconds(1'000);
+/// The pause after an exception, such as running out of memory.
+constexpr auto pause_after_error = milliseconds(10);
+/// The subscription is closed when no duplicate has waited for this long.
+constexpr auto max_idle_subscription = milliseconds(1'000);
 constexpr auto find_wait = milliseconds(1'000);
 
-/// The finds of one look. Shared with the workers, which may answer late.
+/// One batch of finds. Shared with the workers, which may reply late.
 struct Finds final : JobSink {
     std::mutex mutex;
     std::condition_variable done;
@@ -54,7 +54,7 @@ RemoteWaiters::Ticket RemoteWaiters::add(std::string_view trace_id, std::uint64_
     const std::lock_guard lock(mutex_);
     Ticket ticket{std::string(trace_id), ++number_};
     if (!stopping_ && !thread_.joinable()) thread_ = std::thread([this] { loop(); });
-    waiters_.emplace(ticket.trace_id, std::pair{ticket.number, Waiter{version, std::move(wake)}});
+    waiters_.emplace(ticket.trace_id, std::pair{ticket.number, Entry{version, std::move(wake)}});
     if (waiters_.size() == 1) changed_.notify_one();
     return ticket;
 }
@@ -77,61 +77,62 @@ void RemoteWaiters::loop() {
     std::unique_lock lock(mutex_);
     while (!stopping_) {
         if (waiters_.empty()) {
-            if (!word_)
+            if (!subscription_)
                 changed_.wait(lock);
-            else if (changed_.wait_for(lock, longest_idle) == std::cv_status::timeout && waiters_.empty())
-                word_.reset();
+            else if (changed_.wait_for(lock, max_idle_subscription) == std::cv_status::timeout && waiters_.empty())
+                subscription_.reset();
             continue;
         }
         lock.unlock();
         const auto started = steady_clock::now();
         bool changed = false;
         try {
-            changed = wait_for_word(started + longest_look);
-            if (changed) look();
-        } catch (const std::exception&) {  // the waiters look for themselves meanwhile
-            std::this_thread::sleep_for(look_again);
+            changed = wait_for_change(started + max_change_wait);
+            if (changed) check_records();
+        } catch (const std::exception&) {  // the duplicates still poll
+            std::this_thread::sleep_for(pause_after_error);
         }
         lock.lock();
-        if (changed && !stopping_) changed_.wait_until(lock, started + shortest_step, [this] { return stopping_; });
+        if (changed && !stopping_)
+            changed_.wait_until(lock, started + min_check_interval, [this] { return stopping_; });
     }
 }
 
-/// True: the waiters' records are worth a look.
-bool RemoteWaiters::wait_for_word(Deadline until) {
-    if (gate_ && !word_ && steady_clock::now() >= next_try_) {
+/// Returns true if the awaited records may have changed.
+bool RemoteWaiters::wait_for_change(Deadline until) {
+    if (gate_ && !subscription_ && steady_clock::now() >= next_try_) {
         auto opened = gate_->watch(until);
         if (opened && *opened) {
-            word_ = *std::move(opened);
-            return true;  // who left before we listened was not heard
+            subscription_ = *std::move(opened);
+            return true;  // a lock may have been released before the subscription began
         }
         if (opened) gate_ = nullptr;
-        next_try_ = steady_clock::now() + gate_pause;
+        next_try_ = steady_clock::now() + resubscribe_pause;
     }
-    if (word_) {
-        // A word may get lost, and an attempt without a lock says none: when none came it is time to look as well.
-        if (word_->wait(until).has_value()) return true;
-        word_.reset();
-        next_try_ = steady_clock::now() + gate_pause;
+    if (subscription_) {
+        // A notification may be lost, and an attempt without a lock sends none, so a timeout also counts.
+        if (subscription_->wait(until).has_value()) return true;
+        subscription_.reset();
+        next_try_ = steady_clock::now() + resubscribe_pause;
     }
     return store_->store()->wait_for_change(until);
 }
 
-void RemoteWaiters::look() {
+void RemoteWaiters::check_records() {
     auto finds = std::make_shared<Finds>();
     {
         const std::lock_guard lock(mutex_);
         for (auto at = waiters_.begin(); at != waiters_.end(); at = waiters_.upper_bound(at->first))
             finds->keys.push_back(at->first);
     }
-    // A job holds its finds, and they hold it.
-    const struct Circle {
+    // The jobs and `finds` own each other. This breaks the cycle.
+    const struct BreakCycle {
         Finds& finds;
-        ~Circle() {
+        ~BreakCycle() {
             const std::lock_guard lock(finds.mutex);
             finds.jobs.clear();
         }
-    } circle{*finds};
+    } break_cycle{*finds};
     const auto deadline = steady_clock::now() + find_wait;
     finds->answered.resize(finds->keys.size());
     finds->open = finds->keys.size();

@@ -16,10 +16,10 @@
 
 namespace nebis::runtime {
 
-/// Wakes duplicates that wait for an attempt of another process (S54). One thread per store, which works only while
-/// somebody waits: it waits for a word of the gate or a change of the store, looks at the waiters' records in batches,
-/// and wakes those whose record is no longer the attempt they wait for. A hint: the waiters' own bounded poll stands
-/// behind it. **Threads**: safe.
+/// Wakes duplicates that wait for an attempt in another process. There is one thread per store, active only while a
+/// duplicate waits. It waits for a notification from the gate or a change in the store, reads the awaited records in
+/// batches, and wakes the duplicates whose attempt has ended. This only reduces latency: each duplicate also polls.
+/// **Threads**: safe.
 class RemoteWaiters {
 public:
     using Wake = std::function<void()>;
@@ -35,25 +35,26 @@ public:
 
     /// `wake` is called at most once, from the watching thread; it must not block.
     Ticket add(std::string_view trace_id, std::uint64_t version, Wake wake);
-    /// False: it was called, or is being called.
+    /// Returns false if `wake` has been called or is being called.
     bool remove(const Ticket& ticket);
     void stop();
 
 private:
-    struct Waiter {
-        std::uint64_t version = 0;  ///< of the attempt it waits for; 0: not known
+    struct Entry {
+        std::uint64_t version = 0;  ///< of the awaited attempt; 0 if not known
         Wake wake;
     };
-    using Waiters = std::multimap<std::string, std::pair<std::uint64_t, Waiter>, std::less<>>;
+    using Waiters = std::multimap<std::string, std::pair<std::uint64_t, Entry>, std::less<>>;
 
     void loop();
-    bool wait_for_word(Deadline until);
-    void look();
+    bool wait_for_change(Deadline until);
+    void check_records();
 
     const std::shared_ptr<StoreClient> store_;
-    std::shared_ptr<Gate> gate_;       ///< of the thread: null once it said that it tells nobody
-    std::unique_ptr<GateWatch> word_;  ///< of the thread
-    Deadline next_try_{};              ///< of the thread: for a new `word_` after one failed
+    // These three are used only by `thread_`.
+    std::shared_ptr<Gate> gate_;  ///< null if it offers no notifications
+    std::unique_ptr<GateWatch> subscription_;
+    Deadline next_try_{};  ///< when to subscribe again after a failure
     std::mutex mutex_;
     std::condition_variable changed_;
     Waiters waiters_;

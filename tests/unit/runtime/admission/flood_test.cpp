@@ -21,7 +21,7 @@ using runtime::KeyFilter;
 using std::chrono::milliseconds;
 
 std::string key(int number) { return "key-" + std::to_string(number); }
-bool met(KeyFilter& seen, const std::string& key) { return seen.meet(base::HashedKey(key)); }
+bool met(KeyFilter& seen, const std::string& key) { return seen.test_and_add(base::HashedKey(key)); }
 
 // ---- the filter by itself
 

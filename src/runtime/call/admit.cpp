@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/call/admit.hpp"
+
+#include "runtime/call/request_log.hpp"
+#include "runtime/context/handler_checks.hpp"
+
+#include <utility>
+
+namespace nebis::runtime {
+namespace {
+
+/// A handler that was not checked at registration is checked here, and the error becomes the answer.
+std::optional<Error> check_handler_of_call(const EngineContext& engine, const OperationState& operation,
+                                           const Handler& handler) {
+    if (auto error = check_runner(engine.settings, operation.settings, operation.shards.all(), handler.runner().get()))
+        return error;
+    if (!handler.blocking() && !handler.later() && !handler.in_transaction())
+        return Error(ErrorKind::misconfigured, "operation '" + *operation.name + "' was called with an empty handler");
+    return std::nullopt;
+}
+
+LocalCache::Found find_cached(EngineContext& engine, const OperationState& operation, const base::HashedKey& key,
+                              LocalCache::Clock::time_point now) {
+    if (operation.settings.local_cache.count() == 0 || operation.settings.enforcement != Enforcement::enforce)
+        return {};
+    auto found = engine.cache.find(key, now);
+    if (!found.result) engine.telemetry->metrics.instance().local_cache[telemetry::CacheResult::miss].add();
+    return found;
+}
+
+/// Returns the request hash. Reuses the cached hash if a request with the same bytes was hashed before.
+Result<RequestHash> hash_request(EngineContext& engine, identify::Identification& identification,
+                                 const LocalCache::Found& cached, const base::HashedKey& key) {
+    if (!cached.result || identification.hashed()) return identification.hash();
+    const auto& known = cached.result->request_hash;
+    const base::Digest verbatim = identification.verbatim();
+    if (cached.verbatim == verbatim && known.scheme == identification.scheme()) return known;
+    auto hash = identification.hash();
+    if (hash && *hash == known) engine.cache.set_verbatim(key, cached.result, verbatim);
+    return hash;
+}
+
+std::optional<Answer> answer_from_cache(EngineContext& engine, OperationState& operation, const Request& request,
+                                        const identify::Identity& identity, const CachedResult& hit) {
+    auto& counters = engine.telemetry->metrics.instance().local_cache;
+    if (hit.request_hash != identity.hash) {
+        counters[telemetry::CacheResult::other_request].add();
+        return std::nullopt;  // only the store reports a mismatch
+    }
+    counters[telemetry::CacheResult::hit].add();
+    Answer answer;
+    if (operation.settings.on_finished == OnFinished::refuse) {
+        answer.outcome = Outcome::duplicate;
+        answer.message = engine.telemetry->messages.text(telemetry::Message::duplicate);
+    } else {
+        answer.outcome = Outcome::replayed;
+        answer.response = hit.response;
+        answer.rejected = hit.status == RecordStatus::rejected;
+    }
+    answer.joined = true;
+    answer.fencing_token = hit.version;
+    answer.attempt = hit.attempts;
+    answer.request_id = identify::request_id_for(request, identity);
+    operation.metrics.joined.add();
+    operation.metrics.answered(answer);
+    return answer;
+}
+
+}  // namespace
+
+Admission admit(EngineContext& engine, OperationState& operation, const Request& request, const Handler& handler) {
+    Admission admission;
+    admission.at = std::chrono::steady_clock::now();
+    const auto refuse = [&](Error error, Outcome outcome = Outcome::refused) {
+        Answer answer;
+        answer.outcome = outcome;
+        answer.message = engine.telemetry->messages.text(error.code(), error.message());
+        answer.request_id = request.request_id;
+        answer.error = std::move(error);
+        operation.metrics.answered(answer);
+        admission.answer = std::move(answer);
+    };
+    if (engine.drain.closed()) {
+        refuse(Error(ErrorKind::unavailable, "the engine is shutting down").with_code("unavailable"),
+               Outcome::unavailable);
+        return admission;
+    }
+    if (auto error = check_handler_of_call(engine, operation, handler)) {
+        refuse(*std::move(error));
+        return admission;
+    }
+    if (operation.settings.enforcement == Enforcement::off) {
+        admission.identity.keyed = false;
+        return admission;
+    }
+    if (request.principal.empty() && operation.watches_credentials.load(std::memory_order_relaxed))
+        log_unscoped_credentials(engine, operation, request);
+    if (request.body.size() > operation.settings.max_request_bytes) {
+        refuse(Error(ErrorKind::rejected_input, "the request body exceeds this operation's size limit", {},
+                     "send a smaller body, or raise `max-request-bytes`")
+                   .with_code("request-too-large"));
+        return admission;
+    }
+    identify::Identification identification(operation.identifier, request);
+    LocalCache::Found cached;
+    auto identity = identification.key();
+    if (identity && identity->keyed) {
+        const base::HashedKey key(identity->trace_id);
+        admission.trace_hash = key.hash;
+        cached = find_cached(engine, operation, key, admission.at);
+        auto hash = hash_request(engine, identification, cached, key);
+        if (hash)
+            identity->hash = *hash;
+        else
+            identity = std::move(hash).error();
+    }
+    if (!identity) {
+        if (operation.settings.enforcement == Enforcement::observe) {
+            operation.metrics.observed[telemetry::Would::refuse_key].add();
+            admission.identity.keyed = false;
+            return admission;
+        }
+        refuse(std::move(identity).error());
+        return admission;
+    }
+    admission.identity = *std::move(identity);
+    if (!admission.identity.keyed) return admission;
+    if (operation.noise_watch.due(admission.at))
+        for (const std::string& pointer : identification.look_for_noise(operation.noise_watch, admission.identity))
+            log_suspected_noise(engine, operation, pointer);
+    if (cached.result)
+        admission.answer = answer_from_cache(engine, operation, request, admission.identity, *cached.result);
+    if (!admission.answer) admission.previous_keys = identification.previous_identities(admission.identity);
+    return admission;
+}
+
+}  // namespace nebis::runtime

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/context/engine_context.hpp"
+#include "runtime/context/operation_state.hpp"
+
+#include <chrono>
+#include <optional>
+#include <vector>
+
+namespace nebis::runtime {
+
+struct Admission {
+    std::optional<Answer> answer;  ///< set if the request was refused or found in the local cache
+    identify::Identity identity;
+    std::vector<identify::Identity> previous_keys;
+    std::size_t trace_hash = 0;  ///< for the hash tables of this process
+    std::chrono::steady_clock::time_point at{};
+};
+
+/// Does everything that needs no I/O and no Call: checks the request, derives its key and hash, reads the local cache.
+Admission admit(EngineContext& engine, OperationState& operation, const Request& request, const Handler& handler);
+
+}  // namespace nebis::runtime

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/call/attempt_result.hpp"
+
+#include "base/coverage_point.hpp"
+#include "nebis/refusals.hpp"
+#include "payload/response_size.hpp"
+#include "public/inner_failures.hpp"
+#include "public/refusals.hpp"
+#include "runtime/attempt/classify_exception.hpp"
+#include "runtime/attempt/stored_response.hpp"
+
+namespace nebis::runtime {
+namespace {
+
+/// A transaction runner may report a rejection as a response without an exception.
+std::exception_ptr failure_of(const AtomicReport& report) {
+    if (report.failure || report.status != RecordStatus::rejected) return report.failure;
+    return std::make_exception_ptr(Rejected(report.response.body, report.response.status));
+}
+
+}  // namespace
+
+RecordStatus AttemptResult::set_exception(std::exception_ptr failure, CallContext::Clock::time_point started) {
+    const config::OperationSettings& settings = ctx_.settings();
+    from_inner_call_ = came_from_inner_call(failure, *ctx_.operation->name, started);
+    // An inner call's exception says nothing about this handler's effect, but a transaction is rolled back in any case.
+    const bool rolls_back = settings.mode == Mode::atomic || settings.mode == Mode::hooked;
+    const RecordStatus unclassified = rolls_back ? RecordStatus::fail : RecordStatus::unknown;
+    Classification classified = from_inner_call_ ? Classification{unclassified, {}} : classify(settings, failure);
+    thrown_ = failure;
+    thrown_as_ = classified.status;
+    failure_ = std::move(failure);
+    response_ = std::move(classified.refusal);
+    if (classified.status == RecordStatus::success) failure_ = nullptr;
+    return classified.status;
+}
+
+void AttemptResult::set_committed(AtomicReport& report, CallContext::Clock::time_point started) {
+    thrown_ = failure_ = failure_of(report);
+    thrown_as_ = report.status;
+    if (failure_) from_inner_call_ = came_from_inner_call(failure_, *ctx_.operation->name, started);
+    response_ = std::move(report.response);
+    try {
+        add_refusal_type(response_, ctx_.execution.refusal_type);
+    } catch (const std::bad_alloc&) {
+        NEBIS_COVER("a refusal was answered without its type");
+    }
+}
+
+/// The caller always gets the whole response. If it is too large or could not be encoded, the record holds a reference
+/// to a spill file, or a tombstone.
+void AttemptResult::check_size(Overflow overflow) {
+    too_large_ = response_.tombstone || !payload::fits_setting(response_, ctx_.settings().max_response_bytes) ||
+                 !payload::fits_store(response_, ctx_.store().response_limit());
+    stored_bytes_ = too_large_ ? 0 : payload::response_bytes(response_);
+    if (!too_large_) return;
+    replacement_.status = response_.status;
+    replacement_.tombstone = true;
+    if (overflow == Overflow::spill_file)
+        replacement_ = spill();
+    else if (overflow == Overflow::written_by_runner && ctx_.execution.spilled)
+        replacement_ = *ctx_.execution.spilled;
+    if (!payload::is_spilled(replacement_)) ctx_.metrics().tombstones.add();
+}
+
+Response AttemptResult::spill() {
+    try {
+        return in_place_of(&ctx_.execution, response_, ctx_.settings().retention);
+    } catch (const std::bad_alloc&) {
+        return Response{response_.status, {}, {}, true};
+    }
+}
+
+}  // namespace nebis::runtime

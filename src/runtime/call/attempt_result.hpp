@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/extend.hpp"
+#include "runtime/call/call_context.hpp"
+
+#include <exception>
+#include <utility>
+
+namespace nebis::runtime {
+
+/// What the handler or the resolver of a call produced: the response for the caller, the response for the record, and
+/// the exception, if any.
+class AttemptResult {
+public:
+    /// What the record holds instead of a response that is too large for it.
+    enum class Overflow : std::uint8_t { tombstone, spill_file, written_by_runner };
+
+    explicit AttemptResult(CallContext& context) noexcept : ctx_(context) {}
+
+    void set_handler_ran(bool ran) noexcept { handler_ran_ = ran; }
+    void set_response(Response&& response) noexcept { response_ = std::move(response); }
+    /// Classifies the exception of a handler that started at `started`, and returns the status for the record.
+    RecordStatus set_exception(std::exception_ptr failure, CallContext::Clock::time_point started);
+    void set_committed(AtomicReport& report, CallContext::Clock::time_point started);
+    /// Sets the exception for the caller when Nebis itself failed after the handler had started.
+    void set_interrupted(std::exception_ptr failure) noexcept { failure_ = std::move(failure); }
+    /// Determines `stored()`. Must follow each change of the response.
+    void check_size(Overflow overflow);
+    /// A driver that missed its deadline may still read the response, so it must not be moved from.
+    void pin() noexcept { pinned_ = true; }
+
+    bool handler_ran() const noexcept { return handler_ran_; }
+    const Response& response() const noexcept { return response_; }
+    Response take_response() { return pinned_ ? response_ : std::move(response_); }
+    bool too_large() const noexcept { return too_large_; }
+    const Response& stored() const noexcept { return too_large_ ? replacement_ : response_; }
+    std::size_t stored_bytes() const noexcept { return stored_bytes_; }
+
+    /// The exception for the caller.
+    const std::exception_ptr& failure() const noexcept { return failure_; }
+    /// The exception for the log. Also set if a classifier decided that the handler succeeded.
+    const std::exception_ptr& thrown() const noexcept { return thrown_; }
+    RecordStatus thrown_as() const noexcept { return thrown_as_; }
+    /// Whether the exception came from a protected call inside the handler.
+    bool from_inner_call() const noexcept { return from_inner_call_; }
+
+private:
+    Response spill();
+
+    CallContext& ctx_;
+    Response response_;
+    Response replacement_;  ///< a tombstone or a reference to a spill file
+    std::exception_ptr failure_;
+    std::exception_ptr thrown_;
+    std::size_t stored_bytes_ = 0;
+    RecordStatus thrown_as_ = RecordStatus::fail;
+    bool handler_ran_ = false;
+    bool too_large_ = false;
+    bool pinned_ = false;
+    bool from_inner_call_ = false;
+};
+
+}  // namespace nebis::runtime

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/engine.hpp"
+#include "runtime/context/engine_context.hpp"
+
+#include <functional>
+#include <memory>
+#include <stop_token>
+
+namespace nebis::runtime {
+
+struct CallOptions {
+    Executor* executor = nullptr;  ///< null for a blocking call, which runs on the caller's thread
+    Executor* answers = nullptr;   ///< where `done` runs; null means `executor`
+    std::function<void(Answer)> done;
+    std::stop_token caller_gone;
+    bool patient = false;  ///< for batches: waits for a running attempt whatever the policy says
+    /// For batches: called, possibly more than once, when the handler starts or the call waits for another attempt.
+    std::function<void()> end_turn;
+};
+
+/// Reads a response that is stored in a spill file, and gives a tombstone its message. May block.
+void load_spilled_response(const EngineContext& engine, Answer& answer);
+
+/// Takes `options.done` and calls it on the caller's executor, or on this thread if posting fails.
+void post_answer(const std::shared_ptr<EngineContext>& engine, CallOptions& options, Answer answer);
+
+}  // namespace nebis::runtime

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/backend/job.hpp"
+#include "runtime/call/answer_builder.hpp"
+#include "runtime/call/request_hasher.hpp"
+
+#include <memory>
+#include <optional>
+#include <vector>
+
+namespace nebis::runtime {
+
+class ReservationSink {
+public:
+    /// Called once. Without a refusal the call may begin.
+    virtual void on_keys_reserved(std::optional<Answer> refusal) = 0;
+
+protected:
+    ~ReservationSink() = default;
+};
+
+/// Keeps keys valid across an upgrade. Release 0.1.0 gives some requests a different key than this release does. Before
+/// such a request begins, it inserts a MARKED record under that previous key:
+///
+/// - If the request has a record there, the insert finds it, and the call continues under the previous key.
+/// - Otherwise the mark reserves the key. An instance of 0.1.0 that gets the retry cannot read the mark's hash scheme,
+///   so it answers "try again later" and does not run the request.
+///
+/// One insert decides between the two, so there is no race with an older instance.
+class KeyReservation final : public JobSink, public std::enable_shared_from_this<KeyReservation> {
+public:
+    /// `sink` keeps `context`, `hash` and `answers` alive.
+    KeyReservation(std::shared_ptr<ReservationSink> sink, CallContext& context, RequestHasher& hash,
+                   const AnswerBuilder& answers, std::vector<identify::Identity> keys, bool blocking);
+
+    /// Ends by calling the sink; if `blocking`, before it returns.
+    void run();
+    void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override;
+
+private:
+    using Clock = CallContext::Clock;
+    enum class Step : std::uint8_t { send, pause, suspended, proceed, refuse };
+
+    template <class First>
+    void advance(const First& first);
+    Step send();
+    Step pause();
+    Step evaluate(Result<BeginOutcome> outcome);
+    Step adopt(const RequestHash& hash);
+    Step failed(Error error);
+    Step refuse(Error error);
+
+    const std::shared_ptr<ReservationSink> sink_;
+    CallContext& ctx_;
+    RequestHasher& hash_;
+    const AnswerBuilder& answers_;
+    const std::vector<identify::Identity> keys_;
+    const bool blocking_;
+    std::size_t next_ = 0;
+    const Shard* shard_;  ///< of `keys_[next_]`
+    const Deadline deadline_;
+    std::optional<Error> error_;
+};
+
+}  // namespace nebis::runtime

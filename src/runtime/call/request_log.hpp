@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/call/answer_builder.hpp"
+
+#include <string>
+
+/// The log lines about single requests.
+namespace nebis::runtime {
+
+/// Logs the handler's exception, an unknown outcome or a store error, if the call had one. Such an answer is given a
+/// request id if it has none.
+void log_answer(const CallContext& context, const AttemptResult& result, const AnswerBuilder& answers,
+                Answer& answer) noexcept;
+void log_missing_response(const CallContext& context, const Record& record);
+/// For a begin that took over an UNKNOWN record because its retention had ended. The earlier attempt may still have had
+/// its effect, so an operator needs to know.
+void log_expired_unknown(const CallContext& context, const BeginOutcome& taken);
+
+/// Warns once per operation if a request without a principal has a credential header.
+void log_unscoped_credentials(EngineContext& engine, OperationState& operation, const Request& request);
+void log_suspected_noise(EngineContext& engine, const OperationState& operation, const std::string& pointer);
+
+}  // namespace nebis::runtime
