@@ -9,7 +9,7 @@ LeaseSchedule::Slot LeaseSchedule::add(Millis sent, const Terms& terms, void* ta
     Slot slot;
     if (free_.empty()) {
         slot = static_cast<Slot>(entries_.size());
-        // So that `remove` needs no memory.
+        // Reserved so that `remove` does not allocate.
         if (free_.capacity() <= entries_.size()) free_.reserve(2 * entries_.size() + 8);
         entries_.emplace_back();
     } else {
@@ -43,7 +43,7 @@ void LeaseSchedule::collect_due(Millis now, std::vector<Due>& out) {
         if (!entry.used || entry.over || due_at(entry) > now) continue;
         const Millis lease = std::min(entry.terms.lease, entry.first + entry.terms.max - now);
         if (lease <= 0) {
-            entry.terms.renew = false;  // came too late for `max`; else `next` would name a moment of the past for ever
+            entry.terms.renew = false;  // `max` has passed; otherwise `next` would stay in the past
             continue;
         }
         out.push_back({slot, entry.tag, lease});
@@ -64,7 +64,7 @@ LeaseSchedule::Millis LeaseSchedule::renewed(Slot slot, Millis sent, Millis leas
     entry.in_flight = false;
     if (entry.over) return entry.end;
     entry.sent = std::max(entry.sent, sent);
-    if (entry.ended) return entry.end;  // told already; a late reply doesn't bring it back
+    if (entry.ended) return entry.end;  // a late reply does not revive an expired lease
     entry.end = std::max(entry.end, sent + lease - entry.terms.margin);
     return entry.end;
 }

@@ -5,15 +5,14 @@
 #include <cstdint>
 #include <vector>
 
-/// Which leases of this process are to be renewed, which have been lost. No I/O, thread or clock; the runtime's renewer
-/// moves it.
+/// Decides which leases of this process are due for renewal and which are lost. Has no I/O, thread or clock; the
+/// runtime's LeaseRenewer drives it.
 namespace nebis::protocol {
 
-/// Rules (protocol.md, step 4): a lease is renewed when the interval, at most a third of it, has passed since the last
-/// renewal was *sent*; never beyond `max` in all; an error ends no lease; "0 rows" or the monotonic end of the lease
-/// does, once and for good. One that has ended is still renewed while its handler runs: as long as nobody has taken the
-/// row over (the store was away, say), that keeps others from thinking its owner dead; its handler stays told that it
-/// is over.
+/// A lease is renewed one interval (at most a third of the lease) after the last renewal was *sent*, and never beyond
+/// `max` in total. An error does not end a lease. It ends for good when the store reports it lost or when it expires by
+/// the monotonic clock. An expired lease is still renewed while its handler runs, so that other instances do not take
+/// the row over after an outage, but its handler still sees it as lost.
 class LeaseSchedule {
 public:
     using Millis = std::int64_t;
@@ -27,26 +26,26 @@ public:
         bool renew = true;
     };
 
-    /// A lease granted by a begin that was sent at `sent`. `tag` is the caller's own word for it.
+    /// Adds a lease granted by a begin that was sent at `sent`. `tag` identifies it to the caller.
     Slot add(Millis sent, const Terms& terms, void* tag);
     void remove(Slot slot) noexcept;
 
     struct Due {
         Slot slot;
         void* tag;
-        Millis lease;  ///< to ask for: shorter than the terms' when `max` is near
+        Millis lease;  ///< the length to request; shorter than usual near `max`
     };
     /// Everything to be renewed at `now`; those are then in flight until `renewed`, `lost` or `failed`.
     void collect_due(Millis now, std::vector<Due>& out);
-    /// Every lease whose monotonic end has passed; told once.
+    /// Reports each expired lease, once.
     void collect_ended(Millis now, std::vector<void*>& out);
 
     /// A renewal sent at `sent` was applied. Returns the new end of the lease as this process counts it.
     Millis renewed(Slot slot, Millis sent, Millis lease);
     void lost(Slot slot) noexcept;
-    void failed(Slot slot) noexcept;  ///< no answer, or an error: tried again at the next look
+    void failed(Slot slot) noexcept;  ///< no reply, or an error; the lease is due again
 
-    /// The earliest moment at which something is to be done; `none` when the book is empty.
+    /// The time of the next renewal or expiry, or `none`.
     Millis next() const noexcept;
     static constexpr Millis none = INT64_MAX;
     std::size_t size() const noexcept { return entries_.size() - free_.size(); }
@@ -54,14 +53,14 @@ public:
 private:
     struct Entry {
         Terms terms;
-        Millis first = 0;  ///< sending of the begin
-        Millis sent = 0;   ///< sending of the last write that prolonged it
+        Millis first = 0;  ///< when the begin was sent
+        Millis sent = 0;   ///< when the last write that extended it was sent
         Millis end = 0;    ///< as this process counts it
         void* tag = nullptr;
         bool used = false;
         bool in_flight = false;
-        bool ended = false;  ///< its monotonic end has passed and was told; sticky
-        bool over = false;   ///< lost to somebody: never renewed again
+        bool ended = false;  ///< expired and reported; never reset
+        bool over = false;   ///< taken over; never renewed again
     };
     static Millis due_at(const Entry& entry) noexcept;
 

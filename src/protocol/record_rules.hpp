@@ -5,13 +5,12 @@
 
 #include <cstdint>
 
-/// What begin, finish, renew, recover and clean decide about one row: the rules of store.hpp as plain functions, for
-/// the stores that read a row, decide, and write it back while nobody else can (memory under its mutex, SQLite under
-/// its write lock). A store that decides inside its SQL statement says the same thing there; the conformance suite
-/// holds both to it.
+/// The rules of store.hpp for one row, as pure functions. They serve stores that read, decide and write under a lock,
+/// such as the memory store and SQLite. Other stores implement the same rules in their statements. The conformance
+/// suite checks both kinds.
 namespace nebis::protocol {
 
-/// The columns that decide.
+/// The columns that the rules read.
 struct RowHead {
     RecordStatus status = RecordStatus::processing;
     std::uint64_t version = 0;
@@ -30,10 +29,10 @@ struct StoreTime {
 };
 
 enum class BeginVerdict : std::uint8_t {
-    counts_as_new,  ///< final and expired: written over, attempts start again
+    counts_as_new,  ///< final and expired: overwritten, and attempts restart at 1
     run_again,      ///< FAIL
     take_over,      ///< its owner had not finished
-    lapse,          ///< its lease is over and nobody may take it over: write UNKNOWN, answer `unknown`
+    lapse,          ///< lease expired and no take-over allowed: write UNKNOWN, answer `unknown`
     in_progress,
     finished,
     mismatch,
@@ -41,8 +40,7 @@ enum class BeginVerdict : std::uint8_t {
     other_scheme,
 };
 
-/// A row without a lease (0: written by an older version, or by hand) is held until its own retention ends, never free
-/// at once (C13).
+/// A row without a lease (0: written by an older version or by hand) is held until its retention ends.
 StoreMillis lease_end(const RowHead& row) noexcept;
 bool lease_over(const RowHead& row, StoreMillis now) noexcept;
 bool retention_over(const RowHead& row, StoreMillis now) noexcept;
@@ -53,8 +51,7 @@ BeginVerdict judge_begin(const RowHead& row, const BeginRequest& request, StoreM
 
 bool acquires(BeginVerdict verdict) noexcept;
 
-/// ◆ The fencing token grows at every take-over and over deletes; `floor` is the greatest version that a deleted row
-/// had.
+/// The fencing token grows with every take-over and across deletes. `floor` is the greatest version of any deleted row.
 std::uint64_t next_version(std::uint64_t row_version, std::uint64_t floor, const StoreTime& now) noexcept;
 
 /// The row after an insert (`existing` null) or a take-over.
@@ -66,16 +63,15 @@ BeginOutcome refused_begin(const RowHead& row, BeginVerdict verdict, StoreMillis
 
 bool may_finish(const RowHead& row, const FinishRequest& request) noexcept;
 
-/// The lease is over and the owner has not finished: recovery, or `lapse` of a begin.
+/// Marks an unfinished row whose lease has expired as UNKNOWN. Used by recovery and by a begin with `lapse`.
 void lapse_row(RowHead& row, const StoreTime& now) noexcept;
 
-/// Finishing ends the lease, so that an asker of an UNKNOWN row need not wait for the rest of it; PROCESSING over
-/// PROCESSING keeps it.
+/// Finishing ends the lease, so that a resolver can be asked about an UNKNOWN row at once. An update from PROCESSING to
+/// PROCESSING keeps the lease.
 void finish_row(RowHead& row, const FinishRequest& request, const StoreTime& now) noexcept;
 
-/// A late renewal of a row that is still PROCESSING and still ours succeeds: nobody took it over, so nothing was lost.
-/// That is what lets owners live through a store that was away, or locked by one long transaction, for more than a
-/// lease.
+/// A late renewal succeeds if the row is still PROCESSING and has not been taken over. An attempt thus survives a store
+/// outage, or a long transaction that locks the store, even if that outlasts the lease.
 bool may_renew(const RowHead& row, const RenewRequest& request, StoreMillis now) noexcept;
 
 void renew_row(RowHead& row, const RenewRequest& request, const StoreTime& now) noexcept;

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// What stands in front, then steps 2 and 3: enter, begin, and what may be found there: somebody at work, a result, an
-// unknown outcome.
+// The machine up to the handler: quota, lock and begin, and the handling of an existing record (running, finished or
+// unknown).
 #include "protocol/request_machine.hpp"
 
 #include <algorithm>
 
 namespace nebis::protocol {
 
-/// The filter may spare the gate a look; whoever comes, the begin decides. A quota is about new keys alone, so the one
-/// that is used up costs a look at the record before anything is refused.
+/// A key that the filter has not seen skips the gate; the begin still decides. The quota limits only new keys, so a
+/// request over the quota is refused only after a find shows that its key is new.
 Action RequestMachine::started(const Event& event) {
     wait_end_ = event.now + std::max<Millis>(0, rules_->wait - event.waited);
     if (event.over_quota) return find(State::quota_finding, event.now);
@@ -29,7 +29,7 @@ Action RequestMachine::enter(Millis now) {
 
 Action RequestMachine::entered(const Event& event) {
     if (event.kind == Event::Kind::enter_failed) {
-        lock_ = event.ambiguous;  // go on, and release by owner
+        lock_ = event.ambiguous;  // the lock may be ours; releasing checks the owner
         lock_sure_ = false;
         return rules_->fail_open ? begin(event.now) : answer(Verdict::unavailable);
     }
@@ -46,8 +46,8 @@ Action RequestMachine::entered(const Event& event) {
 Action RequestMachine::held(const Event& event) {
     if (event.kind == Event::Kind::find_failed) return answer(Verdict::unavailable);
     const RowView& row = event.row;
-    // A stale lock must never hide a result; but only a row that decides is an answer here, the lock's holder does the
-    // rest.
+    // A stale lock must never hide a result, so a conclusive row is answered here. Any other row is left to the holder
+    // of the lock.
     if (row.exists && !row.expired && !row.fits) return answer(Verdict::mismatch);
     if (row.exists && is_final(row.status) && !row.expired && row.status != RecordStatus::fail)
         return finished_row(row.status);
@@ -109,7 +109,7 @@ Action RequestMachine::begun(const Event& event) {
             // This begin changed nothing, but the one whose reply was lost may have.
             if (begin_resent_) return find(State::reading_back, event.now);
             return answer(Verdict::unavailable);
-        case Kind::other_scheme: break;  // the driver hashes again and asks again; never shown to the machine
+        case Kind::other_scheme: break;  // the runtime hashes again and repeats the begin
     }
     unexpected(event);
 }
@@ -138,7 +138,7 @@ Action RequestMachine::read_back(const Event& event) {
         begin_resent_ = true;
         return send_begin(event.now);
     }
-    stray_ = event.kind == Event::Kind::find_failed;  // a good look after `late` has shown that nothing came of it
+    stray_ = event.kind == Event::Kind::find_failed;  // a successful find after `late` shows that nothing was written
     return answer(Verdict::unavailable);
 }
 
@@ -160,7 +160,7 @@ Action RequestMachine::acquired(Millis now, std::uint64_t version) {
     return {.kind = Action::Kind::run, .version = version_};
 }
 
-// ---- what was found
+// ---- existing records
 
 Action RequestMachine::finished_row(RecordStatus status) {
     keep_ = is_terminal(status);
@@ -179,7 +179,7 @@ Action RequestMachine::unknown_row(Millis now, std::uint64_t version) {
 }
 
 Action RequestMachine::reserved(const Event& event) {
-    if (!event.ok) return answer(Verdict::unknown);  // somebody else asks
+    if (!event.ok) return answer(Verdict::unknown);  // another call is asking
     state_ = State::asking;
     return {.kind = Action::Kind::ask, .version = row_version_, .until = event.now + rules_->lease - rules_->margin};
 }
@@ -215,7 +215,7 @@ Action RequestMachine::in_progress(Millis now, Millis remaining) {
     remaining_ = remaining;
     if (!rules_->wait_for_answer || now >= wait_end_ || abandoned_)
         return answer(abandoned_ ? Verdict::abandoned : Verdict::in_progress);
-    wait_after_leave_ = true;  // a lock of ours would keep the next attempt out while we only wait
+    wait_after_leave_ = true;  // holding the lock would block the next attempt
     return leave(now);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Steps 4 and 5: the handler in each mode, what its end means, and how that is recorded or taken back.
+// The machine from the handler on: what its result means in each mode, and how that is recorded or rolled back.
 #include "protocol/request_machine.hpp"
 
 #include <algorithm>
@@ -7,7 +7,7 @@
 namespace nebis::protocol {
 
 Action RequestMachine::handled(const Event& event) {
-    if (unprotected_ || rules_->mode == Mode::mark) finish_status_ = event.result;  // told, though nothing is written
+    if (unprotected_ || rules_->mode == Mode::mark) finish_status_ = event.result;  // answered, not written
     if (unprotected_) return answer(event.not_started ? Verdict::unavailable : Verdict::fresh);
     if (event.not_started) {
         ran_ = false;
@@ -45,14 +45,14 @@ Action RequestMachine::hook_ended(const Event& event) {
         return {.kind = Action::Kind::hook_rollback, .version = version_};
     }
     if (then_ == Verdict::fenced_off) return answer(Verdict::fenced_off);
-    // "Don't know" is not "rolled back".
+    // A rollback that failed leaves the outcome unknown.
     return event.ok ? finish(event, finish_status_, then_) : finish(event, RecordStatus::unknown, Verdict::unknown);
 }
 
 Action RequestMachine::noted(const Event& event) {
     const bool ref = state_ == State::noting_ref;
     if (event.kind == Event::Kind::finished && event.applied) {
-        if (ref && (abandoned_ || event.now >= lease_end())) {  // nothing was begun but the transaction
+        if (ref && (abandoned_ || event.now >= lease_end())) {  // the handler has not started
             then_ = abandoned_ ? Verdict::abandoned : Verdict::unavailable;
             finish_status_ = RecordStatus::fail;
         } else {
@@ -61,7 +61,7 @@ Action RequestMachine::noted(const Event& event) {
             return {.kind = ref ? Action::Kind::run : Action::Kind::hook_commit, .version = version_};
         }
     } else {
-        // The row isn't ours any more, or may not hold what a recovery would need: take the transaction back.
+        // The row was taken over, or may lack what recovery needs. Roll the transaction back.
         then_ = event.kind == Event::Kind::finished ? Verdict::fenced_off : Verdict::unavailable;
         finish_status_ = RecordStatus::fail;
     }
@@ -100,7 +100,7 @@ Action RequestMachine::atomic_ended(const Event& event) {
     unexpected(event);
 }
 
-/// An ambiguous commit is read back with a write: a plain read may miss a commit still under way.
+/// An ambiguous commit is checked with a write, because a read may miss a commit that is still in progress.
 Action RequestMachine::disprove(Millis now) {
     if (rules_->claim_inside) {
         state_ = State::inside_disproving;
@@ -114,18 +114,18 @@ Action RequestMachine::disprove(Millis now) {
             .until = now + rules_->finish_budget};
 }
 
-/// So late that a committed record may have come and gone: that it isn't there proves nothing any more.
+/// True if a committed record could have expired by now, so that its absence proves nothing.
 bool RequestMachine::record_may_be_gone(Millis now) const noexcept { return now - first_sent_ >= rules_->retention; }
 
 Action RequestMachine::disproved(const Event& event) {
     const RowView& row = event.row;
     if (event.kind == Event::Kind::finish_failed) return disprove_again(event.now);
-    if (event.applied) return answer(Verdict::unavailable);  // surely not committed, and it can't be any more
+    if (event.applied) return answer(Verdict::unavailable);  // not committed, and now it cannot be
     if (row.exists && row.version == version_ && is_final(row.status)) {
         keep_ = is_terminal(row.status);
         return answer(row.status == RecordStatus::fail ? Verdict::unavailable : Verdict::row);
     }
-    maybe_ = !row.exists || record_may_be_gone(event.now);  // purged or expired: nobody can tell any more
+    maybe_ = !row.exists || record_may_be_gone(event.now);  // purged or expired: the outcome is unknown
     return answer(maybe_ ? Verdict::unavailable : Verdict::fenced_off);
 }
 
@@ -136,15 +136,15 @@ Action RequestMachine::inside_disproved(const Event& event) {
     }
     if (event.begin == BeginOutcome::Kind::finished) {
         if (!event.ours) return finished_row(event.row.status);
-        keep_ = is_terminal(event.row.status);  // it was committed, and by nobody else: no duplicate
+        keep_ = is_terminal(event.row.status);  // our own commit, so this is not a duplicate
         return answer(Verdict::row);
     }
     if (event.begin == BeginOutcome::Kind::mismatch) {
-        maybe_ = record_may_be_gone(event.now);  // else: another request took the key, so ours isn't there
+        maybe_ = record_may_be_gone(event.now);  // otherwise ours did not commit: another request has the key
         return answer(maybe_ ? Verdict::unavailable : Verdict::fenced_off);
     }
     if (event.begin != BeginOutcome::Kind::acquired && !event.ours) return disprove_again(event.now);
-    version_ = event.version;  // our insert went through: there was no commit
+    version_ = event.version;  // our insert succeeded, so there was no commit
     maybe_ = record_may_be_gone(event.now);
     return give_back(event.now);
 }
@@ -181,11 +181,11 @@ Action RequestMachine::finish_ended(const Event& event) {
     if (event.kind == Event::Kind::finish_failed) {
         const Millis spent = event.now - phase_started_;
         if (!recording_ && spent >= rules_->finish_budget) {
-            recording_ = true;  // the true answer now, the record as soon as it can be written
+            recording_ = true;  // answer now, and keep trying to write the record
             return answer(then_);
         }
         if (recording_ && spent >= rules_->record_for) return leave(event.now);
-        // Sending the same compare-and-set again is safe and reads back: once applied it finds our own final row.
+        // Repeating the compare-and-set is safe: if the first was applied, the second finds our own final row.
         return back_off(State::finish_waiting, event.now);
     }
     const bool own =
@@ -197,7 +197,7 @@ Action RequestMachine::finish_ended(const Event& event) {
     if (recording_) return leave(event.now);
     if (row.exists && row.version == version_ && is_final(row.status)) {
         keep_ = is_terminal(row.status);
-        return answer(Verdict::row);  // an operator's word stands
+        return answer(Verdict::row);  // an operator's decision stands
     }
     return answer(Verdict::fenced_off);
 }
@@ -230,8 +230,8 @@ bool RequestMachine::worth_another_try(Millis now) const noexcept {
     return tries_ < least_tries || now - phase_started_ < rules_->record_for;
 }
 
-/// A begin whose reply was lost may have been applied after this attempt had found another way to its end: look once it
-/// can't any more, and give back what came of it. A version that our handler ran under is left alone.
+/// A begin whose reply was lost may be applied after this request has ended. Once its deadline has passed, the record
+/// is read, and a claim that it created is given back. A version under which our handler ran is not changed.
 Action RequestMachine::orphan(const Event& event) {
     const RowView& row = event.row;
     if (event.kind == Event::Kind::find_failed) {

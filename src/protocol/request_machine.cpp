@@ -12,13 +12,13 @@ namespace {
 
 }  // namespace
 void RequestMachine::unexpected(const Event& event) const noexcept {
-    // A driver that feeds an impossible event has lost track of a claim; going on could run a handler twice. What is
-    // thrown can't leave a noexcept function, so the process ends and its terminate handler prints the words.
+    // An impossible event means that the runtime has lost track of a claim, and continuing could run a handler twice.
+    // Throwing from this noexcept function ends the process, and the terminate handler prints the message.
     broken("protocol invariant broken: event " + std::to_string(static_cast<int>(event.kind)) + " in state " +
            std::string(state_name()));
 }
 
-/// The events that may come in a state, as bits.
+/// Returns the bit mask of the events that are valid in a state.
 std::uint32_t RequestMachine::expected(State state) noexcept {
     using Kind = Event::Kind;
     const auto bits = [](auto... kinds) { return ((1U << static_cast<unsigned>(kinds)) | ... | 0U); };
@@ -120,12 +120,13 @@ Action RequestMachine::after_answer(Millis now) {
 }
 
 Action RequestMachine::leave(Millis now) {
-    // `mark`: the lock stands for the window and is never released by the attempt that marked.
+    // In `mark` mode the attempt that wrote the mark keeps the lock until it expires.
     const bool held = lock_ && rules_->gate && !(rules_->mode == Mode::mark && acquired_);
     lock_ = false;
     if (!held) return after_leave(now);
     state_ = State::leaving;
-    // An enter whose reply was lost may land at any time, after a purge even: its lock proves nothing about our result.
+    // An enter whose reply was lost may be applied at any time, even after a purge. Such a lock must not cache our
+    // result.
     return {.kind = Action::Kind::leave, .keep = keep_ && lock_sure_ && !wait_after_leave_};
 }
 
@@ -137,7 +138,7 @@ Action RequestMachine::after_leave(Millis now) {
     if (stray_) {
         tries_ = 0;
         back_off_ = rules_->retry_first;
-        // The store still takes a begin in the very millisecond of its not-after, and its clock isn't quite ours.
+        // The margin allows for the store's clock, and for a begin accepted in the last millisecond of its deadline.
         phase_started_ = now + rules_->begin_budget + rules_->margin;
         return wait(State::orphan_waiting, phase_started_);
     }
@@ -145,7 +146,7 @@ Action RequestMachine::after_leave(Millis now) {
     return {.kind = Action::Kind::done};
 }
 
-// ---- small pieces
+// ---- helpers
 
 Action RequestMachine::find(State next, Millis now) {
     state_ = next;
@@ -161,7 +162,7 @@ Action RequestMachine::back_off(State next, Millis now) {
     if (tries_ < 255) ++tries_;
     const Millis pause = std::clamp<Millis>(back_off_, 1, rules_->retry_max);
     back_off_ = std::min(pause * 2, rules_->retry_max);
-    // Who still waits for an answer isn't kept beyond its time by a pause.
+    // A pause must not keep a waiting caller beyond its budget.
     const Millis latest = answered_ ? now + pause : std::max(phase_started_ + rules_->finish_budget, now + 1);
     return wait(next, std::min(now + pause, latest));
 }
@@ -175,7 +176,7 @@ std::array<std::uint64_t, 3> RequestMachine::digest(Millis now) const noexcept {
     for (bool flag : {lock_, lock_sure_, acquired_, answered_, abandoned_, ran_, unprotected_, begin_resent_, stray_,
                       asked_, keep_, recording_, giving_back_, wait_after_leave_, maybe_})
         flags = flags << 1 | static_cast<std::uint64_t>(flag);
-    // What lies further back than any rule looks is all the same; so is a moment that is over.
+    // Times older than any rule considers are equivalent, and so are all deadlines that have passed.
     const auto since = [now](Millis moment, Millis bound) {
         return static_cast<std::uint64_t>(std::clamp<Millis>(now - moment, 0, bound + 1)) & 0xFFFF;
     };

@@ -9,27 +9,27 @@
 #include <cstdint>
 #include <string_view>
 
-/// The heart: one protected request as a machine without I/O, thread, clock or random source (decision D1).
+/// One protected request as a state machine without I/O, threads, clocks or randomness.
 ///
-/// The machine is told what happened (`Event`) and answers what to do next (`Action`). It never sees keys, hashes or
-/// bodies: whoever drives it carries them and translates. The runtime drives it with threads, the explorer with every
-/// order of events there is, tests with a table. It is a small trivially copyable value, so that a state of the world
-/// is a copy of it. Rules: protocol.md, "The five steps".
+/// The machine takes what happened (`Event`) and returns what to do next (`Action`). It never sees keys, hashes or
+/// bodies; the code that drives it compares those. The runtime drives it with threads, the explorer with every possible
+/// order of events, and tests with tables. It is small and trivially copyable, so the explorer saves a state by copying
+/// it.
 namespace nebis::protocol {
 
 using Millis = std::int64_t;  ///< monotonic milliseconds of the process
 
-/// What an operation's settings mean to the machine. Fixed for a machine's life.
+/// The operation's settings that the machine uses. They do not change during its life.
 struct Rules {
     Mode mode = Mode::execute;
     bool claim_inside = false;
-    bool gate = true;                ///< there is one
+    bool gate = true;                ///< a gate is configured
     bool fail_open = true;           ///< a failing gate lets the request pass on to the store
     bool allow_unprotected = false;  ///< `on-store-failure: allow`
     bool wait_for_answer = false;    ///< `duplicate-handler: wait`
     bool refuse_finished = false;    ///< `on-finished: refuse`
     OnUnknown on_unknown = OnUnknown::hold;
-    bool resolver = false;  ///< `ask` has somebody to ask
+    bool resolver = false;  ///< a resolver is configured
     Millis lease = 10'000;
     Millis margin = 500;  ///< the handler starts only while this much of the lease is left
     Millis wait = 0;
@@ -37,15 +37,15 @@ struct Rules {
     Millis begin_budget = 2'000;
     Millis finish_budget = 5'000;   ///< how long the caller waits for the record of its finished handler
     Millis retention = 86'400'000;  ///< a record stays at least that long after the begin that made it
-    Millis record_for = 600'000;    ///< how long the process goes on trying after that, and to give a claim back
+    Millis record_for = 600'000;    ///< how long the process keeps trying after that, or to give a claim back
     Millis retry_first = 20;        ///< back-off of repeated finishes
     Millis retry_max = 5'000;
 
-    /// A request may go on to the store without a word from the gate: the store alone decides then.
+    /// Whether a request may go to the store without a reply from the gate.
     bool gate_is_optional() const noexcept { return gate && fail_open && !claim_inside; }
 };
 
-/// A row as the driver of the machine sees it: compared with this request's owner and hash already.
+/// A row, already compared with this request's owner and hash.
 struct RowView {
     bool exists = false;
     RecordStatus status = RecordStatus::processing;
@@ -64,18 +64,18 @@ struct Event {
         entered,       ///< the gate answered: `enter`, `remaining`
         enter_failed,  ///< no answer in time, or an error
         begun,         ///< the store answered a begin: `begin`, `version`, `ours`, `remaining`
-        begin_failed,  ///< `ambiguous` tells whether it may have been applied
+        begin_failed,  ///< `ambiguous` if it may have been applied
         found,         ///< the store answered a find: `row`
         find_failed,
         handled,        ///< the handler ended: `result`
         atomic_ended,   ///< the transaction runner ended: `report`; for `found` also `begin`, `ours`, `remaining`
-        hooked,         ///< a hook ended: `ok`; not ok and `ambiguous`: its fate isn't known
+        hooked,         ///< a hook ended: `ok`; otherwise `ambiguous` if its outcome is unknown
         finished,       ///< the store answered a finish: `applied`, else `row`
         finish_failed,  ///< `ambiguous`
         reserved,       ///< the store answered a reserve: `ok`
         resolved,       ///< the resolver answered: `resolution`
         timer,          ///< a wait ended, by time or because something may have changed
-        abandon,        ///< the caller has left. Only told while waiting or at any event before the handler runs
+        abandon,        ///< the caller has left; sent only while waiting or before the handler runs
     };
     Kind kind = Kind::start;
     Millis now = 0;
@@ -90,22 +90,21 @@ struct Event {
     bool applied = false;
     bool ambiguous = false;
     bool ok = false;
-    bool answered = false;     ///< begin_failed: the store isn't away, it says no (a damaged record, say)
+    bool answered = false;     ///< begin_failed: the store is available but refused, e.g. a damaged record
     bool not_started = false;  ///< handled: the handler was never started (executor refused, drained)
-    bool unseen = false;       ///< start: the filter in front hasn't met this key, so the gate isn't asked about it. A
-                               ///< hint that may be wrong in either way
-    bool over_quota = false;   ///< start: the caller may make no new key now; one that is known is answered as ever
+    bool unseen = false;       ///< start: the key filter has not seen this key, so the gate is skipped
+    bool over_quota = false;   ///< start: the caller may create no new key; known keys are answered
     std::uint64_t version = 0;
     Millis remaining = 0;
-    Millis waited = 0;  ///< start: of `wait` already, for another attempt of the same process
-    Millis spent = 0;   ///< handled, atomic_ended, hooked: of `finish_budget` before; the record has what is left of it
+    Millis waited = 0;  ///< start: the part of `wait` already spent on a leader in this process
+    Millis spent = 0;   ///< handled, atomic_ended, hooked: the part of `finish_budget` already used
     RowView row{};
 };
 
-/// What a caller is told.
+/// The kind of answer that a caller gets.
 enum class Verdict : std::uint8_t {
     none,
-    fresh,     ///< the handler's own result; `recorded` tells whether it is durable
+    fresh,     ///< the handler's own result; `recorded` if it is durable
     row,       ///< the row's status and response: a replay, or what was settled meanwhile
     cached,    ///< the gate's cached result
     resolved,  ///< what the resolver said and was just recorded
@@ -114,16 +113,16 @@ enum class Verdict : std::uint8_t {
     unknown,
     duplicate,
     fenced_off,
-    unavailable,  ///< surely without effect, or (after an ambiguous commit) not known: `maybe`
-    abandoned,    ///< nobody is listening any more
-    over_quota,   ///< the key is new, and its caller may make none now
+    unavailable,  ///< without effect; with `maybe`, unknown after an ambiguous commit
+    abandoned,    ///< the caller has left
+    over_quota,   ///< the key is new, and its caller is over its quota
 };
 
 struct Action {
     enum class Kind : std::uint8_t {
         none,  ///< nothing to do now; wait for the outstanding event
         enter,
-        begin,  ///< take_over_lease / lapse as `take_over` says, unless the process is in its grace
+        begin,  ///< with the take-over flags, except during the store's recovery grace
         find,
         run,         ///< the handler (`unprotected`: without a record)
         run_atomic,  ///< the handler through its transaction runner; claim before or inside by the rules
@@ -135,7 +134,7 @@ struct Action {
         reserve,  ///< a renew with `ask` on the row last seen
         ask,      ///< the resolver
         wait,     ///< until `until` or a change
-        answer,   ///< tell the caller `verdict`; then feed `proceed`
+        answer,   ///< give the caller `verdict`; then feed `proceed`
         leave,    ///< the gate, with the result if `keep`; not waited for; then feed `proceed`
         done,
     };
@@ -174,8 +173,8 @@ public:
     bool ended() const noexcept { return state_ == State::done; }
     /// Monotonic moment after which the handler must not start, and `check()` fails unless renewed.
     Millis lease_end() const noexcept { return first_sent_ + rules_->lease - rules_->margin; }
-    /// For explorers: words that are equal exactly when two machines have the same future. Times are counted from
-    /// `now`.
+    /// For the explorer: a value that is equal for two machines exactly when they will behave the same. Times are
+    /// relative to `now`.
     std::array<std::uint64_t, 3> digest(Millis now) const noexcept;
     std::string_view state_name() const noexcept;
 
@@ -213,10 +212,10 @@ private:
         done,
     };
 
-    /// A claim that nobody works on is given back for as long as the process keeps trying, and at least so many times,
-    /// however slow the replies: else it would end as UNKNOWN though nothing happened.
+    /// An unused claim is given back for `record_for`, and with at least this many tries however slow the replies are.
+    /// Otherwise it would become UNKNOWN although nothing happened.
     static constexpr std::uint8_t least_tries = 6;
-    /// A waiting duplicate looks at least this long apart; the runtime's change notification comes before it.
+    /// The minimum polling interval of a waiting duplicate. A change notification may end the wait sooner.
     static constexpr Millis shortest_wait = 20;
 
     // One step each; the event's handling by state is in `on`.
@@ -270,17 +269,17 @@ private:
     Verdict then_ = Verdict::fresh;  ///< what to answer when the finish under way is recorded
     RecordStatus finish_status_ = RecordStatus::success;
     bool lock_ = false;       ///< the gate's lock is, or may be, ours
-    bool lock_sure_ = false;  ///< the gate said so, so that it became ours before everything that followed
+    bool lock_sure_ = false;  ///< the gate confirmed it, so we held it before all later steps
     bool acquired_ = false;
     bool answered_ = false;
     bool abandoned_ = false;
     bool ran_ = false;  ///< the handler was started
     bool unprotected_ = false;
-    bool begin_resent_ = false;  ///< an ambiguous begin is out there, and a second was sent with the same owner
+    bool begin_resent_ = false;  ///< an ambiguous begin was repeated with the same owner
     bool stray_ = false;         ///< a begin whose reply was lost may still be applied
     bool asked_ = false;         ///< the resolver is asked at most once for a request
     bool keep_ = false;          ///< leave keeps the answered result
-    bool recording_ = false;     ///< the caller has the true answer; the record is still being written
+    bool recording_ = false;     ///< the caller has its answer; the record is still being written
     bool giving_back_ = false;   ///< answered already; the claim is still to be given back
     bool wait_after_leave_ = false;
     bool maybe_ = false;
