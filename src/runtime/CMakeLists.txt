@@ -1,17 +1,16 @@
 nebis_core_part(runtime
     SOURCES admission/caller_quota.cpp admission/dry_run_table.cpp admission/key_filter.cpp
-            attempt/coordinator.cpp
-            attempt/classify_exception.cpp attempt/execution.cpp attempt/lease_renewer.cpp attempt/stored_response.cpp
+            attempt/classify_exception.cpp attempt/coordinator.cpp attempt/execution.cpp attempt/lease_renewer.cpp
+            attempt/stored_response.cpp
             backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
-            call/admit.cpp call/attempt_result.cpp call/delivery.cpp call/handler_steps.cpp call/request_hasher.cpp
-            call/wait_steps.cpp
-            call/answer_builder.cpp call/backend_steps.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
-            call/correction.cpp call/flight_member.cpp call/handler_runner.cpp call/out_of_resources.cpp
-            call/previous_keys.cpp call/quota_ticket.cpp call/request_log.cpp call/unprotected.cpp
+            call/admit.cpp call/answer_builder.cpp call/attempt_result.cpp call/backend_steps.cpp call/begin_handoff.cpp
+            call/call.cpp call/completion.cpp call/correction.cpp call/delivery.cpp call/flight_member.cpp
+            call/handler_runner.cpp call/handler_steps.cpp call/out_of_resources.cpp call/previous_keys.cpp
+            call/quota_ticket.cpp call/request_hasher.cpp call/request_log.cpp call/unprotected.cpp call/wait_steps.cpp
             context/handler_checks.cpp context/operation_state.cpp context/shard_map.cpp
             duplicates/local_cache.cpp duplicates/remote_waiters.cpp duplicates/single_flight.cpp
-            engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp engine/gauges.cpp
-            engine/backends.cpp engine/operation_registry.cpp
-            engine/health.cpp engine/run_batch.cpp engine/startup_advice.cpp
+            engine/backends.cpp engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp
+            engine/gauges.cpp engine/health.cpp engine/operation_registry.cpp engine/run_batch.cpp
+            engine/startup_advice.cpp
             maintenance/eviction_retries.cpp maintenance/scheduler.cpp
     LINK bloom)
