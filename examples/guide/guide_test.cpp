@@ -222,7 +222,7 @@ TEST_F(GuideDatabase, finishes_the_record_in_the_callers_transaction) {
     sqlite3* const tx = connection.get();
     // [finish-in]
     auto body = [tx](long order, nebis::Execution& execution) {
-        const std::string result = "paid";
+        std::string result = "paid";
         exec(tx, "BEGIN IMMEDIATE");
         try {
             exec(tx, "INSERT INTO payments VALUES (" + std::to_string(order) + ")");
