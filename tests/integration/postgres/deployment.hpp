@@ -5,7 +5,7 @@
 #include "atomic_bench.hpp"
 #include "nebis/nebis.hpp"
 #include "support/order_request.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <fstream>
 #include <string>
