@@ -3,7 +3,7 @@
 #include "support/mariadb_server.hpp"
 #include "support/redis_server.hpp"
 #include "support/redis_users.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

@@ -3,7 +3,7 @@
 #include "nebis/sqlite.hpp"
 #include "program.hpp"
 #include "support/planted.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <boost/json.hpp>
 #include <gmock/gmock.h>

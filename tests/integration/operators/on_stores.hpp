@@ -5,7 +5,7 @@
 #include "program.hpp"
 #include "support/record_table.hpp"
 #include "support/sql_server.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

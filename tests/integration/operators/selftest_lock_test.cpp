@@ -2,7 +2,7 @@
 #include "apps/nebis/selftest_cases.hpp"
 #include "nebis/sqlite.hpp"
 #include "support/etcd_server.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

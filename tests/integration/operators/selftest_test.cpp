@@ -4,7 +4,7 @@
 #include "support/postgres_server.hpp"
 #include "support/redis_server.hpp"
 #include "support/redis_users.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <boost/json.hpp>
 #include <gmock/gmock.h>

@@ -8,7 +8,7 @@
 #include "support/order_request.hpp"
 #include "support/postgres_server.hpp"
 #include "support/record_table.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 #include "watched_shard_table.hpp"
 
 #include <gmock/gmock.h>

@@ -2,7 +2,7 @@
 #include "nebis/redis_v1.hpp"
 #include "program.hpp"
 #include "support/servers.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gtest/gtest.h>
 

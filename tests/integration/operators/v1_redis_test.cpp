@@ -3,7 +3,7 @@
 #include "nebis/redis_v1.hpp"
 #include "program.hpp"
 #include "support/redis_server.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

@@ -2,7 +2,7 @@
 #include "program.hpp"
 #include "support/planted.hpp"
 #include "support/servers.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 
