@@ -132,6 +132,7 @@ store.
 )";
 
 std::string default_text(const Row& row, Settings& defaults) {
+    if (row.kind == Kind::flag && !row.unset.empty()) return std::string(row.unset);  // neither true nor false
     if (row.path.find('<') == std::string_view::npos) {
         const auto value = value_of(row, {defaults, defaults.defaults, {}});
         if (row.unset.empty() || (!value.items.empty() && row.alternative.empty())) {
