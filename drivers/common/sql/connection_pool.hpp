@@ -14,19 +14,21 @@
 
 namespace nebis::driver {
 
-/// A bounded pool of connections, each prepared for one kind of work (a record table). `Connection` must provide
-/// `usable()` and `in_transaction()`. **Threads**: safe. **Lifetime**: a lent connection keeps the pool alive.
+/// A bounded set of connections, each prepared for one kind of work (a record table). `Connection::usable()` says
+/// whether one can be reused, `in_transaction()` whether a transaction was left open. **Threads**: safe.
+/// **Lifetime**: a lent connection keeps the pool alive.
 template <class Connection>
 class ConnectionPool : public std::enable_shared_from_this<ConnectionPool<Connection>> {
 public:
     using Open = std::function<Result<std::unique_ptr<Connection>>(const std::string& kind, Deadline deadline)>;
 
-    /// `full` is returned if no connection becomes free within `wait`.
+    /// `full` is returned when no connection becomes free within `wait`.
     ConnectionPool(std::size_t most, std::chrono::milliseconds wait, Error full, Open open)
         : most_(most), wait_(wait), full_(std::move(full)), open_(std::move(open)) {}
 
-    /// The connection returns to the pool with the pointer's destruction, if it is usable and not in a transaction.
-    /// **Time**: at most `wait`, plus that of `open` if one must be opened. **Errors**: `full`, or those of `open`.
+    /// The connection returns to the pool when the pointer is released, if it is healthy and outside a transaction.
+    /// **Time**: at most `wait` for a free slot, plus the time of `open` for a new connection. **Errors**: `full`, or
+    /// those of `open`.
     Result<std::shared_ptr<Connection>> lend(const std::string& kind, Deadline deadline) {
         std::unique_ptr<Connection> connection;
         {
@@ -56,13 +58,13 @@ private:
         std::unique_ptr<Connection> connection;
     };
 
-    /// An idle connection of that kind. If there is none and the pool is full, closes the oldest idle one.
+    /// Returns an idle connection of that kind. If there is none and the pool is full, closes one of another kind.
     std::unique_ptr<Connection> pick(const std::string& kind) {
         for (auto one = idle_.end(); one != idle_.begin();) {
             if ((--one)->kind != kind) continue;
             auto connection = std::move(one->connection);
             one = idle_.erase(one);
-            if (connection->usable()) return connection;  // a system call, so only for the chosen one
+            if (connection->usable()) return connection;  // a system call, so only the candidate is checked
         }
         if (lent_ + idle_.size() > most_) idle_.erase(idle_.begin());
         return nullptr;
@@ -87,6 +89,32 @@ private:
     std::condition_variable returned_;
     std::size_t lent_ = 0;
     std::vector<Idle> idle_;  ///< most recently used last
+};
+
+/// The connections for `atomic` of one MySQL or PostgreSQL database, at most `Options::connections`.
+template <class Options, class Connection>
+class ServerPool {
+public:
+    using Open = Result<std::unique_ptr<Connection>> (*)(const Options&, const std::string& kind, Deadline);
+
+    /// `full_code` is the code of the `overloaded` error that `lend` returns when all connections are in use.
+    ServerPool(Options options, const std::string& server, const char* full_code, Open open)
+        : options_(std::move(options)),
+          connections_(std::make_shared<ConnectionPool<Connection>>(
+              options_.connections, options_.connection_wait,
+              Error(ErrorKind::overloaded, "all connections for `atomic` of this " + server + " database are in use",
+                    {}, "raise `connections`, shorten the handlers, or run fewer at a time")
+                  .with_code(full_code),
+              std::bind_front(open, options_))) {}
+
+    const Options& options() const noexcept { return options_; }
+    Result<std::shared_ptr<Connection>> lend(const std::string& kind, Deadline deadline) {
+        return connections_->lend(kind, deadline);
+    }
+
+private:
+    const Options options_;
+    const std::shared_ptr<ConnectionPool<Connection>> connections_;
 };
 
 }  // namespace nebis::driver

@@ -5,6 +5,12 @@
 
 namespace nebis::driver {
 
+std::string for_table(std::string sql, std::string_view table) {
+    for (std::size_t at = 0; (at = sql.find(template_table, at)) != std::string::npos; at += table.size())
+        sql.replace(at, template_table.size(), table);
+    return sql;
+}
+
 std::vector<std::string> statements_in(std::string_view sql) {
     std::vector<std::string> all;
     std::string one;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "client/connection.hpp"
-#include "nebis/key_check.hpp"
+#include "sql/server_store.hpp"
 
 #include <atomic>
 #include <mutex>
@@ -11,30 +11,21 @@
 
 namespace nebis::mysql {
 
-class MysqlStore final : public Store, public KeyCheck {
+class MysqlStore final : public driver::ServerStore<Options, Connection> {
 public:
-    MysqlStore(Options options, std::string table) : options_(std::move(options)), table_(std::move(table)) {}
+    MysqlStore(Options options, std::string table);
 
     std::string_view name() const noexcept override { return "mysql"; }
-    StoreTraits traits() const noexcept override;
     Result<void> verify(Deadline deadline) override;
     std::vector<std::string> cautions() const override;
     std::optional<ResponseLimit> response_limit() const override;
-    Result<void> create_schema(Deadline deadline) override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
     Result<KeyReport> check_key(Deadline deadline) override;
 
-    const Options& options() const noexcept { return options_; }
-    const std::string& table() const noexcept { return table_; }
-
 private:
-    Result<std::unique_ptr<Connection>> connect(Deadline deadline) const;
-    /// With the schema made if that was asked for and not done yet.
-    Result<std::unique_ptr<Connection>> ready(Deadline deadline);
+    Result<void> create_tables(Connection& connection, Deadline deadline) override;
+    void connected(const Connection& connection) override { max_packet_ = connection.max_packet(); }
 
-    Options options_;
-    std::string table_;
-    std::atomic<bool> schema_made_{false};
     std::atomic<std::size_t> max_packet_{0};  ///< of the connection that was opened last; 0 before the first
     mutable std::mutex mutex_;
     std::string caution_;  ///< as `verify` found it; under `mutex_`

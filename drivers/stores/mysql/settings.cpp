@@ -5,7 +5,7 @@
 #include "schema/migrations.hpp"
 #include "schema/schema.hpp"
 #include "schema/shard_table.hpp"
-#include "sql/archive_options.hpp"
+#include "sql/server_settings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -32,27 +32,11 @@ void read_ssl_mode(driver::SettingsReader& read, Tls& tls) {
 Result<Options> options_of(const DriverSettings& settings) {
     Options options;
     driver::SettingsReader read(settings, "mysql-setting");
-    read.list("address", options.addresses);
-    read.text("database", options.database);
-    read.text("username", options.username);
-    read.text("password", options.password);
-    read.text("password-file", options.password_file);
-    read.flag("tls", options.tls.enabled);
-    read.text("tls-ca-file", options.tls.ca_file);
-    read.text("tls-cert-file", options.tls.cert_file);
-    read.text("tls-key-file", options.tls.key_file);
     read_ssl_mode(read, options.tls);
+    driver::read_server_options(read, options, most_connections);
     read.text("tls-server-name", options.tls.server_name);
-    read.number("connections", options.connections, 1, most_connections);
-    read.millis("connection-wait-millis", options.connection_wait);
-    read.flag("allow-writable-replica", options.allow_writable_replica);
-    read.millis("connect-timeout-millis", options.connect_timeout);
-    read.millis("statement-timeout-millis", options.statement_timeout);
     read.flag("require-durable-commits", options.require_durable_commits);
-    read.flag("create-schema", options.create_schema);
-    driver::read_archive(read, options.archive);
-    if (!options.password.empty() && !options.password_file.empty())
-        read.refuse("password-file", "left out where `password` is given");
+    read.flag("allow-writable-replica", options.allow_writable_replica);
     if (read.fault()) return *read.fault();
     return options;
 }
@@ -62,55 +46,36 @@ std::vector<DriverKey> keys() {
     using driver::driver_key;
     auto database = driver_key("database", Kind::text, "", "The name of the database.");
     database.required = true;
-    auto ssl_mode =
-        driver_key("ssl-mode", Kind::choice, "",
-                   "`preferred` uses TLS if the server offers it. `required` demands TLS, and checks the certificate's "
-                   "authority only if `tls-ca-file` is set. `verify-ca` always checks the authority, `verify-identity` "
-                   "also the name. Unset: `verify-identity` with `tls: true`, otherwise `disabled`.");
+    auto ssl_mode = driver_key(
+        "ssl-mode", Kind::choice, "",
+        "`preferred` uses TLS if the server offers it. `required` requires TLS, and checks the certificate's "
+        "authority only if `tls-ca-file` is set. `verify-ca` always checks the authority, `verify-identity` "
+        "also the name. Unset: `verify-identity` with `tls: true`, otherwise `disabled`.");
     ssl_mode.choices.assign(ssl_modes.begin(), ssl_modes.end());
     std::vector<DriverKey> all = {
         driver_key("address", Kind::text, "127.0.0.1:3306",
-                   "Where MariaDB or MySQL listens: `host:port`, `[v6]:port` or `unix:/path`; several with commas: the "
-                   "first that can be written to."),
+                   "The MariaDB or MySQL server: `host:port`, `[v6]:port` or `unix:/path`. If you list several, "
+                   "separated by commas, Nebis uses the first writable one."),
         std::move(database),
-        driver_key("username", Kind::text, "", "The user."),
-        driver_key("password", Kind::secret, "", "Its password."),
-        driver_key("password-file", Kind::text, "",
-                   "The same, in a file that only its owner can read; read anew for each connection, so that a new "
-                   "password needs no restart."),
-        driver_key("tls", Kind::flag, "false",
-                   "Use TLS. Certificate and name are verified, unless `ssl-mode` asks for less."),
-        std::move(ssl_mode),
+        driver_key("username", Kind::text, "", "The user to log in as."),
+        driver_key("password", Kind::secret, "", "The user's password."),
+    };
+    driver::add_server_keys(
+        all, {std::move(ssl_mode), "The time limit for connecting, including TLS and login. All addresses share it.",
+              "MariaDB's time limit for one statement, in whole seconds. MySQL has no such limit for writes.",
+              most_connections});
+    all.push_back(
         driver_key("tls-server-name", Kind::text, "",
-                   "The name that the server's certificate must hold, if it is not the host of `address`."),
-        driver_key("tls-ca-file", Kind::text, "",
-                   "PEM file of the authorities to trust; needed to verify a certificate."),
-        driver_key("tls-cert-file", Kind::text, "",
-                   "PEM file with our own certificate, where the server asks for one."),
-        driver_key("tls-key-file", Kind::text, "", "PEM file with its key."),
-        driver_key(
-            "connect-timeout-millis", Kind::integer, "2000",
-            "The longest wait for one connection, TLS and login included; several addresses share it. Too short: "
-            "a busy server counts as down. Too long: nothing but a call's own time ends a try."),
-        driver_key(
-            "statement-timeout-millis", Kind::integer, "5000",
-            "MariaDB's own bound on one statement, in whole seconds; MySQL has none for writes. Too short: a busy "
-            "disk fails requests. At or above the lease: an attempt may begin when its time is already over."),
+                   "The name that the server's certificate must contain, if it differs from the host in `address`."));
+    all.push_back(
         driver_key("require-durable-commits", Kind::flag, "true",
-                   "Refuse a server whose `innodb_flush_log_at_trx_commit` isn't 1, or with a binary log its "
-                   "`sync_binlog`. Switched off: a server that crashes "
-                   "may forget the last second of records, and their effects may happen twice."),
-        driver_key("create-schema", Kind::flag, "false", "Make the tables when they are missing."),
+                   "Refuse a server unless `innodb_flush_log_at_trx_commit` is 1 and, with a binary log, `sync_binlog` "
+                   "is 1. If false, a server crash can lose the last second of records, and their requests can run "
+                   "twice."));
+    all.push_back(
         driver_key("allow-writable-replica", Kind::flag, "false",
                    "Accept a server that replicates from another one and is not read-only. Set it only if the record "
-                   "tables are written on this server alone."),
-        driver::driver_number(
-            "connections", "8", 1, most_connections,
-            "The most connections for `atomic` handlers of a `Database` that is opened from this data source."),
-        driver_key("connection-wait-millis", Kind::integer, "800",
-                   "The longest wait of an `atomic` handler for one of these connections."),
-    };
-    driver::add_archive_keys(all);
+                   "tables are written on this server alone."));
     return all;
 }
 
@@ -129,24 +94,9 @@ Result<Database> Database::open(const Engine& engine, std::string_view data_sour
 }
 
 void add_to(Drivers& drivers) {
-    drivers.stores["mysql"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Store>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return store(*std::move(options), settings.table);
-    };
-    drivers.migrations["mysql"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Migrations>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return migrations(*std::move(options), settings.table);
-    };
-    drivers.shard_tables["mysql"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<ShardTable>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return shard_table(*std::move(options), settings.table);
-    };
+    drivers.stores["mysql"] = driver::table_factory(options_of, table_names, store);
+    drivers.migrations["mysql"] = driver::table_factory(options_of, table_names, migrations);
+    drivers.shard_tables["mysql"] = driver::table_factory(options_of, table_names, shard_table);
     drivers.store_keys["mysql"] = keys();
 }
 

@@ -9,11 +9,8 @@
 
 namespace nebis::mysql {
 
-StoreTraits MysqlStore::traits() const noexcept {
-    StoreTraits traits;
-    traits.one_commit_for_begin_and_finish = true;
-    return traits;
-}
+MysqlStore::MysqlStore(Options options, std::string table)
+    : ServerStore(std::move(options), std::move(table), table_names) {}
 
 Result<void> MysqlStore::verify(Deadline deadline) {
     auto connection = ready(deadline);
@@ -39,37 +36,20 @@ std::optional<ResponseLimit> MysqlStore::response_limit() const {
     return ResponseLimit{largest_body(packet), "max_allowed_packet"};
 }
 
-Result<void> MysqlStore::create_schema(Deadline deadline) {
-    auto connection = connect(deadline);
-    if (!connection) return std::move(connection).error();
-    return mysql::create_schema(**connection, table_, options_.archive.enabled, deadline);
+Result<void> MysqlStore::create_tables(Connection& connection, Deadline deadline) {
+    return mysql::create_schema(connection, table_, options_.archive.enabled, deadline);
 }
 
 Result<std::unique_ptr<StoreSession>> MysqlStore::open(Deadline deadline) {
     auto connection = ready(deadline);
     if (!connection) return std::move(connection).error();
-    // Whoever opens without having verified learns of a missing table here, not at his first request.
+    // Reports a missing table now instead of at the first request, even if `verify` was not called.
     Script script;
     script.open("SELECT 1 FROM `").sql(table_).sql("`,idempotent_meta,idempotent_key_rule LIMIT 0").close();
     if (options_.archive.enabled)
         script.open("SELECT 1 FROM `").sql(driver::archive_of(table_)).sql("` LIMIT 0").close();
     if (auto there = (*connection)->run(script, deadline); !there) return surely_not_applied(std::move(there).error());
     return std::unique_ptr<StoreSession>(std::make_unique<Session>(options_, table_, *std::move(connection)));
-}
-
-Result<std::unique_ptr<Connection>> MysqlStore::connect(Deadline deadline) const {
-    if (!good_table_name(table_)) return bad_table_name();
-    return Connection::open(options_, deadline);
-}
-
-Result<std::unique_ptr<Connection>> MysqlStore::ready(Deadline deadline) {
-    auto connection = connect(deadline);
-    if (connection) max_packet_ = (*connection)->max_packet();
-    if (!connection || !options_.create_schema || schema_made_.load()) return connection;
-    if (auto made = mysql::create_schema(**connection, table_, options_.archive.enabled, deadline); !made)
-        return std::move(made).error();
-    schema_made_ = true;
-    return connection;
 }
 
 std::shared_ptr<Store> store(Options options, std::string table) {

@@ -5,7 +5,7 @@
 #include "schema/migrations.hpp"
 #include "schema/schema.hpp"
 #include "schema/shard_table.hpp"
-#include "sql/archive_options.hpp"
+#include "sql/server_settings.hpp"
 
 #include <string>
 #include <utility>
@@ -20,24 +20,8 @@ constexpr std::size_t most_atomic_connections = 1000;
 Result<Options> options_of(const DriverSettings& settings) {
     Options options;
     driver::SettingsReader read(settings, "postgres-setting");
-    read.list("address", options.addresses);
-    read.text("database", options.database);
-    read.text("username", options.username);
-    read.text("password", options.password);
-    read.text("password-file", options.password_file);
-    read.flag("tls", options.tls.enabled);
+    driver::read_server_options(read, options, most_atomic_connections);
     read.text("sslmode", options.tls.mode);
-    read.text("tls-ca-file", options.tls.ca_file);
-    read.text("tls-cert-file", options.tls.cert_file);
-    read.text("tls-key-file", options.tls.key_file);
-    read.millis("connect-timeout-millis", options.connect_timeout);
-    read.millis("statement-timeout-millis", options.statement_timeout);
-    read.number("connections", options.connections, 1, most_atomic_connections);
-    read.millis("connection-wait-millis", options.connection_wait);
-    read.flag("create-schema", options.create_schema);
-    driver::read_archive(read, options.archive);
-    if (!options.password.empty() && !options.password_file.empty())
-        read.refuse("password-file", "left out where `password` is given");
     if (read.fault()) return *read.fault();
     return options;
 }
@@ -48,43 +32,20 @@ std::vector<DriverKey> keys() {
     DriverKey ssl_mode = driver_key(
         "sslmode", Kind::choice, "",
         "libpq's TLS mode. `require` encrypts, `verify-ca` also checks the certificate against `tls-ca-file`, and "
-        "`verify-full` also checks its host name. Without it: `verify-full` if `tls` is true, else `disable`.");
+        "`verify-full` also checks its host name. Unset: `verify-full` with `tls: true`, otherwise `disable`.");
     ssl_mode.choices.assign(ssl_modes.begin(), ssl_modes.end());
     std::vector<DriverKey> all = {
         driver_key(
             "address", Kind::text, "127.0.0.1:5432",
-            "Where PostgreSQL listens: `host:port`, `[v6]:port` or `unix:/folder/.s.PGSQL.5432`; several with commas: "
-            "the first that can be written to."),
+            "The PostgreSQL server: `host:port`, `[v6]:port` or `unix:/folder/.s.PGSQL.5432`. If you list several, "
+            "separated by commas, Nebis uses the first writable one."),
         driver_key("database", Kind::text, "postgres", "The name of the database."),
-        driver_key("username", Kind::text, "", "The role. Without one: PGUSER, or the name of the system user."),
-        driver_key("password", Kind::secret, "", "Its password. Without one: PGPASSWORD, if set."),
-        driver_key(
-            "password-file", Kind::text, "",
-            "The same, in a file that only its owner can read; read anew for each connection, so that a new password "
-            "needs no restart."),
-        driver_key("tls", Kind::flag, "false",
-                   "Use TLS. The certificate and its name are verified, unless `sslmode` says otherwise."),
-        ssl_mode,
-        driver_key("tls-ca-file", Kind::text, "",
-                   "PEM file of the authorities to trust; needed to verify the certificate."),
-        driver_key("tls-cert-file", Kind::text, "",
-                   "PEM file with our own certificate, where PostgreSQL asks for one."),
-        driver_key("tls-key-file", Kind::text, "", "PEM file with its key."),
-        driver_key(
-            "connect-timeout-millis", Kind::integer, "2000",
-            "The longest wait for a connection to one address, TLS and login included. Too short: a busy server counts "
-            "as down. Too long: nothing but a call's own time ends a try."),
-        driver_key(
-            "statement-timeout-millis", Kind::integer, "5000",
-            "The server's own bound on one statement. Too short: a busy disk fails requests. At or above the lease: an "
-            "attempt may begin when its time is already over."),
-        driver::driver_number(
-            "connections", "8", 1, most_atomic_connections,
-            "The most connections for `atomic` handlers of a `Database` that is opened from this data source."),
-        driver_key("connection-wait-millis", Kind::integer, "800", "The longest wait for one of these connections."),
-        driver_key("create-schema", Kind::flag, "false", "Make the tables when they are missing."),
+        driver_key("username", Kind::text, "", "The role to log in as. Unset: PGUSER, or the name of the system user."),
+        driver_key("password", Kind::secret, "", "The role's password. Unset: PGPASSWORD, if it is set."),
     };
-    driver::add_archive_keys(all);
+    driver::add_server_keys(
+        all, {std::move(ssl_mode), "The time limit for connecting to one address, including TLS and login.",
+              "The server's time limit for one statement.", most_atomic_connections});
     return all;
 }
 
@@ -99,24 +60,9 @@ Result<Database> Database::open(const Engine& engine, std::string_view data_sour
 }
 
 void add_to(Drivers& drivers) {
-    drivers.stores["postgres"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Store>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return store(*std::move(options), settings.table);
-    };
-    drivers.migrations["postgres"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Migrations>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return migrations(*std::move(options), settings.table);
-    };
-    drivers.shard_tables["postgres"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<ShardTable>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return shard_table(*std::move(options), settings.table);
-    };
+    drivers.stores["postgres"] = driver::table_factory(options_of, table_names, store);
+    drivers.migrations["postgres"] = driver::table_factory(options_of, table_names, migrations);
+    drivers.shard_tables["postgres"] = driver::table_factory(options_of, table_names, shard_table);
     drivers.store_keys["postgres"] = keys();
 }
 

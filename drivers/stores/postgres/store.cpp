@@ -6,11 +6,8 @@
 
 namespace nebis::postgres {
 
-StoreTraits PostgresStore::traits() const noexcept {
-    StoreTraits traits;
-    traits.one_commit_for_begin_and_finish = true;
-    return traits;
-}
+PostgresStore::PostgresStore(Options options, std::string table)
+    : ServerStore(std::move(options), std::move(table), table_names) {}
 
 Result<void> PostgresStore::verify(Deadline deadline) {
     auto connection = ready(deadline);
@@ -25,7 +22,7 @@ Result<void> PostgresStore::verify(Deadline deadline) {
     if (!forgets) return surely_not_applied(std::move(forgets).error());
     forgets_at_failover_ = forgets->bytes(0, 0) == "1";
     fsync_off_ = forgets->bytes(0, 1) == "off";
-    // That every statement can be prepared shows that each column and each type fits.
+    // Preparing every statement also checks each column and its type.
     return (*connection)->prepare(table_, deadline, session_use(options_.archive.enabled));
 }
 
@@ -33,8 +30,8 @@ std::vector<std::string> PostgresStore::cautions() const {
     std::vector<std::string> all;
     if (forgets_at_failover_)
         all.emplace_back(
-            "records are told as done before a replica has them: a failover may forget the last ones, and what it "
-            "forgets runs again; set `synchronous_standby_names`");
+            "records are acknowledged before a replica has them: a failover can lose the latest records, and their "
+            "requests then run again; set `synchronous_standby_names`");
     if (fsync_off_)
         all.emplace_back(
             "the PostgreSQL server runs with `fsync=off`: a power failure or a crash of its host can lose records, and "
@@ -42,10 +39,8 @@ std::vector<std::string> PostgresStore::cautions() const {
     return all;
 }
 
-Result<void> PostgresStore::create_schema(Deadline deadline) {
-    auto connection = connect(deadline);
-    if (!connection) return std::move(connection).error();
-    return postgres::create_schema(**connection, table_, options_.archive.enabled, deadline);
+Result<void> PostgresStore::create_tables(Connection& connection, Deadline deadline) {
+    return postgres::create_schema(connection, table_, options_.archive.enabled, deadline);
 }
 
 Result<std::unique_ptr<StoreSession>> PostgresStore::open(Deadline deadline) {
@@ -55,20 +50,6 @@ Result<std::unique_ptr<StoreSession>> PostgresStore::open(Deadline deadline) {
     if (auto prepared = (*connection)->prepare(table_, deadline, use); !prepared) return std::move(prepared).error();
     return std::unique_ptr<StoreSession>(
         std::make_unique<Session>(options_, table_, use, *std::move(connection), barrier_));
-}
-
-Result<std::unique_ptr<Connection>> PostgresStore::connect(Deadline deadline) const {
-    if (!good_table_name(table_)) return bad_table_name();
-    return Connection::open(options_, deadline);
-}
-
-Result<std::unique_ptr<Connection>> PostgresStore::ready(Deadline deadline) {
-    auto connection = connect(deadline);
-    if (!connection || !options_.create_schema || schema_made_.load()) return connection;
-    if (auto made = postgres::create_schema(**connection, table_, options_.archive.enabled, deadline); !made)
-        return std::move(made).error();
-    schema_made_ = true;
-    return connection;
 }
 
 std::shared_ptr<Store> store(Options options, std::string table) {

@@ -5,10 +5,8 @@
 #include "schema/migrations.hpp"
 #include "schema/schema.hpp"
 #include "session.hpp"
+#include "sql/server_settings.hpp"
 #include "sqlite_store.hpp"
-
-#include <charconv>
-#include <map>
 
 namespace nebis::sqlite {
 namespace {
@@ -87,74 +85,50 @@ std::shared_ptr<Store> store(const Database& database, std::string table) {
 
 namespace {
 
-Error bad_setting(std::string_view key, std::string_view must) {
-    return Error(ErrorKind::misconfigured, "`" + std::string(key) + "` must be " + std::string(must))
-        .with_code("sqlite-setting");
-}
-
-template <class Number>
-bool read_number(const std::string& text, Number least, Number most, Number& out) {
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);
-    return error == std::errc() && end == text.data() + text.size() && out >= least && out <= most;
-}
+constexpr std::size_t most_connections = 256;
 
 Result<Options> options_of(const DriverSettings& settings) {
     Options options;
-    for (const auto& [key, value] : settings.values) {
-        if (key == "path") {
-            options.path = value;
-        } else if (key == "synchronous") {
-            if (value != "full" && value != "normal") return bad_setting(key, "full or normal");
-            options.synchronous = value == "full" ? Synchronous::full : Synchronous::normal;
-        } else if (key == "busy-timeout-millis") {
-            std::int64_t millis = 0;
-            if (!read_number<std::int64_t>(value, 1, 600000, millis))
-                return bad_setting(key, "a number from 1 to 600000");
-            options.busy_timeout = std::chrono::milliseconds(millis);
-        } else if (key == "connections") {
-            if (!read_number<std::size_t>(value, 1, 256, options.connections))
-                return bad_setting(key, "a number from 1 to 256");
-        } else if (key == "create-schema") {
-            if (value != "true" && value != "false") return bad_setting(key, "true or false");
-            options.create_schema = value == "true";
-        }
-    }
-    if (options.path.empty()) return bad_setting("path", "the name of the database file");
+    driver::SettingsReader read(settings, "sqlite-setting");
+    read.millis("busy-timeout-millis", options.busy_timeout);
+    read.number("connections", options.connections, 1, most_connections);
+    read.flag("create-schema", options.create_schema);
+    std::string synchronous = "full";
+    read.text("synchronous", synchronous);
+    if (synchronous != "full" && synchronous != "normal") read.refuse("synchronous", "full or normal");
+    options.synchronous = synchronous == "full" ? Synchronous::full : Synchronous::normal;
+    read.text("path", options.path);
+    if (options.path.empty()) read.refuse("path", "the name of the database file");
+    if (read.fault()) return *read.fault();
     return options;
 }
 
+std::shared_ptr<Store> store_in_file(Options options, std::string table) {
+    return store(Database(std::move(options)), std::move(table));
+}
+
 std::vector<DriverKey> keys() {
-    const auto key = [](std::string name, DriverKey::Kind kind, std::string fallback, std::string about) {
-        DriverKey made;
-        made.name = std::move(name);
-        made.kind = kind;
-        made.fallback = std::move(fallback);
-        made.about = std::move(about);
-        return made;
-    };
-    DriverKey path = key("path", DriverKey::Kind::text, "",
-                         "The database file; a relative path counts from the working directory at start-up. Several "
-                         "processes of one machine may share it; a network file system may not hold it.");
+    using Kind = DriverKey::Kind;
+    using driver::driver_key;
+    DriverKey path =
+        driver_key("path", Kind::text, "",
+                   "The database file. A relative path is resolved against the working directory at start-up. "
+                   "Processes on one machine can share the file; it must not be on a network file system.");
     path.required = true;
-    DriverKey synchronous = key("synchronous", DriverKey::Kind::choice, "full",
-                                "full: a commit is on the disk when it returns. normal: faster, but a power failure "
-                                "may take the last commits back, "
-                                "so that their requests run again.");
+    DriverKey synchronous =
+        driver_key("synchronous", Kind::choice, "full",
+                   "`full`: a commit is on disk when it returns. `normal`: faster, but a power failure "
+                   "can lose the latest commits, and their requests then run again.");
     synchronous.choices = {"full", "normal"};
-    DriverKey busy = key("busy-timeout-millis", DriverKey::Kind::integer, "5000",
-                         "Longest wait for the file's one write lock. Too low: requests fail while somebody's longer "
-                         "transaction runs. Too high: they "
-                         "wait as long as that transaction takes.");
-    busy.min = 1;
-    busy.max = 600000;
-    DriverKey connections = key("connections", DriverKey::Kind::integer, "4",
-                                "Most connections for `atomic` operations at a time. More only queue for the one write "
-                                "lock; fewer make readers wait.");
-    connections.min = 1;
-    connections.max = 256;
-    DriverKey create =
-        key("create-schema", DriverKey::Kind::flag, "false", "Make the file and its tables when they are missing.");
-    return {path, synchronous, busy, connections, create};
+    return {path, synchronous,
+            driver_key("busy-timeout-millis", Kind::integer, "5000",
+                       "How long to wait for the file's write lock. Too low: requests fail during another connection's "
+                       "long transaction. Too high: they wait until that transaction ends."),
+            driver::driver_number(
+                "connections", "4", 1, most_connections,
+                "The maximum number of connections for `atomic` operations. Too high: they only queue for the "
+                "write lock. Too low: readers wait."),
+            driver_key("create-schema", Kind::flag, "false", "Create the file and its tables if they are missing.")};
 }
 
 }  // namespace
@@ -168,18 +142,8 @@ Result<Database> Database::open(const Engine& engine, std::string_view data_sour
 }
 
 void add_to(Drivers& drivers) {
-    drivers.stores["sqlite"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Store>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return store(Database(std::move(*options)), settings.table);
-    };
-    drivers.migrations["sqlite"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Migrations>> {
-        auto options = options_of(settings);
-        if (!options) return std::move(options).error();
-        if (!good_table_name(settings.table)) return bad_table_name();
-        return migrations(std::move(*options), settings.table);
-    };
+    drivers.stores["sqlite"] = driver::table_factory(options_of, table_names, store_in_file);
+    drivers.migrations["sqlite"] = driver::table_factory(options_of, table_names, migrations);
     drivers.store_keys["sqlite"] = keys();
 }
 

@@ -244,7 +244,7 @@ TEST_F(MysqlMigrate, times_without_a_zone_are_read_as_the_server_s_or_as_told) {
         ASSERT_EQ(done.code, 0) << done.err;
         EXPECT_EQ(sql("SELECT create_time FROM idempotent_record"), zone.empty() ? "1714521600000" : "1714550400000");
     }
-    refused("up", 4, "the server doesn't know the time zone", {"--time-zone", "Moon/Base"});
+    refused("up", 4, "the server does not know the time zone", {"--time-zone", "Moon/Base"});
     refused("up", 4, "not a time zone", {"--time-zone", "'; DROP"});
     start_anew();
     sql(article_table_mysql("idempotent_record"));
@@ -280,8 +280,9 @@ TEST_F(MysqlMigrate, rows_that_no_index_can_hold_are_counted_and_never_shown) {
              Case{"ALTER TABLE idempotent_record ADD region VARCHAR(9) NOT NULL", "",
                   "column region must have a value"},
              Case{"ALTER TABLE idempotent_record DROP expire_time", "", "it has no column expire_time"},
-             Case{"ALTER TABLE idempotent_record MODIFY expire_time DATE NOT NULL", "", "can't become bigint"},
-             Case{"ALTER TABLE idempotent_record DROP id", "", "it has no primary key of whole numbers"},
+             Case{"ALTER TABLE idempotent_record MODIFY expire_time DATE NOT NULL", "",
+                  "cannot be converted to bigint"},
+             Case{"ALTER TABLE idempotent_record DROP id", "", "it has no integer primary key"},
              Case{"CREATE TRIGGER mine AFTER INSERT ON idempotent_record FOR EACH ROW SET @x = 1", "",
                   "it has a trigger"},
              Case{"ALTER TABLE idempotent_record ADD boss BIGINT NULL, ADD FOREIGN KEY (boss) REFERENCES "
@@ -300,10 +301,10 @@ TEST_F(MysqlMigrate, rows_that_no_index_can_hold_are_counted_and_never_shown) {
         EXPECT_EQ(count("tables"), "1") << "untouched";
     }
     sql("CREATE TABLE idempotent_record_before (x INT)");
-    refused("up", 4, "there is a table idempotent_record_before already");
+    refused("up", 4, "the table idempotent_record_before already exists");
     sql("DROP TABLE idempotent_record, idempotent_record_before");
     sql("CREATE VIEW idempotent_record AS SELECT 1 AS trace_id");
-    refused("up", 4, "it is no plain table");
+    refused("up", 4, "it is not a plain table");
 }
 
 TEST_F(MysqlMigrate, missing_pieces_are_brought_and_rows_stay) {
@@ -345,12 +346,11 @@ TEST_F(MysqlMigrate, newer_and_altered_schemas_are_left_alone) {
     for (const char* const command : {"plan", "up", "down"}) refused(command, 4, "this program knows version 1");
     const auto verified = mysql::store(options())->verify(soon());
     ASSERT_FALSE(verified);
-    EXPECT_THAT(verified.error().hint(), HasSubstr("that made it"));
+    EXPECT_THAT(verified.error().hint(), HasSubstr("that created the schema"));
     sql("UPDATE idempotent_meta SET value = 1 WHERE name = 'idempotent_record/schema'");
     sql("UPDATE idempotent_meta SET value = value + 1 WHERE name = 'idempotent_record/schema/1'");
     EXPECT_THAT(run("status").out, HasSubstr("altered"));
-    for (const char* const command : {"plan", "up", "down"})
-        refused(command, 4, "applied from a schema text that differs");
+    for (const char* const command : {"plan", "up", "down"}) refused(command, 4, "applied from another text");
 }
 
 TEST_F(MysqlMigrate, down_loses_only_what_was_accepted) {
@@ -375,7 +375,7 @@ TEST_F(MysqlMigrate, a_user_without_rights_is_told_what_it_lacks) {
     sql("GRANT SELECT, INSERT, UPDATE, DELETE ON " + database_ + ".* TO " + clerk);
     const std::vector<std::string> as{"--set", "datasources.primary.username=" + clerk};
     EXPECT_EQ(run("status", as).code, 3);
-    refused("up", 5, "it needs CREATE, ALTER", as);
+    refused("up", 5, "a migration needs CREATE, ALTER", as);
     sql("GRANT CREATE ON " + database_ + ".* TO " + clerk);
     refused("up", 5, "TRIGGER", as);
     EXPECT_EQ(sql("SELECT COUNT(*) FROM idempotent_record"), "0") << "it stands as before";

@@ -65,7 +65,7 @@ TEST_F(ProgramSecrets, C56_no_subcommand_tells_one_whether_its_servers_take_them
         EXPECT_EQ(nebis(configuration(database.address(), redis.address(), "app-secret"), words) == 0, !splits)
             << words[0];
     }
-    for (const char* told : {"login was refused", "can't be reached"})
+    for (const char* told : {"login was refused", "cannot be reached"})
         EXPECT_THAT(heard.all(), testing::HasSubstr(told));
     EXPECT_EQ(heard.leaks(), "");
 }

@@ -39,7 +39,7 @@ Result<void> prepare_for_bodies(Connection& connection, const Options& options, 
     return {};
 }
 
-Result<std::unique_ptr<Connection>> open_for_bodies(const Options& options, Deadline deadline) {
+Result<std::unique_ptr<Connection>> open_for_bodies(const Options& options, const std::string&, Deadline deadline) {
     auto opened = Connection::open(options, deadline);
     if (!opened) return opened;
     if (auto ready = prepare_for_bodies(**opened, options, deadline); !ready)
@@ -47,20 +47,9 @@ Result<std::unique_ptr<Connection>> open_for_bodies(const Options& options, Dead
     return opened;
 }
 
-Error all_in_use() {
-    return Error(ErrorKind::overloaded, "all connections for `atomic` of this MySQL database are in use", {},
-                 "raise `connections`, keep bodies short, or run less at a time")
-        .with_code("mysql-pool");
-}
-
 }  // namespace
 
-Pool::Pool(Options options)
-    : options_(std::move(options)),
-      connections_(std::make_shared<driver::ConnectionPool<Connection>>(
-          options_.connections, options_.connection_wait, all_in_use(),
-          [options = options_](const std::string&, Deadline deadline) { return open_for_bodies(options, deadline); })) {
-}
+Pool::Pool(Options options) : ServerPool(std::move(options), "MySQL", "mysql-pool", open_for_bodies) {}
 
 }  // namespace detail
 

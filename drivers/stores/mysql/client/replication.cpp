@@ -56,8 +56,8 @@ Result<std::string> caution_of_replication(Connection& connection, Deadline dead
     if (!attached) return std::move(attached).error();
     const std::string remedies = *attached ? remedies_for(facts) : std::string();
     if (remedies.empty()) return remedies;
-    return "records may be told as done before a replica has them: a failover may forget the last ones, and what it "
-           "forgets runs again; set " +
+    return "records may be acknowledged before a replica has them: a failover can lose the latest records, and their "
+           "requests then run again; set " +
            remedies;
 }
 

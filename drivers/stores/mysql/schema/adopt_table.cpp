@@ -15,11 +15,12 @@
 namespace nebis::mysql {
 namespace {
 
+using driver::RowCheck;
 using StepKind = PlannedStep::Kind;
 
-/// Not from a session's time zone: a trigger runs in that of whoever writes.
+/// Independent of the session's time zone, because a trigger runs in the writer's session.
 constexpr const char* now_millis = "CAST(FLOOR(UNIX_TIMESTAMP(NOW(3))*1000) AS SIGNED)";
-/// In this order: whatever is in the copy must be followed from the moment it came there.
+/// Created in this order, so that updates and deletes are copied before the first row is inserted into the copy.
 constexpr std::array events{std::pair("d", "DELETE"), std::pair("u", "UPDATE"), std::pair("i", "INSERT")};
 
 bool one_of(std::string_view kind, std::initializer_list<std::string_view> kinds) {
@@ -31,7 +32,7 @@ bool is_text(std::string_view kind) {
 bool is_number(std::string_view kind) { return one_of(kind, {"tinyint", "smallint", "mediumint", "int", "bigint"}); }
 bool is_time(std::string_view name) { return name.ends_with("_time"); }
 
-/// Can the values of a column of that kind become what Nebis keeps under this name?
+/// Whether values of type `kind` can be converted to the Nebis column `name`.
 bool convertible(std::string_view name, std::string_view kind) {
     if (name == "owner" || name == "request_hash") return one_of(kind, {"binary", "varbinary"});
     if (name == "trace_id") return is_text(kind) || kind == "varbinary";
@@ -58,10 +59,10 @@ std::string names() {
 
 }  // namespace
 
-SchemaStep PlannedStep::shown() const {
-    SchemaStep step{about, {}};
-    for (const auto& one : statements) step.sql.append(step.sql.empty() ? "" : "\n").append(one).append(";");
-    return step;
+PlannedStep step_of(std::string about, std::vector<std::string> statements, PlannedStep::Kind kind) {
+    std::string sql;
+    for (const auto& one : statements) sql.append(sql.empty() ? "" : "\n").append(one).append(";");
+    return {{std::move(about), std::move(sql)}, kind, std::move(statements)};
 }
 
 TableAdoption::TableAdoption(const Catalogue& catalogue, std::string table, std::string time_zone)
@@ -82,7 +83,7 @@ std::vector<std::string> TableAdoption::missing() const {
     return all;
 }
 
-// ---- what a row becomes. `row` is "NEW." in a trigger and "was." in a batch.
+// ---- converting a row. `row` is "NEW." in a trigger and "was." in a batch.
 
 std::string TableAdoption::millis(std::string_view row, std::string_view name) const {
     const auto* const found = catalogue_.column(name);
@@ -100,9 +101,9 @@ std::string TableAdoption::bytes(std::string_view row, std::string_view name) co
     return found && is_text(found->kind) ? "CAST(CONVERT(" + x + " USING utf8mb4) AS BINARY)" : x;
 }
 
-/// identify::make_trace_id of nobody, `biz_type`, `trace_id`: where an engine whose operation has that name, and whose
-/// scope is nobody's, looks for that key. Told in SQL, because others write while the table is taken over; and without
-/// regular expressions on the bytes themselves, about which MySQL and MariaDB differ.
+/// identify::make_trace_id in SQL, for the operation `biz_type`, the key `trace_id` and an empty scope. It is SQL
+/// because triggers must convert concurrent writes. It matches hex digits instead of bytes, because MySQL and MariaDB
+/// differ in regular expressions on binary strings.
 std::string TableAdoption::key(std::string_view row) const {
     if (ours_) return column(row, "trace_id");
     const std::string operation = bytes(row, "biz_type"), name = bytes(row, "trace_id");
@@ -140,7 +141,7 @@ std::string TableAdoption::value_of(std::string_view row, std::string_view name)
     if (name == "create_time" || name == "update_time") return millis(row, name);
     if (found) return column(row, name);
     if (name == "version") return "GREATEST((" + updated + ")*1000,1)";
-    // Nobody's, and each another's: who wrote the row doesn't know it.
+    // A random owner for each row, which no running attempt holds.
     if (name == "owner") return "UNHEX(LEFT(SHA2(CONCAT(UUID()," + column(row, "id") + "),256),32))";
     if (name == "attempts") return "1";
     if (name == "request_hash") return "UNHEX(REPEAT('00',33))";
@@ -173,7 +174,7 @@ std::vector<PlannedStep> TableAdoption::steps() const {
     if (interrupted()) {
         auto drops = drop_triggers;
         drops.push_back("DROP TABLE IF EXISTS " + copy);
-        steps.push_back({"drop what an interrupted takeover left", std::move(drops), StepKind::quick});
+        steps.push_back(step_of("drop what an interrupted migration left", std::move(drops)));
     }
     if (!anew_) {
         std::string changes;
@@ -189,21 +190,20 @@ std::vector<PlannedStep> TableAdoption::steps() const {
                 add("ADD KEY " + name + (lease ? " (status, lease_expire_time)" : " (status, expire_time)"));
             }
         if (!changes.empty())
-            steps.push_back({"make the missing indexes",
-                             {"ALTER TABLE " + table + changes + "\n    ALGORITHM=INPLACE, LOCK=NONE"},
-                             StepKind::long_});
+            steps.push_back(step_of("make the missing indexes",
+                                    {"ALTER TABLE " + table + changes + "\n    ALGORITHM=INPLACE, LOCK=NONE"},
+                                    StepKind::long_));
         return steps;
     }
     std::vector<std::string> made;
     for (const auto& statement : schema_statements(copy_of(table_)))
         if (statement.starts_with("CREATE TABLE IF NOT EXISTS `")) made.push_back(statement);
-    steps.push_back({"make a table as it must be, beside the old one", std::move(made), StepKind::quick});
+    steps.push_back(step_of("make a table as it must be, beside the old one", std::move(made)));
     std::vector<std::string> triggers;
     for (const auto& [letter, event] : events) {
         std::string follow;
-        // What isn't in the copy yet comes there later, as it is by then. No REPLACE, here and there: it locks the gaps
-        // beside its key, in which others must write; and a key that is there already must be refused, as the table's
-        // own key will.
+        // A row that is not in the copy yet is copied later, in its state at that time. REPLACE is avoided here and in
+        // the batches: its gap locks block other writers, and a duplicate key must fail as it will in the final table.
         switch (*letter) {
             case 'd': follow = "DELETE FROM " + copy + " WHERE id=OLD.id"; break;
             case 'u': follow = "UPDATE " + copy + " SET\n" + assignments("NEW.") + "\nWHERE id=OLD.id"; break;
@@ -212,104 +212,90 @@ std::vector<PlannedStep> TableAdoption::steps() const {
         triggers.push_back("CREATE TRIGGER " + trigger(letter) + " AFTER " + event + " ON " + table +
                            " FOR EACH ROW\n" + follow);
     }
-    steps.push_back({"fill it with what others write meanwhile", std::move(triggers), StepKind::quick});
-    // The locks keep a row from being changed between its reading here and its writing there. All are taken before the
-    // first row is written, and nobody is waited for with some of them in hand: whoever writes the old table holds
-    // locks there already, and the two would lock each other out. So the second statement locks nothing there: a row
-    // that came into the run of ids since then may still be somebody's, and its trigger writes it.
-    steps.push_back({"fill it with the rows that are there; once for each run of ids, in one transaction",
-                     {"SELECT COUNT(*) FROM " + table +
-                          " AS was FORCE INDEX (PRIMARY) WHERE was.id>=$from AND was.id<=$to FOR UPDATE NOWAIT",
-                      "INSERT INTO " + copy + " (" + names() + ")\nSELECT\n" + values("was.") + "\nFROM " + table +
-                          " AS was LEFT JOIN " + copy +
-                          " AS made ON made.id=was.id\nWHERE was.id>=$from AND "
-                          "was.id<=$to AND made.id IS NULL"},
-                     StepKind::batches});
-    steps.push_back({"let it take the name",
-                     {"RENAME TABLE " + table + " TO " + quoted(before_of(table_)) + ", " + copy + " TO " + table},
-                     StepKind::quick});
-    steps.push_back({"drop the triggers of the old one", std::move(drop_triggers), StepKind::quick});
+    steps.push_back(step_of("fill it with what others write meanwhile", std::move(triggers)));
+    // The first statement locks the range, so that no row changes while it is copied. It does not wait: a writer of the
+    // old table already holds locks there, and the two would deadlock. The second statement locks nothing in the old
+    // table, because a row inserted since then may be uncommitted; its trigger copies it.
+    steps.push_back(step_of("fill it with the rows that are there; once for each run of ids, in one transaction",
+                            {"SELECT COUNT(*) FROM " + table +
+                                 " AS was FORCE INDEX (PRIMARY) WHERE was.id>=$from AND was.id<=$to FOR UPDATE NOWAIT",
+                             "INSERT INTO " + copy + " (" + names() + ")\nSELECT\n" + values("was.") + "\nFROM " +
+                                 table + " AS was LEFT JOIN " + copy +
+                                 " AS made ON made.id=was.id\nWHERE was.id>=$from AND "
+                                 "was.id<=$to AND made.id IS NULL"},
+                            StepKind::batches));
+    steps.push_back(step_of("let it take the name", {"RENAME TABLE " + table + " TO " + quoted(before_of(table_)) +
+                                                     ", " + copy + " TO " + table}));
+    steps.push_back(step_of("drop the triggers of the old one", std::move(drop_triggers)));
     return steps;
 }
 
-// ---- what forbids it
+// ---- obstacles
 
 std::vector<SchemaObstacle> TableAdoption::obstacles_of_the_table() const {
     std::vector<SchemaObstacle> found;
-    constexpr const char* other = "a table with another purpose? name another one with `--table`";
     if (catalogue_.kind != "BASE TABLE") {
-        found.push_back({"it is no plain table", "a view or a temporary table can't keep records"});
+        found.push_back({"it is not a plain table", "a view or a temporary table cannot store records"});
         return found;
     }
-    if (const auto* const foreign = catalogue_.needs_a_value())
-        found.push_back({"its column " + foreign->name + " must have a value, and Nebis has none for it",
-                         "give it a default, or drop it"});
+    const auto extra = std::ranges::find_if(
+        catalogue_.columns, [](const auto& one) { return driver::blocks_inserts(one, column_rules()); });
+    if (extra != catalogue_.columns.end()) found.push_back(driver::extra_column(*extra));
     if (!anew_) return found;
-    for (const char* const name : {"trace_id", "biz_type", "status", "expire_time"})
-        if (!catalogue_.column(name)) found.push_back({"it has no column " + std::string(name), other});
+    driver::require_core_columns(found, [&](const char* name) { return catalogue_.column(name); });
     const auto* const id = catalogue_.column("id");
     const auto* const primary = catalogue_.index("PRIMARY");
     if (!id || !is_number(id->kind) || !primary || primary->columns != "id")
-        found.push_back({"it has no primary key of whole numbers that is called id",
+        found.push_back({"it has no integer primary key named id",
                          "ALTER TABLE " + table_ + " ADD id BIGINT UNSIGNED NOT NULL AUTO_INCREMENT PRIMARY KEY"});
     for (const ColumnRule& rule : column_rules())
         if (const auto* const one = catalogue_.column(rule.name); one && !convertible(rule.name, one->kind))
-            found.push_back(
-                {"its column " + one->name + " of type '" + one->type + "' can't become " + std::string(rule.type),
-                 "rename that column, or name another table with `--table`"});
-    if (catalogue_.before)
-        found.push_back({"there is a table " + before_of(table_) + " already", "rename it, or drop it"});
-    if (catalogue_.referred) found.push_back({"a foreign key leads to it or away from it", "drop that key first"});
+            found.push_back(driver::inconvertible_column(*one, rule));
+    if (catalogue_.before) found.push_back(driver::table_in_the_way(before_of(table_)));
+    if (catalogue_.referred) found.push_back({"a foreign key refers to it or from it", "drop that key first"});
     if (std::ranges::any_of(catalogue_.triggers,
                             [&](const auto& name) { return !name.starts_with(copy_of(table_) + "_"); }))
         found.push_back({"it has a trigger", "drop it first"});
     return found;
 }
 
-std::vector<TableAdoption::Check> TableAdoption::checks_of_the_rows() const {
-    const std::string wait = "mend or delete these rows, or wait until they have expired";
+std::vector<RowCheck> TableAdoption::checks_of_the_rows() const {
     const std::string from = "SELECT COUNT(*) FROM " + quoted(table_) + " AS was WHERE ";
-    std::vector<Check> checks;
+    std::vector<RowCheck> checks;
     if (!catalogue_.key())
-        checks.push_back(
-            {"SELECT COUNT(*) FROM (SELECT 1 FROM " + quoted(table_) + " WHERE trace_id IS NOT NULL GROUP BY " +
-                 (ours_ ? "trace_id" : bytes("", "biz_type") + "," + bytes("", "trace_id")) +
-                 " HAVING COUNT(*)>1) AS twice",
-             "keys have more than one row", "leave one row for each key: the one that tells what happened"});
+        checks.push_back(RowCheck::duplicate_key(
+            "SELECT COUNT(*) FROM (SELECT 1 FROM " + quoted(table_) + " WHERE trace_id IS NOT NULL GROUP BY " +
+            (ours_ ? "trace_id" : bytes("", "biz_type") + "," + bytes("", "trace_id")) +
+            " HAVING COUNT(*)>1) AS twice"));
     if (!anew_) return checks;
-    checks.push_back(
-        {from + "was.trace_id IS NULL OR was.biz_type IS NULL", "rows have no trace_id or no biz_type", wait});
-    checks.push_back({from + "LENGTH(" + bytes("was.", "trace_id") + ")>" + std::to_string(identify::max_trace_id),
-                      "rows have a trace_id longer than " + std::to_string(identify::max_trace_id) + " bytes", wait});
+    checks.push_back(RowCheck::no_key(from + "was.trace_id IS NULL OR was.biz_type IS NULL"));
+    checks.push_back(RowCheck::long_key(from + "LENGTH(" + bytes("was.", "trace_id") + ")>" +
+                                        std::to_string(identify::max_trace_id)));
     const std::string last = ours_ ? "5" : "2";
-    checks.push_back({from + "was.status IS NULL OR was.status<0 OR was.status>" + last,
-                      "rows have a status other than 0 to " + last, wait});
+    checks.push_back(RowCheck::bad_status(from + "was.status IS NULL OR was.status<0 OR was.status>" + last, last));
     for (const ColumnRule& rule : column_rules()) {
         const std::string name(rule.name);
         const auto* const found = catalogue_.column(name);
         if (!found || !rule.required || name == "trace_id" || name == "biz_type" || name == "status") continue;
         if (is_time(name)) {
-            checks.push_back({from + "(" + millis("was.", name) + ") IS NULL", "rows have no readable " + name, wait});
+            checks.push_back({from + "(" + millis("was.", name) + ") IS NULL", "rows have no readable " + name});
             if (name != "expire_time" && found->kind == "datetime")
-                checks.push_back({from + "(" + millis("was.", name) + ")>" + now_millis + "+60000",
-                                  "rows have a " + name + " in the future if it is read as " + time_zone_,
-                                  "say with `--time-zone` what its times mean"});
+                checks.push_back(RowCheck::future_time(from + "(" + millis("was.", name) + ")>" + now_millis + "+60000",
+                                                       name, time_zone_));
         } else if (!found->required) {
-            checks.push_back({from + column("was.", name) + " IS NULL", "rows have no " + name, wait});
+            checks.push_back({from + column("was.", name) + " IS NULL", "rows have no " + name});
         }
     }
     return checks;
 }
 
 Result<std::vector<SchemaObstacle>> TableAdoption::obstacles(Connection& connection, Deadline deadline) const {
-    auto found = obstacles_of_the_table();
-    if (!found.empty()) return found;
-    for (const auto& [sql, what, hint] : checks_of_the_rows()) {
+    if (auto found = obstacles_of_the_table(); !found.empty()) return found;
+    return driver::run_row_checks({}, checks_of_the_rows(), [&](const std::string& sql) -> Result<std::string> {
         auto count = connection.query(sql, deadline);
         if (!count) return std::move(count).error();
-        if (count->number(0, 0) != 0) found.push_back({std::string(count->bytes(0, 0)) + " " + what, hint});
-    }
-    return found;
+        return std::string(count->bytes(0, 0));
+    });
 }
 
 }  // namespace nebis::mysql

@@ -85,8 +85,10 @@ Result<Catalogue> Catalogue::read(Connection& connection, const std::string& tab
     }
     const Answer& found = (*answers)[columns];
     for (std::size_t i = 0; i < found.size(); ++i)
-        all.columns.push_back({text(found, i, 0), text(found, i, 1), text(found, i, 2), found.number(i, 3) != 0,
-                               found.number(i, 4) != 0, found.number(i, 5) != 0, text(found, i, 6)});
+        all.columns.push_back({{text(found, i, 0), text(found, i, 2), found.number(i, 3) != 0, found.number(i, 4) != 0},
+                               text(found, i, 1),
+                               found.number(i, 5) != 0,
+                               text(found, i, 6)});
     const Answer& made = (*answers)[indexes];
     for (std::size_t i = 0; i < made.size(); ++i)
         all.indexes.push_back({text(made, i, 0), text(made, i, 1), made.number(i, 2) != 0, made.number(i, 3) != 0});
@@ -99,17 +101,7 @@ Result<Catalogue> Catalogue::read(Connection& connection, const std::string& tab
                                      "/schema','" + table + "/schema/" + std::to_string(newest_schema) + "')",
                                  deadline);
     if (!meta) return std::move(meta).error();
-    bool own = false, older = false;
-    for (std::size_t i = 0; i < meta->size(); ++i) {
-        const auto name = meta->bytes(i, 0);
-        const auto value = meta->number(i, 1);
-        const bool a_version = name == "schema" || name == table + "/schema";
-        if (a_version) all.version = std::max(all.version, static_cast<int>(value));
-        own |= name == table + "/schema";
-        older |= a_version && value < newest_schema;
-        if (!a_version) all.checksum = value;
-    }
-    all.recorded = own && !older;
+    for (std::size_t i = 0; i < meta->size(); ++i) all.add_meta_row(table, meta->bytes(i, 0), meta->number(i, 1));
     return all;
 }
 
@@ -129,14 +121,6 @@ const Catalogue::Index* Catalogue::key() const {
     return at == indexes.end() ? nullptr : &*at;
 }
 
-const Catalogue::Column* Catalogue::needs_a_value() const {
-    const auto at = std::ranges::find_if(columns, [](const Column& one) {
-        return one.required && !one.has_default &&
-               std::ranges::find(rules, one.name, &ColumnRule::name) == std::end(rules);
-    });
-    return at == columns.end() ? nullptr : &*at;
-}
-
 std::vector<SchemaFault> faults_of(const Catalogue& catalogue, const std::string& table) {
     std::vector<SchemaFault> found;
     if (!catalogue.there()) {
@@ -145,7 +129,7 @@ std::vector<SchemaFault> faults_of(const Catalogue& catalogue, const std::string
     }
     if (catalogue.engine != "InnoDB")
         found.push_back(
-            {"the table " + table + " must be of InnoDB", "it is '" + catalogue.engine + "'", "mysql-engine", true});
+            {"the table " + table + " must use InnoDB", "it is '" + catalogue.engine + "'", "mysql-engine", true});
     for (const ColumnRule& rule : rules) {
         const auto* const column = catalogue.column(rule.name);
         const std::string name = "the column " + table + "." + std::string(rule.name);
@@ -156,7 +140,7 @@ std::vector<SchemaFault> faults_of(const Catalogue& catalogue, const std::string
                 {name + " must be " + std::string(rule.type), "it is '" + column->type + "'", "mysql-column", true});
         } else if (rule.required && !column->required) {
             found.push_back({name + " must be NOT NULL", {}, "mysql-column", true});
-        } else if (rule.name == "id" && !column->counts) {
+        } else if (rule.name == "id" && !column->auto_increment) {
             found.push_back({name + " must be AUTO_INCREMENT", {}, "mysql-column", true});
         } else if (rule.type.starts_with("varchar") && column->collation != "utf8mb4_bin") {
             found.push_back({name + " must have the collation utf8mb4_bin", "it has '" + column->collation + "'",

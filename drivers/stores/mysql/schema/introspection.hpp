@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/connection.hpp"
+#include "sql/schema_checks.hpp"
 
 #include <cstdint>
 #include <span>
@@ -11,20 +12,16 @@
 
 namespace nebis::mysql {
 
-/// What schema.sql says about a column of the record table.
-struct ColumnRule {
-    std::string_view name, type;  ///< the type, or what it starts with
-    bool required;
-};
+using driver::ColumnRule;
+
+/// The columns of schema.sql. A column's type must start with the rule's `type`.
 std::span<const ColumnRule> column_rules() noexcept;
 
-/// What information_schema says about one record table and the tables it shares.
-struct Catalogue {
-    struct Column {
-        std::string name;
-        std::string kind;  ///< "varchar"
-        std::string type;  ///< "varchar(128)"
-        bool required = false, has_default = false, counts = false;
+/// What information_schema reports about one record table and the shared tables.
+struct Catalogue : driver::SchemaFacts {
+    struct Column : driver::FoundColumn {
+        std::string kind;  ///< "varchar" where `type` is "varchar(128)"
+        bool auto_increment = false;
         std::string collation;
     };
     struct Index {
@@ -32,41 +29,34 @@ struct Catalogue {
         bool unique = false, whole = false;
     };
 
-    /// In one round trip and nothing changed.
     static Result<Catalogue> read(Connection& connection, const std::string& table, Deadline deadline);
 
     const Column* column(std::string_view name) const;
     const Index* index(std::string_view name) const;
-    /// Unique, whole, on trace_id alone: the protocol's one arbiter. Whatever its name is. Null: there is none.
+    /// The unique index on the whole of trace_id, under any name. Null if there is none.
     const Index* key() const;
-    /// A column of somebody else's that would refuse every record.
-    const Column* needs_a_value() const;
     bool there() const { return !kind.empty(); }
 
     std::string kind;    ///< "BASE TABLE"; empty: no such table
     std::string engine;  ///< "InnoDB"
     std::vector<Column> columns;
     std::vector<Index> indexes;
-    bool referred = false;              ///< a foreign key leads to it or away
-    std::vector<std::string> triggers;  ///< on this table, or with a name that a takeover of it gives
-    bool key_rule = false, meta = false, archive = false;
-    bool copy = false;    ///< the table that a takeover fills
-    bool before = false;  ///< the table that one has set aside
-    int version = 0;
-    bool recorded = false;      ///< the newest version, for this table and for the shared ones
-    std::int64_t checksum = 0;  ///< 0: not recorded
+    bool referred = false;              ///< a foreign key refers to or from this table
+    std::vector<std::string> triggers;  ///< those on this table, and those that an adoption left on the old table
+    bool copy = false;                  ///< the table `copy_of` exists
+    bool before = false;                ///< the table `before_of` exists
 };
 
-/// Names that belong to a takeover of a table.
+/// The table that an adoption fills, and the name that it gives to the original table.
 std::string copy_of(const std::string& table);
 std::string before_of(const std::string& table);
 
 struct SchemaFault {
     std::string message, detail;
     const char* word;
-    bool in_rows;  ///< the table must be made anew to mend it; false: an index will do
+    bool in_rows;  ///< fixing it requires a new table; otherwise an index is enough
 };
-/// How the record table differs from what schema.sql makes; the worst first.
+/// How the record table differs from schema.sql, most serious difference first.
 std::vector<SchemaFault> faults_of(const Catalogue& catalogue, const std::string& table);
 
 }  // namespace nebis::mysql

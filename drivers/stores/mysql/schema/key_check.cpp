@@ -15,7 +15,7 @@ Result<KeyReport> MysqlStore::check_key(Deadline deadline) {
     if (!key)
         return Error(ErrorKind::misconfigured, "the table " + table_ + " has no unique key on trace_id")
             .with_code("mysql-no-key");
-    // Rows are taken as they lie, and looked for by the index.
+    // Reads the rows in storage order and looks each one up through the index.
     const std::string index = " INDEX (`" + key->name + "`) ";
     KeyReport report;
     for (std::string last = "0";;) {

@@ -5,10 +5,9 @@
 #include "schema.hpp"
 #include "schema/adopt_table.hpp"
 #include "sql/archive_options.hpp"
-#include "sql/schema_text.hpp"
+#include "sql/lock_retry.hpp"
 
 #include <algorithm>
-#include <thread>
 
 namespace nebis::mysql {
 
@@ -16,318 +15,201 @@ extern const char* const schema_text;
 
 namespace {
 
-using StepKind = PlannedStep::Kind;
-using std::chrono::milliseconds;
+using driver::SchemaPlan;
 using std::chrono::steady_clock;
 
-constexpr milliseconds step_back{100};
-/// Its row locks last some milliseconds.
-constexpr const char* rows_of_a_batch = "500";
-/// Locks of this kind are the server's, not the database's; their names are short. MySQL 9.6 has neither MD5 nor SHA1.
+/// Small enough that a batch holds its row locks for only a few milliseconds.
+constexpr const char* rows_per_batch = "500";
+/// Named locks are server-wide and their names are short, so this hashes the database name. MySQL 9.6 has neither MD5
+/// nor SHA1.
 constexpr const char* lock_name = "CONCAT('nebis schema ',LEFT(SHA2(DATABASE(),256),32))";
 
-Error without_rights(const Error& error) {
+Error with_privilege_hint(Error error) {
     if (error.code() != "mysql-permission") return error;
-    return Error(error.kind(), error.message(), error.detail(),
-                 "it needs CREATE, ALTER, DROP, INDEX, TRIGGER and LOCK TABLES on the database (and, where the server "
-                 "writes a binary log, `log_bin_trust_function_creators`). `--set datasources.NAME.username=…` names "
-                 "another user")
-        .with_code(error.code());
+    return std::move(error).with_hint(
+        "a migration needs CREATE, ALTER, DROP, INDEX, TRIGGER and LOCK TABLES on the database, and "
+        "`log_bin_trust_function_creators` if the server writes a binary log; select another user with `--set "
+        "datasources.NAME.username=…`");
 }
 
-void put(std::string& sql, std::string_view mark, std::string_view value) {
-    if (const auto at = sql.find(mark); at != std::string::npos) sql.replace(at, mark.size(), value);
-}
-
-/// Again while others hold what it needs.
-template <class Step>
-Result<void> patiently(Deadline deadline, Step step) {
-    for (;;) {
-        auto done = step();
-        if (done || !is_lock_fault(done.error()) || steady_clock::now() + step_back >= deadline) return done;
-        std::this_thread::sleep_for(step_back);
-    }
-}
-
-class MysqlMigrations final : public Migrations {
+class MysqlDialect final : public driver::SchemaDialect {
 public:
-    MysqlMigrations(Options options, std::string table) : options_(std::move(options)), table_(std::move(table)) {}
+    MysqlDialect(const Options& options, const std::string& table, const MigrateOptions& migrate, Deadline deadline)
+        : SchemaDialect(table, migrate, deadline), options_(options), quoted_("`" + table + "`") {}
 
-    Result<SchemaStatus> status(const MigrateOptions& options, Deadline deadline) override;
-    Result<std::vector<SchemaStep>> plan(int target, const MigrateOptions& options, Deadline deadline) override;
-    Result<std::vector<SchemaStep>> up(const MigrateOptions& options, Deadline deadline) override;
-    Result<std::int64_t> down(std::int64_t may_lose, const MigrateOptions& options, Deadline deadline) override;
+    Result<void> connect() override {
+        const std::string& zone = migrate_.time_zone;
+        if (auto valid = driver::check_time_zone(zone, "/_+-:", "write it as Asia/Shanghai or +08:00"); !valid)
+            return valid;
+        auto opened = Connection::open(options_, deadline_);
+        if (!opened) return std::move(opened).error();
+        connection_ = *std::move(opened);
+        // A migration scans whole tables, so the deadline replaces the store's statement timeout.
+        const auto left = std::chrono::ceil<std::chrono::seconds>(deadline_ - steady_clock::now()).count();
+        auto set = read("SET lock_wait_timeout=1/*M!,max_statement_time=" +
+                        std::to_string(std::clamp<std::int64_t>(left, 1, 31'536'000)) + "*/");
+        if (!set) return std::move(set).error();
+        if (zone.empty()) return {};
+        auto known = read("SELECT CONVERT_TZ('2024-05-01 00:00:00','" + zone + "','+00:00') IS NOT NULL");
+        if (!known) return std::move(known).error();
+        if (known->number(0, 0) != 0) return {};
+        return driver::unknown_time_zone(zone, "write it as +08:00, or load the names with mysql_tzinfo_to_sql");
+    }
+
+    Result<void> lock(bool) override {
+        const auto until = std::min(deadline_, steady_clock::now() + migrate_.lock_wait);
+        const auto locked = driver::poll_for_lock(until, std::chrono::milliseconds(100), [&]() -> Result<bool> {
+            auto taken = read(std::string("SELECT GET_LOCK(") + lock_name + ",0)");
+            if (!taken) return std::move(taken).error();
+            return taken->number(0, 0) == 1;
+        });
+        if (!locked) return locked.error();
+        if (*locked) return {};
+        return driver::schema_locked(std::string("SELECT IS_USED_LOCK(") + lock_name + ") returns its connection id");
+    }
+
+    Result<SchemaPlan> inspect() override {
+        auto catalogue = Catalogue::read(*connection_, table_, deadline_);
+        if (!catalogue) return with_privilege_hint(surely_not_applied(std::move(catalogue).error()));
+        SchemaPlan plan;
+        if (const auto state = catalogue->foreign_state(schema_text)) {
+            plan.status.state = *state;
+            plan.status.version = catalogue->version;
+            return plan;
+        }
+        if (!catalogue->there()) {
+            plan.note_missing_table(table_);
+            plan.steps = {step_of("make the tables", schema_statements(table_))};
+        } else if (auto planned = plan_adoption(*catalogue, plan); !planned) {
+            return std::move(planned).error();
+        }
+        if (options_.archive.enabled && !catalogue->archive) {
+            plan.note_missing_table(driver::archive_of(table_));
+            plan.steps.push_back(step_of("make the table " + driver::archive_of(table_), archive_statements(table_)));
+        }
+        if (catalogue->there()) plan.set_state();
+        return plan;
+    }
+
+    Result<void> run(const PlannedStep& planned) override {
+        auto done =
+            planned.kind == PlannedStep::Kind::batches ? run_batches(planned.statements) : run_each(planned.statements);
+        if (done) return done;
+        return with_privilege_hint(
+            driver::step_failed(planned, done.error(), "the old table is intact; run `nebis migrate up` again"));
+    }
+
+    SchemaStep drop_step() const override { return step_of("drop the table " + table_, drop_statements()).step; }
+
+    Result<driver::RecordCount> lock_and_count() override {
+        if (auto locked = run_each({drop_statements().front()}); !locked)
+            return with_privilege_hint(std::move(locked).error());
+        auto count = read("SELECT COUNT(*),COALESCE(SUM(status=0),0) FROM " + quoted_);
+        if (!count) return std::move(count).error();
+        return driver::RecordCount{count->number(0, 0), count->number(0, 1)};
+    }
+
+    Result<void> drop() override {
+        const auto all = drop_statements();
+        if (auto done = run_each({all.begin() + 1, all.end()}); !done)
+            return with_privilege_hint(std::move(done).error());
+        return {};
+    }
 
 private:
-    struct Found {
-        SchemaStatus status;
-        std::vector<PlannedStep> steps;
-    };
-    Result<std::unique_ptr<Connection>> connect(const MigrateOptions& options, Deadline deadline) const;
-    static Result<void> take_lock(Connection& connection, const MigrateOptions& options, Deadline deadline);
-    Result<Found> look(Connection& connection, const MigrateOptions& options, Deadline deadline) const;
-    Result<Found> look_at_table(Connection& connection, const Catalogue& catalogue, const MigrateOptions& options,
-                                Deadline deadline) const;
-    /// Nothing undoes it: `down` is about what Nebis can't do without, the archive about what people want to keep.
-    void add_archive(const Catalogue& catalogue, Found& found) const;
-    std::vector<std::string> statements(std::string_view beginning) const;
-    PlannedStep undoing() const;
-    Result<void> run(Connection& connection, const PlannedStep& planned, Deadline deadline) const;
-    Result<void> run_batches(Connection& connection, const std::vector<std::string>& statements,
-                             Deadline deadline) const;
-    static Result<void> quick(Connection& connection, const std::string& sql, Deadline deadline);
+    /// For a statement that changes no data.
+    Result<Answer> read(const std::string& sql) {
+        auto answer = connection_->query(sql, deadline_);
+        if (!answer) return surely_not_applied(std::move(answer).error());
+        return answer;
+    }
 
-    Options options_;
-    std::string table_;
+    std::vector<std::string> statements_starting(std::string_view prefix) const {
+        auto all = schema_statements(table_);
+        std::erase_if(all, [&](const std::string& one) { return !one.starts_with(prefix); });
+        return all;
+    }
+
+    /// The first statement takes the table locks.
+    std::vector<std::string> drop_statements() const {
+        return {"LOCK TABLES " + quoted_ + " WRITE, idempotent_meta WRITE",
+                "INSERT INTO idempotent_meta (name,value) SELECT '" + table_ + "/version_floor',MAX(version) FROM " +
+                    quoted_ + " HAVING COUNT(*)>0 ON DUPLICATE KEY UPDATE value=GREATEST(value,VALUES(value))",
+                "DELETE FROM idempotent_meta WHERE name IN ('" + table_ + "/schema','" + table_ + "/schema/1')",
+                "DROP TABLE " + quoted_, "UNLOCK TABLES"};
+    }
+
+    Result<void> plan_adoption(const Catalogue& catalogue, SchemaPlan& plan) {
+        auto zone = migrate_.time_zone;
+        if (zone.empty()) {
+            auto server_zone = read("SELECT @@global.time_zone");
+            if (!server_zone) return std::move(server_zone).error();
+            zone = server_zone->bytes(0, 0);
+        }
+        const TableAdoption adoption(catalogue, table_, zone);
+        plan.status.version = catalogue.version;
+        plan.note_missing_shared_tables(catalogue);
+        if (!plan.status.missing.empty())
+            plan.steps.push_back(
+                step_of("make the shared tables", statements_starting("CREATE TABLE IF NOT EXISTS idempotent_")));
+        auto obstacles = adoption.obstacles(*connection_, deadline_);
+        if (!obstacles) return with_privilege_hint(surely_not_applied(std::move(obstacles).error()));
+        plan.status.obstacles = *std::move(obstacles);
+        for (auto& one : adoption.missing()) plan.status.missing.push_back(std::move(one));
+        for (auto& step : adoption.steps()) plan.steps.push_back(std::move(step));
+        if (!catalogue.version_recorded()) {
+            plan.note_missing_version(table_);
+            const std::string newest = std::to_string(newest_schema);
+            auto record = statements_starting("INSERT IGNORE INTO idempotent_meta");
+            record.push_back("UPDATE idempotent_meta SET value=" + newest + " WHERE name IN ('schema','" + table_ +
+                             "/schema') AND value<" + newest);
+            plan.steps.push_back(step_of("record the version", std::move(record)));
+        }
+        if (catalogue.before) plan.note_old_table(before_of(table_));
+        return {};
+    }
+
+    Result<void> run_each(const std::vector<std::string>& statements) {
+        for (const auto& sql : statements) {
+            auto done = driver::retry_while_locked(deadline_, is_lock_fault,
+                                                   [&] { return connection_->query(sql, deadline_); });
+            if (!done) return done;
+        }
+        return {};
+    }
+
+    /// The ranges are read here, after the triggers exist, because rows may have been added since `inspect`.
+    Result<void> run_batches(const std::vector<std::string>& statements) {
+        for (std::string after;;) {
+            auto range = read("SELECT MIN(id),MAX(id) FROM (SELECT id FROM " + quoted_ + after + " ORDER BY id LIMIT " +
+                              rows_per_batch + ") AS batch");
+            if (!range) return std::move(range).error();
+            if (range->is_null(0, 1)) return {};
+            Script batch;
+            batch.statement("START TRANSACTION");
+            for (const auto& sql : statements)
+                batch.statement(driver::with_range(sql, range->bytes(0, 0), range->bytes(0, 1)));
+            batch.statement("COMMIT");
+            auto done = driver::retry_while_locked(deadline_, is_lock_fault, [&] {
+                auto written = connection_->run(batch, deadline_);
+                // Not `tidy`, which would also release the migration's lock.
+                if (!written) (void)connection_->query("ROLLBACK", deadline_);
+                return written;
+            });
+            if (!done) return done;
+            after = " WHERE id>" + std::string(range->bytes(0, 1));
+        }
+    }
+
+    const Options& options_;
+    const std::string quoted_;
+    std::unique_ptr<Connection> connection_;
 };
-
-std::vector<std::string> MysqlMigrations::statements(std::string_view beginning) const {
-    auto all = schema_statements(table_);
-    std::erase_if(all, [&](const std::string& one) { return !one.starts_with(beginning); });
-    return all;
-}
-
-Result<std::unique_ptr<Connection>> MysqlMigrations::connect(const MigrateOptions& options, Deadline deadline) const {
-    for (const char c : options.time_zone)
-        if (!std::isalnum(static_cast<unsigned char>(c)) && std::string_view("/_+-:").find(c) == std::string_view::npos)
-            return Error(ErrorKind::misconfigured, "not a time zone", {}, "write it as Asia/Shanghai or +08:00")
-                .with_code("schema-time-zone");
-    auto connection = Connection::open(options_, deadline);
-    if (!connection) return connection;
-    // The sessions of a store are pinned to small statements; this one counts and fills whole tables.
-    const auto left = std::chrono::ceil<std::chrono::seconds>(deadline - steady_clock::now()).count();
-    auto set = (*connection)
-                   ->query("SET lock_wait_timeout=1/*M!,max_statement_time=" +
-                               std::to_string(std::clamp<std::int64_t>(left, 1, 31'536'000)) + "*/",
-                           deadline);
-    if (!set) return surely_not_applied(std::move(set).error());
-    if (!options.time_zone.empty()) {
-        auto known =
-            (*connection)
-                ->query("SELECT CONVERT_TZ('2024-05-01 00:00:00','" + options.time_zone + "','+00:00') IS NOT NULL",
-                        deadline);
-        if (!known) return surely_not_applied(std::move(known).error());
-        if (known->number(0, 0) == 0)
-            return Error(ErrorKind::misconfigured, "the server doesn't know the time zone " + options.time_zone, {},
-                         "write it as +08:00, or load the names with mysql_tzinfo_to_sql")
-                .with_code("schema-time-zone");
-    }
-    return connection;
-}
-
-/// The session's: it ends with the connection at the latest.
-Result<void> MysqlMigrations::take_lock(Connection& connection, const MigrateOptions& options, Deadline deadline) {
-    const auto until = std::min(deadline, steady_clock::now() + options.lock_wait);
-    for (;;) {
-        auto mine = connection.query(std::string("SELECT GET_LOCK(") + lock_name + ",0)", deadline);
-        if (!mine) return surely_not_applied(std::move(mine).error());
-        if (mine->number(0, 0) == 1) return {};
-        if (steady_clock::now() + step_back >= until)
-            return Error(ErrorKind::overloaded, "another program is changing the schema of this database", {},
-                         std::string("wait until it has ended; SELECT IS_USED_LOCK(") + lock_name +
-                             ") names its connection")
-                .with_code("schema-lock");
-        std::this_thread::sleep_for(step_back);
-    }
-}
-
-Result<MysqlMigrations::Found> MysqlMigrations::look(Connection& connection, const MigrateOptions& options,
-                                                     Deadline deadline) const {
-    auto catalogue = Catalogue::read(connection, table_, deadline);
-    if (!catalogue) return without_rights(surely_not_applied(std::move(catalogue).error()));
-    if (catalogue->version <= newest_schema &&
-        (catalogue->checksum == 0 || catalogue->checksum == driver::schema_checksum(schema_text)))
-        return look_at_table(connection, *catalogue, options, deadline);
-    Found found;
-    found.status.state = catalogue->version > newest_schema ? SchemaState::newer : SchemaState::altered;
-    found.status.version = catalogue->version;
-    return found;
-}
-
-Result<MysqlMigrations::Found> MysqlMigrations::look_at_table(Connection& connection, const Catalogue& catalogue,
-                                                              const MigrateOptions& options, Deadline deadline) const {
-    Found found;
-    auto& status = found.status;
-    if (!catalogue.there()) {
-        status.missing = {"the table " + table_ + " is missing"};
-        found.steps = {{"make the tables", schema_statements(table_), StepKind::quick}};
-        add_archive(catalogue, found);
-        return found;
-    }
-    auto zone = options.time_zone;
-    if (zone.empty()) {
-        auto told = connection.query("SELECT @@global.time_zone", deadline);
-        if (!told) return surely_not_applied(std::move(told).error());
-        zone = told->bytes(0, 0);
-    }
-    const TableAdoption takeover(catalogue, table_, zone);
-    status.version = catalogue.version;
-    for (const auto& [there, name] :
-         {std::pair(catalogue.key_rule, "idempotent_key_rule"), std::pair(catalogue.meta, "idempotent_meta")})
-        if (!there) status.missing.push_back("the table " + std::string(name) + " is missing");
-    if (!status.missing.empty())
-        found.steps.push_back(
-            {"make the shared tables", statements("CREATE TABLE IF NOT EXISTS idempotent_"), StepKind::quick});
-    auto obstacles = takeover.obstacles(connection, deadline);
-    if (!obstacles) return without_rights(surely_not_applied(std::move(obstacles).error()));
-    status.obstacles = *std::move(obstacles);
-    for (auto& one : takeover.missing()) status.missing.push_back(std::move(one));
-    for (auto& step : takeover.steps()) found.steps.push_back(std::move(step));
-    if (!catalogue.recorded || catalogue.checksum == 0) {
-        status.missing.push_back("the version of " + table_ + " is not recorded");
-        auto record = statements("INSERT IGNORE INTO idempotent_meta");
-        record.push_back("UPDATE idempotent_meta SET value=" + std::to_string(newest_schema) +
-                         " WHERE name IN ('schema','" + table_ + "/schema') AND value<" +
-                         std::to_string(newest_schema));
-        found.steps.push_back({"record the version", std::move(record), StepKind::quick});
-    }
-    add_archive(catalogue, found);
-    status.state = status.missing.empty() ? SchemaState::current : SchemaState::older;
-    if (catalogue.before)
-        status.notes.push_back("the table " + before_of(table_) +
-                               " holds what was there before; when nobody needs it: DROP TABLE " + before_of(table_));
-    return found;
-}
-
-void MysqlMigrations::add_archive(const Catalogue& catalogue, Found& found) const {
-    if (!options_.archive.enabled || catalogue.archive) return;
-    const std::string name = driver::archive_of(table_);
-    found.status.missing.push_back("the table " + name + " is missing");
-    found.steps.push_back({"make the table " + name, archive_statements(table_), StepKind::quick});
-}
-
-Result<SchemaStatus> MysqlMigrations::status(const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    return std::move(found->status);
-}
-
-PlannedStep MysqlMigrations::undoing() const {
-    const std::string table = "`" + table_ + "`";
-    // The floor stays, so that fencing tokens grow over this, too.
-    return {"drop the table " + table_,
-            {"LOCK TABLES " + table + " WRITE, idempotent_meta WRITE",
-             "INSERT INTO idempotent_meta (name,value) SELECT '" + table_ + "/version_floor',MAX(version) FROM " +
-                 table + " HAVING COUNT(*)>0 ON DUPLICATE KEY UPDATE value=GREATEST(value,VALUES(value))",
-             "DELETE FROM idempotent_meta WHERE name IN ('" + table_ + "/schema','" + table_ + "/schema/1')",
-             "DROP TABLE " + table, "UNLOCK TABLES"},
-            StepKind::quick};
-}
-
-Result<std::vector<SchemaStep>> MysqlMigrations::plan(int target, const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    std::vector<SchemaStep> steps;
-    if (target == 0) {
-        if (auto may = may_go_down(found->status, table_); !may) return std::move(may).error();
-        if (found->status.state != SchemaState::missing) steps.push_back(undoing().shown());
-        return steps;
-    }
-    if (auto may = may_go_up(found->status, table_); !may) return std::move(may).error();
-    for (const auto& step : found->steps) steps.push_back(step.shown());
-    return steps;
-}
-
-Result<void> MysqlMigrations::quick(Connection& connection, const std::string& sql, Deadline deadline) {
-    return patiently(deadline, [&]() -> Result<void> {
-        auto done = connection.query(sql, deadline);
-        return done ? Result<void>() : Result<void>(std::move(done).error());
-    });
-}
-
-Result<void> MysqlMigrations::run_batches(Connection& connection, const std::vector<std::string>& statements,
-                                          Deadline deadline) const {
-    // Only now, when the triggers write what comes: rows may have come since the look at the table.
-    std::string after;
-    for (;;) {
-        auto run_of_ids = connection.query("SELECT MIN(id),MAX(id) FROM (SELECT id FROM `" + table_ + "`" + after +
-                                               " ORDER BY id LIMIT " + rows_of_a_batch + ") AS batch",
-                                           deadline);
-        if (!run_of_ids) return surely_not_applied(std::move(run_of_ids).error());
-        if (run_of_ids->is_null(0, 1)) return {};
-        Script batch;
-        batch.statement("START TRANSACTION");
-        for (std::string sql : statements) {
-            put(sql, "$from", run_of_ids->bytes(0, 0));
-            put(sql, "$to", run_of_ids->bytes(0, 1));
-            batch.statement(sql);
-        }
-        batch.statement("COMMIT");
-        const auto write = [&]() -> Result<void> {
-            auto written = connection.run(batch, deadline);
-            if (written) return {};
-            (void)connection.query("ROLLBACK", deadline);  // not `tidy`, which gives up the lock of the migration, too
-            return std::move(written).error();
-        };
-        if (auto done = patiently(deadline, write); !done) return done;
-        after = " WHERE id>" + std::string(run_of_ids->bytes(0, 1));
-    }
-}
-
-Result<void> MysqlMigrations::run(Connection& connection, const PlannedStep& planned, Deadline deadline) const {
-    if (planned.kind == StepKind::batches) return run_batches(connection, planned.statements, deadline);
-    for (const auto& sql : planned.statements)
-        if (auto done = quick(connection, sql, deadline); !done) return done;
-    return {};
-}
-
-Result<std::vector<SchemaStep>> MysqlMigrations::up(const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    if (auto lock = take_lock(**connection, options, deadline); !lock) return std::move(lock).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    if (auto may = may_go_up(found->status, table_); !may) return std::move(may).error();
-    std::vector<SchemaStep> done;
-    for (const auto& planned : found->steps) {
-        if (auto applied = run(**connection, planned, deadline); !applied) {
-            const Error& why = applied.error();
-            return without_rights(
-                Error(why.kind(), "step '" + planned.about + "': " + why.message(), why.detail(),
-                      why.hint().empty() ? "the old table has lost nothing; run up again" : why.hint())
-                    .with_code(why.code()));
-        }
-        done.push_back(planned.shown());
-        if (options.done) options.done(done.back());
-    }
-    return done;  // the lock ends with the connection
-}
-
-Result<std::int64_t> MysqlMigrations::down(std::int64_t may_lose, const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    if (auto lock = take_lock(**connection, options, deadline); !lock) return std::move(lock).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    if (auto may = may_go_down(found->status, table_); !may) return std::move(may).error();
-    if (found->status.state == SchemaState::missing) return std::int64_t{0};
-    if (found->status.state == SchemaState::older)
-        return Error(ErrorKind::misconfigured, "the table " + table_ + " is not as this release makes it", {},
-                     "run `nebis migrate up` first; what isn't whole can't be undone")
-            .with_code("schema-incomplete");
-    const auto step = undoing();
-    std::int64_t records = 0;
-    for (const auto& sql : step.statements) {
-        if (auto done = quick(**connection, sql, deadline); !done) return without_rights(std::move(done).error());
-        if (&sql != &step.statements.front()) continue;
-        // Locked: from here to the end nobody adds a record that wasn't counted.
-        auto count = (*connection)->query("SELECT COUNT(*),COALESCE(SUM(status=0),0) FROM `" + table_ + "`", deadline);
-        if (!count) return surely_not_applied(std::move(count).error());
-        records = count->number(0, 0);
-        if (records > may_lose) return would_lose(table_, records, count->number(0, 1), may_lose);
-    }
-    if (options.done) options.done(step.shown());
-    return records;
-}
 
 }  // namespace
 
 std::shared_ptr<Migrations> migrations(Options options, std::string table) {
-    return std::make_shared<MysqlMigrations>(std::move(options), std::move(table));
+    return driver::migrator_for<MysqlDialect>(std::move(options), std::move(table));
 }
 
 }  // namespace nebis::mysql

@@ -30,7 +30,7 @@ RowPage page_of(const Answer& rows, StoreMillis now) {
 
 }  // namespace
 
-/// A session of the archive's own that does nothing else.
+/// Rewrites the archive table through a session of its own.
 class Session::Archive final : public RowRewriter {
 public:
     explicit Archive(std::unique_ptr<Session> session) : session_(std::move(session)) {}
@@ -41,7 +41,7 @@ public:
         write_clock(script);
         const auto clock = script.statement("SELECT @ms");
         script.open("SELECT ").sql(record_columns).sql(" FROM ").sql(session_->quoted_);
-        // Not a comparison of pairs: for that one no index is used.
+        // A row comparison would be shorter, but would not use the index.
         script.sql(" WHERE trace_id>=").bytes(place.trace_id).sql(" AND (trace_id>").bytes(place.trace_id);
         script.sql(" OR version>").number(place.version).sql(") ORDER BY trace_id,version LIMIT ");
         const auto found = script.number(static_cast<std::int64_t>(limit)).close();
@@ -90,7 +90,7 @@ Result<void> Session::rewrite_batch(std::span<const RewriteRequest> in, std::spa
                                     Deadline deadline) {
     Script script;
     write_open(script);
-    // As held_rows.hpp has it, but by key and version: in an archive a key has several rows.
+    // As in held_rows.hpp, but by key and version, because a key can have several rows in an archive.
     script.open("SELECT GROUP_CONCAT(SHA2(trace_id,256),version) INTO @held FROM ")
         .sql(quoted_)
         .sql(" WHERE trace_id IN (");
@@ -123,7 +123,7 @@ Result<std::unique_ptr<RowRewriter>> Session::archive(Deadline deadline) {
     Script script;
     script.open("SELECT 1 FROM information_schema.tables WHERE table_schema=DATABASE() AND table_name=").text(name);
     const auto found = script.close();
-    // Whatever the settings say today: they may have been others.
+    // The table can exist even if `archive` is off, because it may have been on before.
     auto there = read(script, deadline);
     if (!there) return std::move(there).error();
     if ((*there)[found].size() == 0) return std::unique_ptr<RowRewriter>();

@@ -3,7 +3,6 @@
 
 #include "client/errors.hpp"
 #include "client/rights.hpp"
-#include "nebis/migrate.hpp"
 #include "schema/introspection.hpp"
 #include "sql/archive_options.hpp"
 #include "sql/schema_text.hpp"
@@ -12,26 +11,17 @@
 
 namespace nebis::mysql {
 
-extern const char* const schema_text;  // schema.sql, put in by CMake
+extern const char* const schema_text;  // schema.sql, embedded by CMake
 extern const char* const archive_text;
 
 namespace {
 
-constexpr std::string_view default_table = "idempotent_record";
-constexpr std::size_t longest_name = 55;
 constexpr std::int64_t year_2020 = 1577836800;
 
-Error wrong(std::string message, std::string detail, const char* word) {
-    return Error(ErrorKind::misconfigured, std::move(message), std::move(detail),
-                 "run `nebis migrate up`; `nebis migrate plan` shows what it would do")
-        .with_code(word);
-}
-
 Error not_durable(const std::string& setting, std::string_view value) {
-    return Error(ErrorKind::misconfigured, "the server forgets commits when it dies",
+    return Error(ErrorKind::misconfigured, "the server can lose committed transactions in a crash",
                  setting + " is " + std::string(value),
-                 "set it to 1, or `require-durable-commits: false` if effects that happen twice after a crash are "
-                 "acceptable")
+                 "set it to 1, or set `require-durable-commits: false` if requests may run twice after a crash")
         .with_code("mysql-not-durable");
 }
 
@@ -47,55 +37,21 @@ Result<void> verify_server(Connection& connection, const Options& options, Deadl
         if (state->number(0, 3) != 1) return not_durable("sync_binlog", state->bytes(0, 3));
     }
     if (state->number(0, 1) != 0) return error_of(1665, {});
-    // Leases and retentions are told by it.
-    if (state->number(0, 2) < year_2020)
-        return Error(ErrorKind::misconfigured, "the clock of the MySQL server stands before 2020", {},
-                     "set it; let NTP keep it")
-            .with_code("mysql-clock");
+    if (state->number(0, 2) < year_2020) return driver::clock_not_set("the MySQL server's", "mysql-clock");
     return {};
 }
 
 Result<void> verify_version(Connection& connection, const std::string& table, Deadline deadline) {
-    // Of the shared tables, and of this one.
     auto versions =
         connection.query("SELECT value FROM idempotent_meta WHERE name IN ('schema','" + table + "/schema')", deadline);
     if (!versions) return std::move(versions).error();
-    if (versions->size() == 0) return wrong("the schema has no version", {}, "mysql-schema-version");
-    for (std::size_t at = 0; at < versions->size(); ++at) {
-        const auto version = versions->number(at, 0);
-        if (version == newest_schema) continue;
-        Error other = wrong("the schema is of version " + std::to_string(version) + ", this program knows version " +
-                                std::to_string(newest_schema),
-                            {}, "mysql-schema-version");
-        if (version < newest_schema) return other;
-        return std::move(other).with_hint("run the version of the program that made it");
-    }
-    return {};
+    std::vector<std::string> all;
+    for (std::size_t row = 0; row < versions->size(); ++row) all.emplace_back(versions->bytes(row, 0));
+    return driver::check_versions(all, "mysql-schema-version");
 }
 
-}  // namespace
-
-bool good_table_name(std::string_view table) noexcept {
-    return !table.empty() && table.size() <= longest_name &&
-           std::all_of(table.begin(), table.end(),
-                       [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; }) &&
-           !(table.front() >= '0' && table.front() <= '9') && !table.ends_with(driver::archive_suffix);
-}
-
-Error bad_table_name() {
-    return Error(ErrorKind::misconfigured, "not a table name", {},
-                 "use [a-z0-9_], at most 55 characters, not starting with a digit, not ending in _archive")
-        .with_code("table-name");
-}
-
-namespace {
-
-std::vector<std::string> for_table(const char* text, std::string_view table) {
-    auto statements = driver::statements_in(text);
-    for (auto& sql : statements)
-        for (std::size_t at = 0; (at = sql.find(default_table, at)) != std::string::npos; at += table.size())
-            sql.replace(at, default_table.size(), table);
-    return statements;
+std::vector<std::string> statements_for(const char* text, std::string_view table) {
+    return driver::statements_in(driver::for_table(text, table));
 }
 
 /// Removes the statements whose table or rows exist.
@@ -126,11 +82,11 @@ Result<void> drop_what_exists(Connection& connection, const std::string& table, 
 
 }  // namespace
 
-std::vector<std::string> schema_statements(std::string_view table) { return for_table(schema_text, table); }
-std::vector<std::string> archive_statements(std::string_view table) { return for_table(archive_text, table); }
+std::vector<std::string> schema_statements(std::string_view table) { return statements_for(schema_text, table); }
+std::vector<std::string> archive_statements(std::string_view table) { return statements_for(archive_text, table); }
 
 Result<void> create_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline) {
-    // Look first: CREATE TABLE IF NOT EXISTS needs the right CREATE and a metadata lock even if the table exists.
+    // Check first: CREATE TABLE IF NOT EXISTS needs the CREATE privilege and a metadata lock even if the table exists.
     auto statements = schema_statements(table);
     if (archive)
         for (auto& statement : archive_statements(table)) statements.push_back(std::move(statement));
@@ -151,12 +107,9 @@ Result<void> verify_schema(Connection& connection, const Options& options, const
     auto catalogue = Catalogue::read(connection, table, deadline);
     if (!catalogue) return std::move(catalogue).error();
     for (auto& fault : faults_of(*catalogue, table))
-        return wrong(std::move(fault.message), std::move(fault.detail), fault.word);
-    if (const auto* const foreign = catalogue->needs_a_value())
-        return Error(ErrorKind::misconfigured,
-                     "the column " + table + "." + foreign->name + " must have a value, and Nebis has none for it", {},
-                     "give it a default, or drop it")
-            .with_code("mysql-column");
+        return driver::schema_error(std::move(fault.message), std::move(fault.detail), fault.word);
+    if (auto extra = driver::check_extra_columns(table, column_rules(), catalogue->columns, "mysql-column"); !extra)
+        return extra;
     if (options.archive.enabled) {
         auto archive = connection.query(
             "SELECT " + std::string(record_columns) + " FROM `" + driver::archive_of(table) + "` LIMIT 0", deadline);

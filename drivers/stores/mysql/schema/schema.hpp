@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/connection.hpp"
+#include "sql/schema_checks.hpp"
 
 #include <string>
 #include <string_view>
@@ -9,20 +10,18 @@
 
 namespace nebis::mysql {
 
-/// [a-z0-9_]{1,55}: a table name is part of a statement's text, so it can't be data (B104); what a migration makes adds
-/// to it.
-bool good_table_name(std::string_view table) noexcept;
-Error bad_table_name();
+inline constexpr driver::TableNameRule table_names{55, "", true};
+inline bool good_table_name(std::string_view table) noexcept { return table_names.allows(table); }
+inline Error bad_table_name() { return table_names.error(); }
 
-/// The statements of schema.sql for a table of that name.
+/// The statements of schema.sql and archive.sql for this table.
 std::vector<std::string> schema_statements(std::string_view table);
-/// And of archive.sql.
 std::vector<std::string> archive_statements(std::string_view table);
 
-/// Makes what is missing; changes nothing that is there. Two at a time are fine.
+/// Creates what is missing and changes nothing that exists. Several instances may call it at the same time.
 Result<void> create_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline);
 
-/// The server's settings and clock, the tables, their version, columns, types and indexes: all that a promise rests on.
+/// Checks the server's settings and clock, the schema's version, columns and indexes, and the user's privileges.
 Result<void> verify_schema(Connection& connection, const Options& options, const std::string& table, Deadline deadline);
 
 }  // namespace nebis::mysql

@@ -7,18 +7,14 @@
 #include "session.hpp"
 #include "sql/split_lock.hpp"
 
-#include <thread>
 #include <utility>
 
 namespace nebis::mysql {
 namespace {
 
-using std::chrono::milliseconds;
-using std::chrono::steady_clock;
-
-/// Whoever waits for a table makes everybody behind it wait, too: a second, the server's least, before it steps back.
+/// A short lock timeout, because other statements queue behind one that waits for a table lock. One second is the
+/// smallest that the server allows.
 constexpr const char* settings = "SET lock_wait_timeout=1,@nebis_split=1";
-constexpr milliseconds step_back{100};
 
 void write_row(Script& script, const Record& row) {
     const auto optional = [&](std::string_view bytes) {
@@ -41,16 +37,16 @@ void write_row(Script& script, const Record& row) {
     script.sql(")");
 }
 
-/// Triggers, because only they bind programs that haven't heard of the split: whoever makes one waits until every
-/// transaction that has used the table is over, and none writes it unseen afterwards.
+/// Uses triggers, because they also apply to programs that do not know about the split. Creating a trigger waits for
+/// every transaction that has used the table, so no later write escapes it.
 class MysqlShardTable final : public ShardTable {
 public:
-    MysqlShardTable(Options options, const std::string& table)
+    MysqlShardTable(Options options, std::string table)
         : options_(std::move(options)),
-          table_(table),
-          quoted_("`" + table + "`"),
-          notes_("`" + table + "-changes`"),
-          lock_("SHA2(CONCAT(DATABASE(),'/nebis split/" + table + "'),256)") {}
+          table_(std::move(table)),
+          quoted_("`" + table_ + "`"),
+          notes_("`" + table_ + "-changes`"),
+          lock_("SHA2(CONCAT(DATABASE(),'/nebis split/" + table_ + "'),256)") {}
 
     Result<bool> closed(Deadline deadline) override {
         auto found =
@@ -84,9 +80,9 @@ public:
     }
 
     Result<void> note_changes(const Share& share, Deadline deadline) override {
-        if (!alone_)
-            if (auto turn = driver::take_split_turn(table_, deadline, [&] { return lock(deadline); }); !turn)
-                return turn;
+        if (!holds_lock_)
+            if (auto locked = driver::take_split_lock(table_, deadline, [&] { return lock(deadline); }); !locked)
+                return locked;
         const auto note = [&](const char* which, const std::string& event, const std::string& row) {
             return "CREATE TRIGGER `" + name(which, 0) + "` AFTER " + event + " ON " + quoted_ + " FOR EACH ROW IF " +
                    in_share(row + ".trace_id", share) + " THEN INSERT INTO " + notes_ + " (trace_id) VALUES (" + row +
@@ -103,7 +99,7 @@ public:
         auto gone = change(
             {drop_trigger("ci", 0), drop_trigger("cu", 0), drop_trigger("cd", 0), "DROP TABLE IF EXISTS " + notes_},
             deadline);
-        if (gone && std::exchange(alone_, false)) gone = done(query("DO RELEASE_LOCK(" + lock_ + ")", deadline));
+        if (gone && std::exchange(holds_lock_, false)) gone = done(query("DO RELEASE_LOCK(" + lock_ + ")", deadline));
         return gone;
     }
     Result<std::vector<ChangeNote>> changes(std::size_t limit, Deadline deadline) override {
@@ -186,7 +182,7 @@ private:
         return "CAST(CONV(LEFT(SHA2(" + trace_id + ",256),8),16,10) AS UNSIGNED)%" + std::to_string(share.of) + "=" +
                std::to_string(share.number);
     }
-    /// One pair for each doubling: those of earlier ones stay. 0: the closed table's, and the notes'.
+    /// Each doubling adds a pair of triggers and keeps the earlier ones. `of` is 0 for closing and for the change log.
     std::string name(const char* event, std::uint32_t of) const { return table_ + "_" + event + std::to_string(of); }
     std::string drop_trigger(const char* event, std::uint32_t of) const {
         return "DROP TRIGGER IF EXISTS `" + name(event, of) + "`";
@@ -206,13 +202,13 @@ private:
     Result<bool> lock(Deadline deadline) {
         auto locked = query("SELECT GET_LOCK(" + lock_ + ",0)", deadline);
         if (!locked) return std::move(locked).error();
-        return alone_ = locked->number(0, 0) == 1;
+        return holds_lock_ = locked->number(0, 0) == 1;
     }
 
     Result<Answer> query(const Script& statement, Deadline deadline) { return query(statement.sql(), deadline); }
     Result<Answer> query(std::string_view sql, Deadline deadline) {
         if (!connection_ || !connection_->usable()) {
-            if (std::exchange(alone_, false)) return driver::split_turn_lost(table_);
+            if (std::exchange(holds_lock_, false)) return driver::split_lock_lost(table_);
             auto opened = Connection::open(options_, deadline);
             if (!opened) return std::move(opened).error();
             connection_ = *std::move(opened);
@@ -224,15 +220,12 @@ private:
         if (!answer) return answer.error();
         return {};
     }
-    /// DDL commits by itself, statement by statement.
+    /// Each DDL statement commits implicitly.
     Result<void> change(const std::vector<std::string>& statements, Deadline deadline) {
-        for (const std::string& sql : statements)
-            for (;;) {
-                auto answer = query(sql, deadline);
-                if (answer) break;
-                if (!is_lock_fault(answer.error()) || steady_clock::now() + step_back >= deadline) return done(answer);
-                std::this_thread::sleep_for(step_back);
-            }
+        for (const std::string& sql : statements) {
+            auto changed = driver::retry_while_locked(deadline, is_lock_fault, [&] { return query(sql, deadline); });
+            if (!changed) return changed;
+        }
         return {};
     }
 
@@ -251,14 +244,14 @@ private:
 
     Options options_;
     const std::string table_, quoted_, notes_, lock_;
-    bool alone_ = false;  ///< no other split: the connection has the lock
+    bool holds_lock_ = false;
     std::unique_ptr<Connection> connection_;
 };
 
 }  // namespace
 
-std::shared_ptr<ShardTable> shard_table(Options options, const std::string& table) {
-    return std::make_shared<MysqlShardTable>(std::move(options), table);
+std::shared_ptr<ShardTable> shard_table(Options options, std::string table) {
+    return std::make_shared<MysqlShardTable>(std::move(options), std::move(table));
 }
 
 }  // namespace nebis::mysql

@@ -23,21 +23,9 @@ Result<std::unique_ptr<Connection>> open_for(const Options& options, const std::
     return opened;
 }
 
-Error all_in_use() {
-    return Error(ErrorKind::overloaded, "all connections for `atomic` of this PostgreSQL database are in use", {},
-                 "raise `connections`, keep bodies short, or run less at a time")
-        .with_code("postgres-pool");
-}
-
 }  // namespace
 
-Pool::Pool(Options options)
-    : options_(std::move(options)),
-      connections_(std::make_shared<driver::ConnectionPool<Connection>>(
-          options_.connections, options_.connection_wait, all_in_use(),
-          [options = options_](const std::string& table, Deadline deadline) {
-              return open_for(options, table, deadline);
-          })) {}
+Pool::Pool(Options options) : ServerPool(std::move(options), "PostgreSQL", "postgres-pool", open_for) {}
 
 }  // namespace detail
 

@@ -5,6 +5,7 @@
 #include "identify/limits.hpp"
 #include "identify/trace_id.hpp"
 #include "payload/response_format.hpp"
+#include "sql/adoption_checks.hpp"
 #include "sql/schema_text.hpp"
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 namespace nebis::postgres {
 namespace {
 
+using driver::RowCheck;
 using StepKind = PlannedStep::Kind;
 
 constexpr const char* now_millis = "floor(extract(epoch FROM clock_timestamp()) * 1000)::bigint";
@@ -21,7 +23,7 @@ bool is_text(std::string_view type) { return type == "text" || type == "characte
 bool is_time(std::string_view name) { return name.ends_with("_time"); }
 bool is_body(std::string_view name) { return name.ends_with("_body"); }
 
-/// Can the values of a column of that type become what Nebis keeps under this name?
+/// Whether values of type `from` can be converted to the column of `rule`.
 bool convertible(const ColumnRule& rule, std::string_view from) {
     if (rule.name == "owner" || rule.name == "request_hash") return false;
     if (rule.type == "bytea") return is_text(from) || (is_body(rule.name) && (from == "json" || from == "jsonb"));
@@ -57,12 +59,12 @@ void TableAdoption::look() {
         const std::string name = "the column " + table_ + "." + std::string(rule.name);
         if (catalogue_.column(shadow(rule.name))) {
             column.need = Need::fill;
-            missing_.push_back(name + " is being taken over");
+            missing_.push_back(name + " is being converted");
         } else if (!column.found) {
             column.need = rule.required && !rule.fallback ? Need::fill : Need::add;
             missing_.push_back(name + " is missing");
         } else if (column.found->type != rule.type) {
-            // To the server both are the same bytes: nothing is rewritten.
+            // varchar and text are stored alike, so widening rewrites nothing.
             column.need = rule.type == "text" && column.found->type == "character varying" ? Need::widen : Need::fill;
             missing_.push_back(name + " must be " + std::string(rule.type) + ", it is '" + column.found->type + "'");
         }
@@ -73,10 +75,10 @@ void TableAdoption::look() {
         columns_.push_back(column);
     }
     if (!catalogue_.has_index("trace_id", true) || filled("trace_id"))
-        missing_.push_back("the table " + table_ + " has no unique key on trace_id as Nebis keeps it");
+        missing_.push_back("the table " + table_ + " has no unique key on trace_id as schema.sql defines it");
     for (const char* const column : {"lease_expire_time", "expire_time"})
         if (!catalogue_.has_index(column, false) || filled(column))
-            missing_.push_back("the table " + table_ + " has no index on " + column + " as Nebis keeps it");
+            missing_.push_back("the table " + table_ + " has no index on " + column + " as schema.sql defines it");
 }
 
 bool TableAdoption::filled(std::string_view name) const {
@@ -97,7 +99,7 @@ std::vector<std::string> TableAdoption::left_over() const {
     return names;
 }
 
-// ---- what a row becomes. `row` is "NEW." in the trigger and empty in a query.
+// ---- converting a row. `row` is "NEW." in the trigger and empty in a query.
 
 std::string TableAdoption::millis(std::string_view row, std::string_view name) const {
     const auto* const found = catalogue_.column(name);
@@ -115,8 +117,8 @@ std::string TableAdoption::bytes(std::string_view row, std::string_view name) co
     return found && found->type == "bytea" ? x : "convert_to(" + x + "::text, 'UTF8')";
 }
 
-/// identify::make_trace_id of nobody, `biz_type`, `trace_id`: where an engine whose operation has that name, and whose
-/// scope is nobody's, looks for that key. Told in SQL, because others write while the table is taken over.
+/// identify::make_trace_id in SQL, for the operation `biz_type`, the key `trace_id` and an empty scope. It is SQL
+/// because triggers must convert concurrent writes.
 std::string TableAdoption::key(std::string_view row) const {
     const std::string operation = std::string(row) + "\"biz_type\"::text",
                       name = std::string(row) + "\"trace_id\"::text";
@@ -212,7 +214,7 @@ void TableAdoption::require_values(std::vector<PlannedStep>& steps) const {
     }
     const std::string alter = "ALTER TABLE " + quoted() + "\n    ";
     if (!check.empty()) {
-        // A validated check spares SET NOT NULL its own look at every row, which nobody could write during.
+        // With a validated check, SET NOT NULL skips its table scan, which would block writers.
         steps.push_back({{"demand values of new rows", alter +
                                                            "DROP CONSTRAINT IF EXISTS nebis_whole,\n    ADD CONSTRAINT "
                                                            "nebis_whole CHECK (" +
@@ -232,7 +234,7 @@ void TableAdoption::make_indexes(std::vector<PlannedStep>& steps) const {
         if (catalogue_.has_index(on, unique)) return;
         if (const auto* const taken = catalogue_.index(name)) {
             if (taken->usable)
-                steps.push_back({{"give the name " + name + " free",
+                steps.push_back({{"rename the existing index " + name,
                                   "ALTER INDEX " + quoted_name + " RENAME TO \"" + name + "_before\";"},
                                  StepKind::quick});
             else
@@ -280,72 +282,58 @@ std::vector<PlannedStep> TableAdoption::steps() const {
     return steps;
 }
 
-// ---- what forbids it
+// ---- obstacles
 
 Result<std::vector<SchemaObstacle>> TableAdoption::obstacles(Connection& connection, Deadline deadline) const {
     std::vector<SchemaObstacle> found;
-    constexpr const char* other = "a table with another purpose? name another one with `--table`";
     if (catalogue_.kind != "r") {
-        found.push_back({"it is no plain table", "a view, a foreign or a partitioned table can't keep records"});
+        found.push_back(
+            {"it is not a plain table", "a view, a foreign table or a partitioned table cannot store records"});
         return found;
     }
-    for (const char* const name : {"trace_id", "biz_type", "status", "expire_time"})
-        if (!catalogue_.column(name)) found.push_back({"it has no column " + std::string(name), other});
+    driver::require_core_columns(found, [&](const char* name) { return catalogue_.column(name); });
     for (const Column& column : columns_)
         if (column.found && column.need == Need::fill && column.found->type != column.rule->type &&
             !convertible(*column.rule, column.found->type))
-            found.push_back({"its column " + std::string(column.rule->name) + " of type '" + column.found->type +
-                                 "' can't become " + std::string(column.rule->type),
-                             "rename that column, or name another table with `--table`"});
+            found.push_back(driver::inconvertible_column(*column.found, *column.rule));
     for (const auto& column : catalogue_.columns)
-        if (column.required && !column.has_default && !column.name.starts_with("nebis_") &&
-            std::ranges::find(column_rules(), column.name, &ColumnRule::name) == column_rules().end())
-            found.push_back({"its column " + column.name + " must have a value, and Nebis has none for it",
-                             "give it a default, or drop it"});
+        if (driver::blocks_inserts(column, column_rules()) && !column.name.starts_with("nebis_"))
+            found.push_back(driver::extra_column(column));
     if (!found.empty()) return found;
 
-    const std::string wait = "mend or delete these rows, or wait until they have expired";
-    struct Check {
-        std::string sql, what, hint;
-    };
-    std::vector<Check> checks;
+    std::vector<RowCheck> checks;
     const std::string from = "SELECT count(*) FROM " + quoted() + " WHERE ";
     const bool keyless = !catalogue_.has_index("trace_id", true);
     if (!ours_ || keyless) {
         const std::string parts = ours_ ? "trace_id" : "biz_type, trace_id";
-        checks.push_back({from + "trace_id IS NULL OR biz_type IS NULL", "rows have no trace_id or no biz_type", wait});
-        checks.push_back({"SELECT count(*) FROM (SELECT FROM " + quoted() + " WHERE trace_id IS NOT NULL GROUP BY " +
-                              parts + " HAVING count(*) > 1) d",
-                          "keys have more than one row",
-                          "leave one row for each key: the one that tells what happened"});
-        checks.push_back(
-            {from + "octet_length(" + bytes("", "trace_id") + ") > " + std::to_string(identify::max_trace_id),
-             "rows have a trace_id longer than " + std::to_string(identify::max_trace_id) + " bytes", wait});
+        checks.push_back(RowCheck::no_key(from + "trace_id IS NULL OR biz_type IS NULL"));
+        checks.push_back(RowCheck::duplicate_key("SELECT count(*) FROM (SELECT FROM " + quoted() +
+                                                 " WHERE trace_id IS NOT NULL GROUP BY " + parts +
+                                                 " HAVING count(*) > 1) d"));
+        checks.push_back(RowCheck::long_key(from + "octet_length(" + bytes("", "trace_id") + ") > " +
+                                            std::to_string(identify::max_trace_id)));
     }
     if (any(Need::fill)) {
         const std::string last = ours_ ? "5" : "2";
-        checks.push_back({from + "status IS NULL OR status < 0 OR status > " + last,
-                          "rows have a status other than 0 to " + last, wait});
+        checks.push_back(RowCheck::bad_status(from + "status IS NULL OR status < 0 OR status > " + last, last));
     }
     for (const Column& column : columns_) {
         const std::string name(column.rule->name);
         if (!column.found || name == "trace_id" || name == "biz_type" || name == "status") continue;
         if (is_time(name) && column.found->type.starts_with("timestamp ")) {
-            checks.push_back({from + name + " IS NULL OR NOT isfinite(" + name + ")", "rows have no " + name, wait});
+            checks.push_back({from + name + " IS NULL OR NOT isfinite(" + name + ")", "rows have no " + name});
             if (name != "expire_time")
-                checks.push_back({from + millis("", name) + " > " + now_millis + " + 60000",
-                                  "rows have a " + name + " in the future if it is read as " + time_zone_,
-                                  "say with `--time-zone` what its times mean"});
+                checks.push_back(
+                    RowCheck::future_time(from + millis("", name) + " > " + now_millis + " + 60000", name, time_zone_));
         } else if (column.rule->required && !column.found->required) {
-            checks.push_back({from + name + " IS NULL", "rows have no " + name, wait});
+            checks.push_back({from + name + " IS NULL", "rows have no " + name});
         }
     }
-    for (const auto& [sql, what, hint] : checks) {
+    return driver::run_row_checks({}, checks, [&](const std::string& sql) -> Result<std::string> {
         auto count = connection.query(sql, deadline);
         if (!count) return std::move(count).error();
-        if (count->bytes(0, 0) != "0") found.push_back({std::string(count->bytes(0, 0)) + " " + what, hint});
-    }
-    return found;
+        return std::string(count->bytes(0, 0));
+    });
 }
 
 }  // namespace nebis::postgres

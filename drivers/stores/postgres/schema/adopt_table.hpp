@@ -1,31 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/migrate.hpp"
 #include "schema.hpp"
 #include "schema/introspection.hpp"
+#include "sql/migrator.hpp"
 
 #include <string>
 #include <string_view>
 #include <vector>
 
-/// A record table that isn't as schema.sql makes it: made by hand from the article's DDL, or with a piece missing.
+/// Adopts a record table that does not match schema.sql: one created from the DDL of the original design, or an
+/// incomplete one.
 ///
-/// A column of another type gets a new one beside it, `nebis_<name>`; a trigger fills that for whatever others write
-/// meanwhile, batches fill it for the rows that are there, and at the end both change names in one transaction. The old
-/// one stays as `<name>_before`. All is derived from the catalogue, so an interrupted takeover goes on where it was.
+/// A column of another type gets a new column, `nebis_<name>`. A trigger fills it for concurrent writes and batches
+/// fill it for the existing rows. One transaction then renames both columns, and the old one stays as `<name>_before`.
+/// The steps are derived from the catalogue, so an interrupted adoption resumes where it stopped.
 namespace nebis::postgres {
 
-struct PlannedStep {
-    enum class Kind : std::uint8_t {
-        quick,       ///< holds the table for a moment; tried again until it gets it
-        long_,       ///< lets others read and write
-        concurrent,  ///< likewise, and no transaction may be around it
-        batches      ///< once for each run of pages: $from, $to
-    };
-    SchemaStep step;
-    Kind kind = Kind::quick;
-};
+using driver::PlannedStep;
 
 class TableAdoption {
 public:
@@ -47,7 +39,7 @@ private:
     void look();
     bool filled(std::string_view name) const;
     bool any(Need need) const;
-    /// Under which name the column of the finished table is found now.
+    /// The current name of the column that will have `name` after the adoption.
     std::string live(std::string_view name) const;
     std::string millis(std::string_view row, std::string_view name) const;
     std::string bytes(std::string_view row, std::string_view name) const;
@@ -62,7 +54,7 @@ private:
 
     const Catalogue& catalogue_;
     std::string table_, time_zone_;
-    bool ours_ = false;  ///< trace_id is bytea: the form in which Nebis keeps it
+    bool ours_ = false;  ///< trace_id is bytea: the table already has the Nebis format
     std::vector<Column> columns_;
     std::vector<std::string> missing_;
 };

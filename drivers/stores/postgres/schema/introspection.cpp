@@ -5,9 +5,24 @@
 #include "sql/archive_options.hpp"
 
 #include <algorithm>
-#include <charconv>
 
 namespace nebis::postgres {
+
+Result<std::vector<Catalogue::Column>> Catalogue::read_columns(Connection& connection, const std::string& table,
+                                                               Deadline deadline) {
+    auto found = connection.query(
+        "SELECT attname, format_type(atttypid, NULL), attnotnull::int, (atthasdef OR attidentity <> '' OR attgenerated "
+        "<> '')::int FROM pg_attribute WHERE attrelid = to_regclass('\"" +
+            table + "\"') AND attnum > 0 AND NOT attisdropped ORDER BY attnum",
+        deadline);
+    if (!found) return std::move(found).error();
+    std::vector<Column> all;
+    for (int i = 0; i < found->size(); ++i)
+        all.push_back({std::string(found->bytes(i, 0)), std::string(found->bytes(i, 1)), found->bytes(i, 2) == "1",
+                       found->bytes(i, 3) == "1"});
+    return all;
+}
+
 Result<Catalogue> Catalogue::read(Connection& connection, const std::string& table, Deadline deadline) {
     Catalogue all;
     const std::string self = "to_regclass('\"" + table + "\"')";
@@ -28,15 +43,9 @@ Result<Catalogue> Catalogue::read(Connection& connection, const std::string& tab
     all.key_rule = about->bytes(0, 4) == "1";
     all.meta = about->bytes(0, 5) == "1";
     all.archive = about->bytes(0, 6) == "1";
-    auto columns = connection.query(
-        "SELECT attname, format_type(atttypid, NULL), attnotnull::int, (atthasdef OR attidentity <> '' OR attgenerated "
-        "<> '')::int FROM pg_attribute WHERE attrelid = " +
-            self + " AND attnum > 0 AND NOT attisdropped ORDER BY attnum",
-        deadline);
+    auto columns = read_columns(connection, table, deadline);
     if (!columns) return std::move(columns).error();
-    for (int i = 0; i < columns->size(); ++i)
-        all.columns.push_back({std::string(columns->bytes(i, 0)), std::string(columns->bytes(i, 1)),
-                               columns->bytes(i, 2) == "1", columns->bytes(i, 3) == "1"});
+    all.columns = *std::move(columns);
     auto indexes = connection.query(
         "SELECT c.relname, coalesce(a.attname, ''), (i.indisunique AND i.indimmediate AND i.indnkeyatts = 1 AND "
         "i.indpred IS NULL)::int, (i.indisvalid AND i.indisready)::int, i.indisprimary::int FROM pg_index i JOIN "
@@ -54,16 +63,7 @@ Result<Catalogue> Catalogue::read(Connection& connection, const std::string& tab
                                      "/schema', '" + table + "/schema/" + std::to_string(newest_schema) + "')",
                                  deadline);
     if (!meta) return std::move(meta).error();
-    bool own = false, older = false;
-    for (int i = 0; i < meta->size(); ++i) {
-        const auto name = meta->bytes(i, 0);
-        const auto value = number_in(meta->bytes(i, 1));
-        if (name == "schema" || name == table + "/schema") all.version = std::max(all.version, static_cast<int>(value));
-        own |= name == table + "/schema";
-        older |= (name == "schema" || name == table + "/schema") && value < newest_schema;
-        if (name.ends_with("/" + std::to_string(newest_schema))) all.checksum = value;
-    }
-    all.recorded = own && !older;
+    for (int i = 0; i < meta->size(); ++i) all.add_meta_row(table, meta->bytes(i, 0), number_in(meta->bytes(i, 1)));
     return all;
 }
 

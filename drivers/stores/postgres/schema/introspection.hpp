@@ -2,6 +2,7 @@
 #pragma once
 
 #include "client/connection.hpp"
+#include "sql/schema_checks.hpp"
 
 #include <cstdint>
 #include <string>
@@ -10,19 +11,19 @@
 
 namespace nebis::postgres {
 
-/// What the server's catalogue says about one record table and the tables it shares.
-struct Catalogue {
-    struct Column {
-        std::string name, type;
-        bool required = false, has_default = false;
-    };
+/// What the system catalogue reports about one record table and the shared tables.
+struct Catalogue : driver::SchemaFacts {
+    using Column = driver::FoundColumn;
     struct Index {
         std::string name, first_column;
-        bool unique_alone = false;  ///< unique, whole, at once, on that one column
+        bool unique_alone = false;  ///< unique on that column alone, neither partial nor deferred
         bool usable = false, primary = false;
     };
 
     static Result<Catalogue> read(Connection& connection, const std::string& table, Deadline deadline);
+    /// Empty if the table does not exist.
+    static Result<std::vector<Column>> read_columns(Connection& connection, const std::string& table,
+                                                    Deadline deadline);
 
     const Column* column(std::string_view name) const;
     bool has_index(std::string_view column, bool unique) const;
@@ -32,12 +33,8 @@ struct Catalogue {
     std::vector<Column> columns;
     std::vector<Index> indexes;
     std::string time_zone;  ///< what the server would use for this role
-    bool filling = false;   ///< the trigger of a takeover is there
-    bool checking = false;  ///< its check constraint is there
-    bool key_rule = false, meta = false, archive = false;
-    int version = 0;
-    bool recorded = false;      ///< the newest version, for this table and for the shared ones
-    std::int64_t checksum = 0;  ///< 0: not recorded
+    bool filling = false;   ///< the trigger of an adoption exists
+    bool checking = false;  ///< the check constraint of an adoption exists
 };
 
 }  // namespace nebis::postgres

@@ -9,7 +9,7 @@ Result<KeyReport> PostgresStore::check_key(Deadline deadline) {
     auto connection = connect(deadline);
     if (!connection) return std::move(connection).error();
     const std::string quoted = "\"" + table_ + "\"";
-    // Rows are taken as they lie, and looked for by the index, however few they are.
+    // Reads the rows in storage order and looks each one up through the index, even in a small table.
     if (auto set = (*connection)->configure({"enable_bitmapscan = off"}, deadline); !set) return std::move(set).error();
     auto size = (*connection)
                     ->query("SELECT pg_relation_size('" + quoted + "') / current_setting('block_size')::int", deadline);

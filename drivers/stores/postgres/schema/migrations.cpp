@@ -5,11 +5,9 @@
 #include "schema.hpp"
 #include "schema/adopt_table.hpp"
 #include "sql/archive_options.hpp"
-#include "sql/schema_text.hpp"
+#include "sql/lock_retry.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <thread>
 
 namespace nebis::postgres {
 
@@ -17,302 +15,200 @@ extern const char* const schema_text;
 
 namespace {
 
-using StepKind = PlannedStep::Kind;
-using std::chrono::milliseconds;
-using std::chrono::steady_clock;
+using driver::SchemaPlan;
 
-/// Whoever waits for a table lock makes everybody behind it wait, too: so long, and not longer, before it steps back.
 constexpr const char* short_waits = "lock_timeout = 100";
 constexpr const char* long_waits = "lock_timeout = 0";
-constexpr milliseconds step_back{100};
-/// Some thousand rows: its row locks last some ten milliseconds.
-constexpr std::int64_t pages_of_a_batch = 64;
+/// A few thousand rows, so that a batch holds its row locks for some tens of milliseconds.
+constexpr std::int64_t pages_per_batch = 64;
 
-Error without_rights(const Error& error) {
+Error with_privilege_hint(Error error) {
     if (error.code() != "postgres-permission") return error;
-    return Error(error.kind(), error.message(), error.detail(),
-                 "run it as the role that owns the tables; new ones need CREATE on the schema. `--set "
-                 "datasources.NAME.username=…` names another role")
-        .with_code(error.code());
+    return std::move(error).with_hint(
+        "run the migration as the role that owns the tables; new tables need CREATE on the schema; select another "
+        "role with `--set datasources.NAME.username=…`");
 }
 
-void put_number(std::string& sql, std::string_view mark, std::int64_t number) {
-    if (const auto at = sql.find(mark); at != std::string::npos) sql.replace(at, mark.size(), std::to_string(number));
-}
-
-class PostgresMigrations final : public Migrations {
+class PostgresDialect final : public driver::SchemaDialect {
 public:
-    PostgresMigrations(Options options, std::string table) : options_(std::move(options)), table_(std::move(table)) {}
+    PostgresDialect(const Options& options, const std::string& table, const MigrateOptions& migrate, Deadline deadline)
+        : SchemaDialect(table, migrate, deadline), options_(options), quoted_("\"" + table + "\"") {}
 
-    Result<SchemaStatus> status(const MigrateOptions& options, Deadline deadline) override;
-    Result<std::vector<SchemaStep>> plan(int target, const MigrateOptions& options, Deadline deadline) override;
-    Result<std::vector<SchemaStep>> up(const MigrateOptions& options, Deadline deadline) override;
-    Result<std::int64_t> down(std::int64_t may_lose, const MigrateOptions& options, Deadline deadline) override;
+    Result<void> connect() override {
+        const std::string& zone = migrate_.time_zone;
+        if (auto valid = driver::check_time_zone(zone, "/_+-", "write it as Asia/Shanghai or UTC"); !valid)
+            return valid;
+        auto opened = Connection::open(options_, deadline_);
+        if (!opened) return std::move(opened).error();
+        connection_ = *std::move(opened);
+        // A migration scans whole tables, which the store's planner settings discourage. The deadline replaces the
+        // statement timeout, which could cancel an index build.
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now());
+        const auto timeout = std::to_string(std::clamp<std::int64_t>(left.count(), 1, 2'000'000'000));
+        auto set = connection_->configure(
+            {"enable_seqscan = on", "enable_hashjoin = on", "statement_timeout = " + timeout, short_waits}, deadline_);
+        if (!set || zone.empty()) return set;
+        auto known = read("SELECT FROM pg_timezone_names WHERE name = '" + zone + "'");
+        if (!known) return std::move(known).error();
+        if (known->size() != 0) return {};
+        return driver::unknown_time_zone(zone, "use a name from pg_timezone_names");
+    }
+
+    Result<void> lock(bool) override {
+        auto taken = lock_schema(options_, *connection_, migrate_.lock_wait, deadline_);
+        if (!taken) return std::move(taken).error();
+        lock_ = *std::move(taken);
+        return {};
+    }
+
+    Result<SchemaPlan> inspect() override {
+        auto catalogue = Catalogue::read(*connection_, table_, deadline_);
+        if (!catalogue) return with_privilege_hint(surely_not_applied(std::move(catalogue).error()));
+        SchemaPlan plan;
+        if (const auto state = catalogue->foreign_state(schema_text)) {
+            plan.status.state = *state;
+            plan.status.version = catalogue->version;
+            return plan;
+        }
+        if (catalogue->kind.empty()) {
+            plan.note_missing_table(table_);
+            const bool first = !catalogue->key_rule && !catalogue->meta;
+            plan.steps.push_back(
+                {{"make the tables", first ? schema_sql(table_) : missing_schema(*catalogue, table_)}});
+        } else if (auto planned = plan_adoption(*catalogue, plan); !planned) {
+            return std::move(planned).error();
+        }
+        if (options_.archive.enabled && !catalogue->archive) {
+            plan.note_missing_table(driver::archive_of(table_));
+            plan.steps.push_back({{"make the table " + driver::archive_of(table_), archive_sql(table_)}});
+        }
+        if (!catalogue->kind.empty()) plan.set_state();
+        if (plan.status.missing.empty()) plan.steps.clear();
+        return plan;
+    }
+
+    Result<void> run(const PlannedStep& planned) override {
+        if (lock_->lost())
+            return Error(ErrorKind::unavailable, "the connection that holds the schema lock was lost", {},
+                         "completed steps are kept; check the pooler's `idle_transaction_timeout` and run `nebis "
+                         "migrate up` again")
+                .with_code("schema-lock");
+        auto done = planned.kind == PlannedStep::Kind::quick     ? run_quick(planned.step.sql)
+                    : planned.kind == PlannedStep::Kind::batches ? run_batches(planned.step.sql)
+                                                                 : run_long(planned);
+        if (done) return done;
+        return with_privilege_hint(
+            driver::step_failed(planned, done.error(), "completed steps are kept; run `nebis migrate up` again"));
+    }
+
+    SchemaStep drop_step() const override {
+        return {"drop the table " + table_,
+                "INSERT INTO idempotent_meta AS m (name, value) SELECT '" + table_ +
+                    "/version_floor', max(version) FROM " + quoted_ +
+                    " HAVING count(*) > 0\n    ON CONFLICT (name) DO UPDATE SET value = greatest(m.value, "
+                    "excluded.value);\nDROP TABLE " +
+                    quoted_ + ";\nDELETE FROM idempotent_meta WHERE name IN ('" + table_ + "/schema', '" + table_ +
+                    "/schema/1');"};
+    }
+
+    Result<driver::RecordCount> lock_and_count() override {
+        auto locked = driver::retry_while_locked(deadline_, is_lock_fault, [&] {
+            auto taken = read("BEGIN; LOCK TABLE " + quoted_ + " IN ACCESS EXCLUSIVE MODE");
+            if (!taken && is_lock_fault(taken.error())) (void)connection_->query("ROLLBACK", deadline_);
+            return taken;
+        });
+        if (!locked) return with_privilege_hint(std::move(locked).error());
+        auto count = read("SELECT count(*), count(*) FILTER (WHERE status = 0) FROM " + quoted_);
+        if (!count) return std::move(count).error();
+        return driver::RecordCount{number_in(count->bytes(0, 0)), number_in(count->bytes(0, 1))};
+    }
+
+    Result<void> drop() override {
+        auto dropped = connection_->query(drop_step().sql + " COMMIT", deadline_);
+        if (!dropped) return with_privilege_hint(std::move(dropped).error());
+        return {};
+    }
 
 private:
-    struct Found {
-        SchemaStatus status;
-        std::vector<PlannedStep> steps;
-    };
-    Result<std::unique_ptr<Connection>> connect(const MigrateOptions& options, Deadline deadline) const;
-    Result<Found> look(Connection& connection, const MigrateOptions& options, Deadline deadline) const;
-    Result<Found> look_at_table(Connection& connection, const Catalogue& catalogue, const MigrateOptions& options,
-                                Deadline deadline) const;
-    /// Nothing undoes it: `down` is about what Nebis can't do without, the archive about what people want to keep.
-    void add_archive(const Catalogue& catalogue, Found& found) const;
-    /// Of schema.sql, for this table: those that begin so.
-    std::string statements(std::string_view beginning) const;
-    SchemaStep undoing() const;
-    Result<void> run(Connection& connection, const PlannedStep& planned, Deadline deadline) const;
-    static Result<void> quick(Connection& connection, const std::string& sql, Deadline deadline);
-
-    Options options_;
-    std::string table_;
-};
-
-std::string PostgresMigrations::statements(std::string_view beginning) const {
-    std::string all;
-    for (const auto& one : driver::statements_in(schema_sql(table_)))
-        if (one.starts_with(beginning)) all.append(all.empty() ? "" : "\n").append(one).append(";");
-    return all;
-}
-
-Result<std::unique_ptr<Connection>> PostgresMigrations::connect(const MigrateOptions& options,
-                                                                Deadline deadline) const {
-    for (const char c : options.time_zone)
-        if (!std::isalnum(static_cast<unsigned char>(c)) && std::string_view("/_+-").find(c) == std::string_view::npos)
-            return Error(ErrorKind::misconfigured, "not a time zone", {}, "write it as Asia/Shanghai or UTC")
-                .with_code("schema-time-zone");
-    auto connection = Connection::open(options_, deadline);
-    if (!connection) return connection;
-    // The sessions of a store are pinned to small plans; this one counts whole tables. A role's own bound on statements
-    // would end an index in the middle: the deadline bounds us, the server hears of it below.
-    const auto left = std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
-    auto set =
-        (*connection)
-            ->configure({"enable_seqscan = on", "enable_hashjoin = on",
-                         "statement_timeout = " + std::to_string(std::clamp<std::int64_t>(left, 1, 2'000'000'000)),
-                         short_waits},
-                        deadline);
-    if (!set) return std::move(set).error();
-    if (!options.time_zone.empty()) {
-        auto known =
-            (*connection)->query("SELECT FROM pg_timezone_names WHERE name = '" + options.time_zone + "'", deadline);
-        if (!known) return surely_not_applied(std::move(known).error());
-        if (known->size() == 0)
-            return Error(ErrorKind::misconfigured, "the server doesn't know the time zone " + options.time_zone, {},
-                         "pg_timezone_names has them all")
-                .with_code("schema-time-zone");
+    /// For a statement that changes no data.
+    Result<Rows> read(const std::string& sql) {
+        auto rows = connection_->query(sql, deadline_);
+        if (!rows) return surely_not_applied(std::move(rows).error());
+        return rows;
     }
-    return connection;
-}
 
-Result<PostgresMigrations::Found> PostgresMigrations::look(Connection& connection, const MigrateOptions& options,
-                                                           Deadline deadline) const {
-    auto catalogue = Catalogue::read(connection, table_, deadline);
-    if (!catalogue) return without_rights(surely_not_applied(std::move(catalogue).error()));
-    if (catalogue->version <= newest_schema &&
-        (catalogue->checksum == 0 || catalogue->checksum == driver::schema_checksum(schema_text)))
-        return look_at_table(connection, *catalogue, options, deadline);
-    Found found;
-    found.status.state = catalogue->version > newest_schema ? SchemaState::newer : SchemaState::altered;
-    found.status.version = catalogue->version;
-    return found;
-}
-
-Result<PostgresMigrations::Found> PostgresMigrations::look_at_table(Connection& connection, const Catalogue& catalogue,
-                                                                    const MigrateOptions& options,
-                                                                    Deadline deadline) const {
-    Found found;
-    auto& status = found.status;
-    const std::string newest = std::to_string(newest_schema);
-    if (catalogue.kind.empty()) {
-        status.missing = {"the table " + table_ + " is missing"};
-        const bool first = !catalogue.key_rule && !catalogue.meta;
-        found.steps = {
-            {{"make the tables", first ? schema_sql(table_) : missing_schema(catalogue, table_)}, StepKind::quick}};
-        add_archive(catalogue, found);
-        return found;
+    Result<void> plan_adoption(const Catalogue& catalogue, SchemaPlan& plan) {
+        const TableAdoption adoption(catalogue, table_,
+                                     migrate_.time_zone.empty() ? catalogue.time_zone : migrate_.time_zone);
+        auto& status = plan.status;
+        status.version = catalogue.version;
+        plan.note_missing_shared_tables(catalogue);
+        if (std::string shared = missing_shared_tables(catalogue); !shared.empty()) {
+            shared.pop_back();  // the last line break
+            plan.steps.push_back({{"make the shared tables", std::move(shared)}});
+        }
+        auto obstacles = adoption.obstacles(*connection_, deadline_);
+        if (!obstacles) return with_privilege_hint(surely_not_applied(std::move(obstacles).error()));
+        status.obstacles = *std::move(obstacles);
+        status.missing.insert(status.missing.end(), adoption.missing().begin(), adoption.missing().end());
+        if (catalogue.checking) status.missing.emplace_back("an interrupted `up` left a check constraint behind");
+        for (auto& step : adoption.steps()) plan.steps.push_back(std::move(step));
+        if (!catalogue.version_recorded()) {
+            plan.note_missing_version(table_);
+            const std::string newest = std::to_string(newest_schema);
+            plan.steps.push_back({{"record the version", schema_statements(table_, "INSERT INTO idempotent_meta") +
+                                                             "UPDATE idempotent_meta SET value = " + newest +
+                                                             " WHERE name IN ('schema', '" + table_ +
+                                                             "/schema') AND value < " + newest + ";"}});
+        }
+        std::string columns, drops;
+        for (const auto& name : adoption.left_over()) {
+            columns.append(columns.empty() ? "" : ", ").append(name);
+            drops.append(drops.empty() ? "" : ", ").append("DROP COLUMN ").append(name);
+        }
+        if (!columns.empty())
+            status.notes.push_back("the columns " + columns +
+                                   " hold the original values; when you no longer need them: ALTER TABLE " + table_ +
+                                   " " + drops);
+        return {};
     }
-    const TableAdoption takeover(catalogue, table_,
-                                 options.time_zone.empty() ? catalogue.time_zone : options.time_zone);
-    status.version = catalogue.version;
-    for (const auto& [there, name] :
-         {std::pair(catalogue.key_rule, "idempotent_key_rule"), std::pair(catalogue.meta, "idempotent_meta")})
-        if (!there) status.missing.push_back("the table " + std::string(name) + " is missing");
-    if (std::string shared = missing_shared_tables(catalogue); !shared.empty()) {
-        shared.pop_back();  // its last line break
-        found.steps.push_back({{"make the shared tables", std::move(shared)}, StepKind::quick});
+
+    Result<void> run_quick(const std::string& sql) {
+        return driver::retry_while_locked(deadline_, is_lock_fault, [&] { return connection_->query(sql, deadline_); });
     }
-    auto obstacles = takeover.obstacles(connection, deadline);
-    if (!obstacles) return without_rights(surely_not_applied(std::move(obstacles).error()));
-    status.obstacles = *std::move(obstacles);
-    status.missing.insert(status.missing.end(), takeover.missing().begin(), takeover.missing().end());
-    if (catalogue.checking) status.missing.emplace_back("a check constraint of an interrupted `up` is left");
-    for (auto& step : takeover.steps()) found.steps.push_back(std::move(step));
-    if (!catalogue.recorded || catalogue.checksum == 0)
-        status.missing.push_back("the version of " + table_ + " is not recorded");
-    if (!catalogue.recorded || catalogue.checksum == 0)
-        found.steps.push_back(
-            {{"record the version",
-              statements("INSERT INTO idempotent_meta") + "\nUPDATE idempotent_meta SET value = " + newest +
-                  " WHERE name IN ('schema', '" + table_ + "/schema') AND value < " + newest + ";"},
-             StepKind::quick});
-    add_archive(catalogue, found);
-    status.state = status.missing.empty() ? SchemaState::current : SchemaState::older;
-    if (status.missing.empty()) found.steps.clear();
-    std::string columns, drops;
-    for (const auto& name : takeover.left_over()) {
-        columns.append(columns.empty() ? "" : ", ").append(name);
-        drops.append(drops.empty() ? "" : ", ").append("DROP COLUMN ").append(name);
-    }
-    if (!columns.empty())
-        status.notes.push_back("the columns " + columns +
-                               " hold what was there before; when nobody needs them: ALTER TABLE " + table_ + " " +
-                               drops);
-    return found;
-}
 
-void PostgresMigrations::add_archive(const Catalogue& catalogue, Found& found) const {
-    if (!options_.archive.enabled || catalogue.archive) return;
-    const std::string name = driver::archive_of(table_);
-    found.status.missing.push_back("the table " + name + " is missing");
-    found.steps.push_back({{"make the table " + name, archive_sql(table_)}, StepKind::quick});
-}
-
-Result<SchemaStatus> PostgresMigrations::status(const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    return std::move(found->status);
-}
-
-SchemaStep PostgresMigrations::undoing() const {
-    const std::string name = "\"" + table_ + "\"";
-    // The floor stays, so that fencing tokens grow over this, too.
-    return {"drop the table " + table_,
-            "INSERT INTO idempotent_meta AS m (name, value) SELECT '" + table_ + "/version_floor', max(version) FROM " +
-                name +
-                " HAVING count(*) > 0\n    ON CONFLICT (name) DO UPDATE SET value = greatest(m.value, "
-                "excluded.value);\nDROP TABLE " +
-                name + ";\nDELETE FROM idempotent_meta WHERE name IN ('" + table_ + "/schema', '" + table_ +
-                "/schema/1');"};
-}
-
-Result<std::vector<SchemaStep>> PostgresMigrations::plan(int target, const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    std::vector<SchemaStep> steps;
-    if (target == 0) {
-        if (auto may = may_go_down(found->status, table_); !may) return std::move(may).error();
-        if (found->status.state != SchemaState::missing) steps.push_back(undoing());
-        return steps;
-    }
-    if (auto may = may_go_up(found->status, table_); !may) return std::move(may).error();
-    for (auto& [step, kind] : found->steps) steps.push_back(std::move(step));
-    return steps;
-}
-
-Result<void> PostgresMigrations::quick(Connection& connection, const std::string& sql, Deadline deadline) {
-    for (;;) {
-        auto done = connection.query(sql, deadline);
-        if (done) return {};
-        if (!is_lock_fault(done.error()) || steady_clock::now() + step_back >= deadline) return std::move(done).error();
-        std::this_thread::sleep_for(step_back);
-    }
-}
-
-Result<void> PostgresMigrations::run(Connection& connection, const PlannedStep& planned, Deadline deadline) const {
-    const std::string& sql = planned.step.sql;
-    if (planned.kind == StepKind::quick) return quick(connection, sql, deadline);
-    if (planned.kind == StepKind::batches) {
-        // Only now, when the trigger fills what comes: rows may have come since the look at the catalogue.
-        auto size = connection.query(
-            "SELECT pg_relation_size('\"" + table_ + "\"') / current_setting('block_size')::int", deadline);
-        if (!size) return surely_not_applied(std::move(size).error());
+    /// The size is read here, after the trigger exists, because rows may have been added since `inspect`.
+    Result<void> run_batches(const std::string& sql) {
+        auto size = read("SELECT pg_relation_size('" + quoted_ + "') / current_setting('block_size')::int");
+        if (!size) return std::move(size).error();
         const auto pages = number_in(size->bytes(0, 0));
-        for (std::int64_t page = 0; page <= pages; page += pages_of_a_batch) {
-            std::string batch = sql;
-            put_number(batch, "$from", page);
-            put_number(batch, "$to", page + pages_of_a_batch);
-            if (auto done = quick(connection, batch, deadline); !done) return done;
+        for (std::int64_t page = 0; page <= pages; page += pages_per_batch) {
+            auto done =
+                run_quick(driver::with_range(sql, std::to_string(page), std::to_string(page + pages_per_batch)));
+            if (!done) return done;
         }
         return {};
     }
-    if (auto set = connection.configure({long_waits}, deadline); !set) return set;
-    auto done =
-        planned.kind == StepKind::concurrent ? connection.query_alone(sql, deadline) : connection.query(sql, deadline);
-    if (!done) return std::move(done).error();
-    return connection.configure({short_waits}, deadline);
-}
 
-Result<std::vector<SchemaStep>> PostgresMigrations::up(const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    auto lock = lock_schema(options_, **connection, options.lock_wait, deadline);
-    if (!lock) return std::move(lock).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    if (auto may = may_go_up(found->status, table_); !may) return std::move(may).error();
-    std::vector<SchemaStep> done;
-    for (auto& planned : found->steps) {
-        if ((*lock)->lost())
-            return Error(ErrorKind::unavailable, "the connection that holds the schema lock was lost", {},
-                         "what is done stays; run up again, and check the pooler's `idle_transaction_timeout`")
-                .with_code("schema-lock");
-        if (auto applied = run(**connection, planned, deadline); !applied) {
-            const Error& why = applied.error();
-            return without_rights(Error(why.kind(), "step '" + planned.step.about + "': " + why.message(), why.detail(),
-                                        why.hint().empty() ? "what is done stays; run up again" : why.hint())
-                                      .with_code(why.code()));
-        }
-        if (options.done) options.done(planned.step);
-        done.push_back(std::move(planned.step));
+    Result<void> run_long(const PlannedStep& planned) {
+        if (auto set = connection_->configure({long_waits}, deadline_); !set) return set;
+        auto done = planned.kind == PlannedStep::Kind::concurrent
+                        ? connection_->query_alone(planned.step.sql, deadline_)
+                        : connection_->query(planned.step.sql, deadline_);
+        if (!done) return std::move(done).error();
+        return connection_->configure({short_waits}, deadline_);
     }
-    return done;  // the lock ends with the connection
-}
 
-Result<std::int64_t> PostgresMigrations::down(std::int64_t may_lose, const MigrateOptions& options, Deadline deadline) {
-    auto connection = connect(options, deadline);
-    if (!connection) return std::move(connection).error();
-    auto lock = lock_schema(options_, **connection, options.lock_wait, deadline);
-    if (!lock) return std::move(lock).error();
-    auto found = look(**connection, options, deadline);
-    if (!found) return std::move(found).error();
-    if (auto may = may_go_down(found->status, table_); !may) return std::move(may).error();
-    if (found->status.state == SchemaState::missing) return std::int64_t{0};
-    if (found->status.state == SchemaState::older)
-        return Error(ErrorKind::misconfigured, "the table " + table_ + " is not as this release makes it", {},
-                     "run `nebis migrate up` first; what isn't whole can't be undone")
-            .with_code("schema-incomplete");
-    // From here to the end nobody adds a record that wasn't counted.
-    const std::string name = "\"" + table_ + "\"";
-    for (;;) {
-        auto locked = (*connection)->query("BEGIN; LOCK TABLE " + name + " IN ACCESS EXCLUSIVE MODE", deadline);
-        if (locked) break;
-        const bool again = is_lock_fault(locked.error()) && steady_clock::now() + step_back < deadline;
-        if (!again) return without_rights(surely_not_applied(std::move(locked).error()));
-        if (auto back = (*connection)->query("ROLLBACK", deadline); !back) return std::move(back).error();
-        std::this_thread::sleep_for(step_back);
-    }
-    auto count = (*connection)->query("SELECT count(*), count(*) FILTER (WHERE status = 0) FROM " + name, deadline);
-    if (!count) return surely_not_applied(std::move(count).error());
-    const auto records = number_in(count->bytes(0, 0));
-    if (records > may_lose) return would_lose(table_, records, number_in(count->bytes(0, 1)), may_lose);
-    const SchemaStep step = undoing();
-    if (auto gone = (*connection)->query(step.sql + " COMMIT", deadline); !gone)
-        return without_rights(std::move(gone).error());
-    if (options.done) options.done(step);
-    return records;
-}
+    const Options& options_;
+    const std::string quoted_;
+    std::unique_ptr<Connection> connection_;
+    std::unique_ptr<ExclusiveLock> lock_;
+};
 
 }  // namespace
 
 std::shared_ptr<Migrations> migrations(Options options, std::string table) {
-    return std::make_shared<PostgresMigrations>(std::move(options), std::move(table));
+    return driver::migrator_for<PostgresDialect>(std::move(options), std::move(table));
 }
 
 }  // namespace nebis::postgres

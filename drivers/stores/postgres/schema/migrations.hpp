@@ -9,8 +9,8 @@
 
 namespace nebis::postgres {
 
-/// Versions of one record table. Online: whatever must hold the table whole is tried for 100 ms at a time and done in
-/// a moment; what takes long lets others read and write.
+/// Migrates one record table online. A step that needs a table lock waits for it 100 ms at a time and holds it briefly;
+/// long steps let other sessions read and write.
 std::shared_ptr<Migrations> migrations(Options options, std::string table);
 
 }  // namespace nebis::postgres

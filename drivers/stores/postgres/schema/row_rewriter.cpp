@@ -28,7 +28,7 @@ bool is_full(const Rows& found, std::size_t limit) { return static_cast<std::siz
 
 }  // namespace
 
-/// A session of the archive's own that does nothing else.
+/// Rewrites the archive table through a session of its own.
 class Session::Archive final : public RowRewriter {
 public:
     explicit Archive(std::unique_ptr<Session> session) : session_(std::move(session)) {}
@@ -83,7 +83,7 @@ Result<std::unique_ptr<RowRewriter>> Session::archive(Deadline deadline) {
     const std::string name = driver::archive_of(table_);
     auto connection = Connection::open(options_, deadline);
     if (!connection) return std::move(connection).error();
-    // Whatever the settings say today: they may have been others.
+    // The table can exist even if `archive` is off, because it may have been on before.
     auto there = (*connection)->query("SELECT 1 WHERE to_regclass('\"" + name + "\"') IS NOT NULL", deadline);
     if (!there) return surely_not_applied(std::move(there).error());
     if (there->size() == 0) return std::unique_ptr<RowRewriter>();

@@ -9,18 +9,13 @@
 #include "sql/split_lock.hpp"
 
 #include <charconv>
-#include <thread>
 #include <utility>
 
 namespace nebis::postgres {
 namespace {
 
-using std::chrono::milliseconds;
-using std::chrono::steady_clock;
-
-/// Whoever waits for a table lock makes everybody behind it wait, too: so long, and not longer, before it steps back.
+/// A short lock timeout, because other statements queue behind one that waits for a table lock.
 constexpr const char* brief_lock_wait = "lock_timeout = 100";
-constexpr milliseconds step_back{100};
 
 std::string bytea(std::string_view bytes) {
     const auto* const data = reinterpret_cast<const unsigned char*>(bytes.data());
@@ -56,16 +51,16 @@ std::string values(const Record& row) {
            optional(row.response ? payload::encode_response(*row.response) : std::string()) + ")";
 }
 
-/// Triggers, because only they bind programs that haven't heard of the split: whoever makes one waits until every
-/// transaction that has written the table is over, and none writes it unseen afterwards.
+/// Uses triggers, because they also apply to programs that do not know about the split. Creating a trigger waits for
+/// every transaction that has written to the table, so no later write escapes it.
 class PostgresShardTable final : public ShardTable {
 public:
-    PostgresShardTable(Options options, const std::string& table)
+    PostgresShardTable(Options options, std::string table)
         : options_(std::move(options)),
-          table_(table),
-          quoted_("\"" + table + "\""),
-          notes_("\"" + table + "-changes\""),
-          lock_(options_, "(hashtext('nebis split'), hashtext('" + table + "'))") {}
+          table_(std::move(table)),
+          quoted_("\"" + table_ + "\""),
+          notes_("\"" + table_ + "-changes\""),
+          lock_(options_, "(hashtext('nebis split'), hashtext('" + table_ + "'))") {}
 
     Result<bool> closed(Deadline deadline) override {
         auto found =
@@ -99,10 +94,10 @@ public:
     }
 
     Result<void> note_changes(const Share& share, Deadline deadline) override {
-        if (!alone_)
-            if (auto turn = driver::take_split_turn(table_, deadline, [&] { return lock(deadline); }); !turn)
-                return turn;
-        // As its maker, because the fleet's role knows nothing of the notes.
+        if (!holds_lock_)
+            if (auto locked = driver::take_split_lock(table_, deadline, [&] { return lock(deadline); }); !locked)
+                return locked;
+        // SECURITY DEFINER, because the application's role has no privileges on the change log.
         return change("CREATE TABLE IF NOT EXISTS " + notes_ +
                           " (id bigserial PRIMARY KEY, trace_id bytea NOT NULL);"
                           "CREATE OR REPLACE FUNCTION nebis_note_change() RETURNS trigger LANGUAGE plpgsql SECURITY "
@@ -117,7 +112,7 @@ public:
     Result<void> forget_changes(Deadline deadline) override {
         auto gone = change(
             drop_trigger(noting_writes) + drop_trigger(noting_deletes) + "DROP TABLE IF EXISTS " + notes_, deadline);
-        if (gone && std::exchange(alone_, false)) gone = lock_.release(*connection_, deadline);
+        if (gone && std::exchange(holds_lock_, false)) gone = lock_.release(*connection_, deadline);
         return gone;
     }
     Result<std::vector<ChangeNote>> changes(std::size_t limit, Deadline deadline) override {
@@ -191,7 +186,7 @@ private:
         return "CREATE TRIGGER " + name + " AFTER " + event + " ON " + quoted_ + " FOR EACH ROW WHEN (" +
                in_share(row + ".trace_id", share) + ") EXECUTE FUNCTION nebis_note_change('" + table_ + "-changes');";
     }
-    /// One pair for each doubling: those of earlier ones stay.
+    /// Each doubling adds a pair of triggers and keeps the earlier ones.
     static std::pair<std::string, std::string> names_of(const Share& share) {
         const std::string moved = "nebis_moved_" + std::to_string(share.of);
         return {moved + "_insert", moved + "_update"};
@@ -203,15 +198,15 @@ private:
     Result<bool> lock(Deadline deadline) {
         if (auto up = connect(deadline); !up) return std::move(up).error();
         auto locked = lock_.try_take(*connection_, deadline);
-        alone_ = locked && *locked;
+        holds_lock_ = locked && *locked;
         return locked;
     }
 
     Result<void> connect(Deadline deadline) {
-        if (connection_ && connection_->usable() && !(alone_ && lock_.lost())) return {};
-        if (std::exchange(alone_, false)) {
+        if (connection_ && connection_->usable() && !(holds_lock_ && lock_.lost())) return {};
+        if (std::exchange(holds_lock_, false)) {
             lock_.abandon();
-            return driver::split_turn_lost(table_);
+            return driver::split_lock_lost(table_);
         }
         auto opened = Connection::open(options_, deadline);
         if (!opened) return std::move(opened).error();
@@ -228,13 +223,8 @@ private:
         if (!rows) return rows.error();
         return {};
     }
-    /// DDL: in a moment, or not yet.
     Result<void> change(const std::string& sql, Deadline deadline) {
-        for (;;) {
-            auto rows = query(sql, deadline);
-            if (rows || !is_lock_fault(rows.error()) || steady_clock::now() + step_back >= deadline) return done(rows);
-            std::this_thread::sleep_for(step_back);
-        }
+        return driver::retry_while_locked(deadline, is_lock_fault, [&] { return query(sql, deadline); });
     }
 
     Result<std::vector<RowMark>> marks_where(const std::string& condition, Deadline deadline) {
@@ -256,14 +246,14 @@ private:
     Options options_;
     const std::string table_, quoted_, notes_;
     ExclusiveLock lock_;
-    bool alone_ = false;  ///< no other split: `lock_` is held
+    bool holds_lock_ = false;
     std::unique_ptr<Connection> connection_;
 };
 
 }  // namespace
 
-std::shared_ptr<ShardTable> shard_table(Options options, const std::string& table) {
-    return std::make_shared<PostgresShardTable>(std::move(options), table);
+std::shared_ptr<ShardTable> shard_table(Options options, std::string table) {
+    return std::make_shared<PostgresShardTable>(std::move(options), std::move(table));
 }
 
 }  // namespace nebis::postgres

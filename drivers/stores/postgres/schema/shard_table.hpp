@@ -9,7 +9,7 @@
 
 namespace nebis::postgres {
 
-/// One record table on its way to more shards.
-std::shared_ptr<ShardTable> shard_table(Options options, const std::string& table);
+/// The operations of `nebis split` on one record table.
+std::shared_ptr<ShardTable> shard_table(Options options, std::string table);
 
 }  // namespace nebis::postgres

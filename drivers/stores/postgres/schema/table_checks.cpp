@@ -37,7 +37,7 @@ Result<void> verify_rights(Connection& connection, const std::string& table, boo
                          needs("idempotent_meta", "SELECT,INSERT,UPDATE") + ", " +
                          needs("idempotent_key_rule", "SELECT,INSERT,UPDATE");
     if (archive) needed += ", " + needs(driver::archive_of(table), "SELECT,INSERT,DELETE");
-    // A right on every column is as good as one on the table.
+    // A privilege on every column is as good as one on the table.
     auto missing = connection.query(
         "SELECT string_agg(p.name, ', ' ORDER BY p.place) || ' ON ' || t.id::text, quote_ident(current_user) FROM "
         "(VALUES " +
@@ -55,7 +55,7 @@ Result<void> verify_rights(Connection& connection, const std::string& table, boo
     std::string grants = "run as the tables' owner:";
     for (int row = 0; row < missing->size(); ++row)
         grants.append(" GRANT ").append(missing->bytes(row, 0)).append(" TO ").append(role).append(";");
-    return Error(ErrorKind::misconfigured, "the PostgreSQL role " + role + " lacks rights that Nebis needs", {},
+    return Error(ErrorKind::misconfigured, "the PostgreSQL role " + role + " lacks privileges that Nebis needs", {},
                  std::move(grants))
         .with_code("postgres-permission");
 }

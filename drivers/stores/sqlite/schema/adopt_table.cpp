@@ -6,12 +6,15 @@
 #include "identify/trace_id.hpp"
 #include "payload/response_format.hpp"
 #include "schema.hpp"
+#include "sql/adoption_checks.hpp"
 #include "sql/schema_text.hpp"
 
 #include <algorithm>
 
 namespace nebis::sqlite {
 namespace {
+
+using driver::RowCheck;
 
 constexpr const char* now_millis = "CAST(round((julianday('now') - 2440587.5) * 86400000.0) AS INTEGER)";
 
@@ -24,13 +27,12 @@ void give(sqlite3_context* context, const std::string& bytes) {
     sqlite3_result_blob64(context, bytes.data(), bytes.size(), SQLITE_TRANSIENT);
 }
 
-/// nebis_trace_id(biz_type, key): where an engine whose operation has that name, and whose scope is nobody's, looks for
-/// that key.
+/// nebis_trace_id(biz_type, key): the trace id of that key for the operation `biz_type` and an empty scope.
 void trace_id(sqlite3_context* context, int, sqlite3_value** values) {
     give(context, identify::make_trace_id({}, {}, text_of(values[0]), text_of(values[1])));
 }
 
-/// nebis_snapshot(status, body): what a duplicate will be answered with.
+/// nebis_snapshot(status, body): the stored response that duplicates receive.
 void snapshot(sqlite3_context* context, int, sqlite3_value** values) {
     if (sqlite3_value_int(values[0]) != static_cast<int>(RecordStatus::success)) return sqlite3_result_null(context);
     const bool kept = sqlite3_value_type(values[1]) != SQLITE_NULL;
@@ -90,8 +92,8 @@ std::string TableAdoption::key() const {
     return ours_ ? "CAST(trace_id AS BLOB)" : "nebis_trace_id(biz_type, trace_id)";
 }
 
-/// Whole numbers are milliseconds already (what some drivers write for DATETIME); texts are UTC, as CURRENT_TIMESTAMP
-/// is.
+/// An integer is read as milliseconds, which some drivers write for DATETIME. Text is read as UTC, like
+/// CURRENT_TIMESTAMP.
 std::string TableAdoption::millis_of(std::string_view name) const {
     if (!column(name)) return now_millis;
     const std::string n(name);
@@ -124,11 +126,11 @@ std::string TableAdoption::value_of(std::string_view name) const {
     return name == "instance" || name == "outcome_ref" ? "''" : "NULL";
 }
 
-std::vector<SchemaStep> TableAdoption::set_aside() const {
-    // Names of indexes are the file's, not the table's.
-    return {{"set the table " + table_ + " aside as " + before(),
-             "DROP INDEX IF EXISTS " + table_ + "_lease;\nDROP INDEX IF EXISTS " + table_ + "_expire;\nALTER TABLE " +
-                 table_ + " RENAME TO " + before() + ";"}};
+SchemaStep TableAdoption::set_aside() const {
+    // Index names are unique per file, so the old indexes must go.
+    return {"set the table " + table_ + " aside as " + before(),
+            "DROP INDEX IF EXISTS " + table_ + "_lease;\nDROP INDEX IF EXISTS " + table_ + "_expire;\nALTER TABLE " +
+                table_ + " RENAME TO " + before() + ";"};
 }
 
 SchemaStep TableAdoption::copy() const {
@@ -144,10 +146,7 @@ SchemaStep TableAdoption::copy() const {
 Result<std::vector<SchemaObstacle>> TableAdoption::obstacles(Connection& connection) const {
     std::vector<SchemaObstacle> found;
     if (!needs_copy()) return found;
-    for (const char* const name : {"trace_id", "biz_type", "status", "expire_time"})
-        if (!column(name))
-            found.push_back({"it has no column " + std::string(name),
-                             "a table with another purpose? name another one with `--table`"});
+    driver::require_core_columns(found, [&](const char* name) { return column(name); });
     if (!found.empty()) return found;
     auto there = query(connection,
                        "SELECT type, name FROM sqlite_schema WHERE (name = ?1 AND type = 'view') OR (tbl_name = ?1 AND "
@@ -158,44 +157,32 @@ Result<std::vector<SchemaObstacle>> TableAdoption::obstacles(Connection& connect
         found.push_back({(*there)[0][0] == "view" ? "it is a view" : "it has a trigger", "drop it first"});
     auto old = query(connection, "SELECT 1 FROM sqlite_schema WHERE name = ?1", before());
     if (!old) return std::move(old).error();
-    if (!old->empty()) found.push_back({"there is a table " + before() + " already", "rename it, or drop it"});
-    if (add_functions(connection) != SQLITE_OK) return error_of(connection.get(), "add its functions");
+    if (!old->empty()) found.push_back(driver::table_in_the_way(before()));
+    if (add_functions(connection) != SQLITE_OK) return error_of(connection.get(), "register the migration's functions");
 
-    const auto count = [&](const std::string& where, const std::string& what, const std::string& hint) -> Result<void> {
-        auto rows = query(connection, where);
-        if (!rows) return std::move(rows).error();
-        const std::string number = rows->empty() ? "0" : rows->front().front();
-        if (number != "0" && !number.empty()) found.push_back({number + " " + what, hint});
-        return {};
-    };
-    const std::string from = " FROM " + table_ + " WHERE ";
-    const std::string statuses = ours_ ? "5" : "2";
-    const std::string wait = "mend or delete these rows, or wait until they have expired";
-    struct Check {
-        std::string sql, what, hint;
-    };
-    std::vector<Check> checks{
-        {"SELECT count(*)" + from + "trace_id IS NULL OR biz_type IS NULL", "rows have no trace_id or no biz_type",
-         wait},
-        {"SELECT count(*)" + from + "length(CAST(trace_id AS BLOB)) > " + std::to_string(identify::max_trace_id),
-         "rows have a trace_id longer than " + std::to_string(identify::max_trace_id) + " bytes", wait},
-        {"SELECT count(*) FROM (SELECT 1" + from + "trace_id IS NOT NULL AND biz_type IS NOT NULL GROUP BY " + key() +
-             " HAVING count(*) > 1)",
-         "keys have more than one row", "leave one row for each key: the one that tells what happened"},
-        {"SELECT count(*)" + from + "typeof(status) != 'integer' OR status < 0 OR status > " + statuses,
-         "rows have a status other than 0 to " + statuses, wait}};
+    const std::string from = " FROM " + table_ + " WHERE ", count = "SELECT count(*)" + from;
+    const std::string last = ours_ ? "5" : "2";
+    std::vector<RowCheck> checks{
+        RowCheck::no_key(count + "trace_id IS NULL OR biz_type IS NULL"),
+        RowCheck::long_key(count + "length(CAST(trace_id AS BLOB)) > " + std::to_string(identify::max_trace_id)),
+        RowCheck::duplicate_key("SELECT count(*) FROM (SELECT 1" + from +
+                                "trace_id IS NOT NULL AND biz_type IS NOT NULL GROUP BY " + key() +
+                                " HAVING count(*) > 1)"),
+        RowCheck::bad_status(count + "typeof(status) != 'integer' OR status < 0 OR status > " + last, last)};
     for (const char* const name : {"expire_time", "create_time", "update_time"})
         if (column(name))
-            checks.push_back({"SELECT count(*)" + from + "(" + millis_of(name) + ") IS NULL",
-                              "rows have no readable " + std::string(name), "write it as 'YYYY-MM-DD HH:MM:SS', UTC"});
+            checks.push_back({count + "(" + millis_of(name) + ") IS NULL", "rows have no readable " + std::string(name),
+                              "write it as 'YYYY-MM-DD HH:MM:SS', UTC"});
     if (ours_)
         for (const ColumnRule& rule : column_rules())
             if (rule.required && column(rule.name) && rule.name != "trace_id" && rule.name != "biz_type")
-                checks.push_back({"SELECT count(*)" + from + std::string(rule.name) + " IS NULL",
-                                  "rows have no " + std::string(rule.name), wait});
-    for (const auto& [sql, what, hint] : checks)
-        if (auto counted = count(sql, what, hint); !counted) return std::move(counted).error();
-    return found;
+                checks.push_back(
+                    {count + std::string(rule.name) + " IS NULL", "rows have no " + std::string(rule.name)});
+    return driver::run_row_checks(std::move(found), checks, [&](const std::string& sql) -> Result<std::string> {
+        auto rows = query(connection, sql);
+        if (!rows) return std::move(rows).error();
+        return rows->front().front();
+    });
 }
 
 }  // namespace nebis::sqlite

@@ -7,28 +7,28 @@
 #include <string>
 #include <vector>
 
-/// A record table that isn't as schema.sql makes it: made by hand from the article's DDL, or with a piece missing.
-/// SQLite can't change a column, so the table is made anew and the rows are copied; the old one stays as
+/// Adopts a record table that does not match schema.sql: one created from the DDL of the original design, or an
+/// incomplete one. SQLite cannot alter a column, so the rows are copied into a new table and the old one stays as
 /// `<table>_before`.
 namespace nebis::sqlite {
 
 class TableAdoption {
 public:
-    /// Reads what is there. **Errors**: what SQLite says.
+    /// Reads the table's columns and its key.
     static Result<TableAdoption> look(Connection& connection, const std::string& table);
 
     bool there() const noexcept { return !columns_.empty(); }
     bool needs_copy() const noexcept { return !wrong_.empty(); }
-    /// What doesn't fit, a sentence each.
+    /// One sentence for each difference from schema.sql.
     const std::vector<std::string>& wrong() const noexcept { return wrong_; }
-    /// Why its rows can't be taken over. Reads them all.
+    /// The reasons why the table cannot be adopted. Reads all rows.
     Result<std::vector<SchemaObstacle>> obstacles(Connection& connection) const;
 
     std::string before() const { return table_ + "_before"; }
-    std::vector<SchemaStep> set_aside() const;
+    SchemaStep set_aside() const;
     SchemaStep copy() const;
 
-    /// The SQL functions that `copy` calls.
+    /// Registers the SQL functions that `copy` calls.
     static int add_functions(Connection& connection);
 
 private:
@@ -44,7 +44,7 @@ private:
     std::string table_;
     std::vector<Column> columns_;
     std::vector<std::string> wrong_;
-    bool ours_ = false;  ///< trace_id is a BLOB: the form in which Nebis keeps it
+    bool ours_ = false;  ///< trace_id is a BLOB: the table already has the Nebis format
 };
 
 }  // namespace nebis::sqlite

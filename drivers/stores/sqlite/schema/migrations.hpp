@@ -9,7 +9,7 @@
 
 namespace nebis::sqlite {
 
-/// Versions of one record table in a file. Everything that `up` changes is one transaction.
+/// Migrates one record table. `up` makes all its changes in one transaction.
 std::shared_ptr<Migrations> migrations(Options options, std::string table);
 
 }  // namespace nebis::sqlite

@@ -2,20 +2,19 @@
 #include "schema.hpp"
 
 #include "errors.hpp"
-#include "nebis/migrate.hpp"
+#include "sql/schema_text.hpp"
 
-#include <algorithm>
 #include <array>
 #include <optional>
 #include <vector>
 
 namespace nebis::sqlite {
 
-extern const char* const schema_text;  // schema.sql, put in by CMake
+extern const char* const schema_text;  // schema.sql, embedded by CMake
 
 namespace {
 
-constexpr std::string_view default_table = "idempotent_record";
+using driver::schema_error;
 
 constexpr std::array columns{
     ColumnRule{"trace_id", "BLOB", true},       ColumnRule{"biz_type", "TEXT", true},
@@ -28,19 +27,14 @@ constexpr std::array columns{
     ColumnRule{"response_body", "BLOB", false},
 };
 
-constexpr const char* how_to_mend = "run `nebis migrate up`; `nebis migrate plan` shows what it would do";
-
-Error wrong(std::string message, std::string detail, const char* word, const char* hint = how_to_mend) {
-    return Error(ErrorKind::misconfigured, std::move(message), std::move(detail), hint).with_code(word);
-}
-
 Result<void> verify_file(Connection& connection) {
     auto mode = query(connection, "PRAGMA journal_mode");
     if (!mode) return std::move(mode).error();
     if (mode->empty() || mode->front().front() != "wal")
-        return wrong("the SQLite file is not in write-ahead logging", mode->empty() ? "" : mode->front().front(),
-                     "sqlite-not-wal", "run `nebis migrate up`, or `PRAGMA journal_mode = WAL` on the file once");
-    // The only honest way to ask whether the file can be written. Nothing is.
+        return schema_error("the SQLite file does not use write-ahead logging",
+                            mode->empty() ? "" : mode->front().front(), "sqlite-not-wal",
+                            "run `nebis migrate up`, or `PRAGMA journal_mode = WAL` on the file once");
+    // Only taking the write lock shows reliably whether the file is writable. Nothing is written.
     if (connection.begin_immediate() != SQLITE_OK) return error_of(connection.get(), "write to the database file");
     if (sqlite3_db_readonly(connection.get(), "main") == 1) {
         connection.rollback();
@@ -54,65 +48,32 @@ Result<void> verify_table_exists(Connection& connection, const std::string& tabl
     auto found = query(connection, "SELECT 1 FROM pragma_table_info(?1)", table);
     if (!found) return std::move(found).error();
     if (!found->empty()) return {};
-    return wrong("the table " + table + " is missing", {}, "sqlite-no-table",
-                 "run `nebis migrate up` or set `create-schema: true`");
+    return schema_error("the table " + table + " is missing", {}, "sqlite-no-table",
+                        "run `nebis migrate up` or set `create-schema: true`");
 }
 
 Result<void> verify_version(Connection& connection, const std::string& table) {
-    // Of the shared tables, and of this one.
     auto versions =
         query(connection, "SELECT value FROM idempotent_meta WHERE name IN ('schema', '" + table + "/schema')");
     if (!versions) return std::move(versions).error();
-    if (versions->empty()) return wrong("the schema has no version", {}, "sqlite-schema-version");
-    for (const auto& row : *versions) {
-        const std::string& text = row.front();
-        if (text == std::to_string(newest_schema)) continue;
-        const bool older = text == "0" || text.starts_with('-');
-        return wrong(
-            "the schema is of version " + text + ", this program knows version " + std::to_string(newest_schema), {},
-            "sqlite-schema-version", older ? how_to_mend : "run the version of the program that made it");
-    }
-    return {};
+    std::vector<std::string> all;
+    for (auto& row : *versions) all.push_back(std::move(row.front()));
+    return driver::check_versions(all, "sqlite-schema-version");
 }
 
-/// A column of somebody else's that must have a value would refuse every record.
-Result<void> verify_others(Connection& connection, const std::string& table) {
+Result<std::vector<driver::FoundColumn>> read_columns(Connection& connection, const std::string& table) {
     auto found =
-        query(connection,
-              "SELECT name FROM pragma_table_info(?1) WHERE \"notnull\" = 1 AND dflt_value IS NULL AND pk = 0", table);
+        query(connection, "SELECT name, type, \"notnull\", dflt_value IS NOT NULL OR pk > 0 FROM pragma_table_info(?1)",
+              table);
     if (!found) return std::move(found).error();
-    for (const auto& row : *found)
-        if (std::ranges::find(columns, row[0], &ColumnRule::name) == columns.end())
-            return wrong("the column " + table + "." + row[0] + " must have a value, and Nebis has none for it", {},
-                         "sqlite-column", "give it a default, or drop it");
-    return {};
+    std::vector<driver::FoundColumn> all;
+    for (const auto& row : *found) all.push_back({row[0], row[1], row[2] == "1", row[3] == "1"});
+    return all;
 }
 
-/// Leases and retentions are told by this machine's clock.
-Result<void> verify_clock(StoreMillis now) {
-    constexpr StoreMillis year_2020 = 1'577'836'800'000;
-    if (now >= year_2020) return {};
-    return wrong("the clock of this machine stands before 2020", {}, "sqlite-clock", "set it; let NTP keep it");
-}
+}  // namespace
 
-Result<void> verify_columns(Connection& connection, const std::string& table) {
-    auto found = query(connection, "SELECT name, type, \"notnull\" FROM pragma_table_info(?1)", table);
-    if (!found) return std::move(found).error();
-    for (const ColumnRule& rule : columns) {
-        const auto at =
-            std::find_if(found->begin(), found->end(), [&](const auto& row) { return row[0] == rule.name; });
-        const std::string name = table + "." + std::string(rule.name);
-        if (at == found->end()) return wrong("the column " + name + " is missing", {}, "sqlite-column");
-        if ((*at)[1] != rule.type)
-            return wrong("the column " + name + " must be " + std::string(rule.type), "it is '" + (*at)[1] + "'",
-                         "sqlite-column");
-        if (rule.required && (*at)[2] != "1")
-            return wrong("the column " + name + " must be NOT NULL", {}, "sqlite-column");
-    }
-    return {};
-}
-
-Result<void> verify_upkeep_index(Connection& connection, const std::string& table, std::string_view column) {
+Result<void> verify_index(Connection& connection, const std::string& table, std::string_view column) {
     auto found = query(connection,
                        "SELECT 1 FROM pragma_index_list(?1) AS list, pragma_index_info(list.name) AS part WHERE "
                        "part.seqno = 0 AND part.name = '" +
@@ -120,11 +81,10 @@ Result<void> verify_upkeep_index(Connection& connection, const std::string& tabl
                        table);
     if (!found) return std::move(found).error();
     if (found->empty())
-        return wrong("the index of " + table + " on " + std::string(column) + " is missing", {}, "sqlite-no-index");
+        return schema_error("the index of " + table + " on " + std::string(column) + " is missing", {},
+                            "sqlite-no-index");
     return {};
 }
-
-}  // namespace
 
 std::span<const ColumnRule> column_rules() noexcept { return columns; }
 
@@ -144,7 +104,6 @@ Result<std::vector<std::vector<std::string>>> query(Connection& connection, cons
     return rows;
 }
 
-// Uniqueness is the protocol's one arbiter, so its damage is looked for, too.
 Result<std::string> find_key(Connection& connection, const std::string& table) {
     auto indexes =
         query(connection, "SELECT name FROM pragma_index_list(?1) WHERE \"unique\" = 1 AND partial = 0", table);
@@ -159,38 +118,20 @@ Result<std::string> find_key(Connection& connection, const std::string& table) {
         collation = parts->front()[1];
     }
     if (collation)
-        return wrong("the key of " + table + " must compare bytes", "its collation is " + *collation,
-                     "sqlite-key-collation");
-    return wrong("the table " + table + " has no unique key on trace_id", {}, "sqlite-no-key");
+        return schema_error("the key of " + table + " must compare bytes", "its collation is " + *collation,
+                            "sqlite-key-collation");
+    return schema_error("the table " + table + " has no unique key on trace_id", {}, "sqlite-no-key");
 }
 
-bool good_table_name(std::string_view table) noexcept {
-    return !table.empty() && table.size() <= 63 &&
-           std::all_of(table.begin(), table.end(),
-                       [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_'; }) &&
-           !(table.front() >= '0' && table.front() <= '9') && !table.starts_with("sqlite_");
-}
-
-Error bad_table_name() {
-    return Error(ErrorKind::misconfigured, "not a table name", {},
-                 "use [a-z0-9_], at most 63 characters, not starting with a digit or sqlite_")
-        .with_code("table-name");
-}
-
-std::string schema_sql(std::string_view table) {
-    std::string sql = schema_text;
-    for (std::size_t at = 0; (at = sql.find(default_table, at)) != std::string::npos; at += table.size())
-        sql.replace(at, default_table.size(), table);
-    return sql;
-}
+std::string schema_sql(std::string_view table) { return driver::for_table(schema_text, table); }
 
 Result<void> create_schema(Connection& connection, const std::string& table) {
-    // Journal mode can't change inside a transaction; the tables come all or none.
+    // The journal mode cannot change inside a transaction. The tables are created in one.
     if (connection.switch_to_write_ahead_log() != SQLITE_OK)
         return error_of(connection.get(), "switch the file to write-ahead logging");
-    if (connection.begin_immediate() != SQLITE_OK) return error_of(connection.get(), "make the tables");
+    if (connection.begin_immediate() != SQLITE_OK) return error_of(connection.get(), "create the tables");
     if (connection.run(schema_sql(table).c_str()) != SQLITE_OK || connection.commit() != SQLITE_OK) {
-        Error error = error_of(connection.get(), "make the tables");
+        Error error = error_of(connection.get(), "create the tables");
         connection.rollback();
         return error;
     }
@@ -198,19 +139,22 @@ Result<void> create_schema(Connection& connection, const std::string& table) {
 }
 
 Result<void> verify_schema(Connection& connection, const std::string& table, StoreMillis now) {
-    if (auto clock = verify_clock(now); !clock) return clock;
+    constexpr StoreMillis year_2020 = 1'577'836'800'000;
+    if (now < year_2020) return driver::clock_not_set("this machine's", "sqlite-clock");
     if (auto records = verify_table_exists(connection, table); !records) return records;
     if (auto file = verify_file(connection); !file) return file;
     if (auto meta = verify_table_exists(connection, "idempotent_meta"); !meta) return meta;
     if (auto version = verify_version(connection, table); !version) return version;
-    if (auto found = verify_columns(connection, table); !found) return found;
+    auto found = read_columns(connection, table);
+    if (!found) return std::move(found).error();
+    if (auto own = driver::check_columns(table, columns, *found, "sqlite-column"); !own) return own;
     if (auto key = find_key(connection, table); !key) return std::move(key).error();
-    if (auto others = verify_others(connection, table); !others) return others;
-    if (auto lease = verify_upkeep_index(connection, table, "lease_expire_time"); !lease) return lease;
-    if (auto expire = verify_upkeep_index(connection, table, "expire_time"); !expire) return expire;
+    if (auto extra = driver::check_extra_columns(table, columns, *found, "sqlite-column"); !extra) return extra;
+    if (auto lease = verify_index(connection, table, "lease_expire_time"); !lease) return lease;
+    if (auto expire = verify_index(connection, table, "expire_time"); !expire) return expire;
     if (auto rule = query(connection, "SELECT operation, digest, update_time FROM idempotent_key_rule LIMIT 0"); !rule)
-        return wrong("the table idempotent_key_rule is missing or not as it must be", rule.error().detail(),
-                     "sqlite-no-table");
+        return schema_error("the table idempotent_key_rule is missing or does not match schema.sql",
+                            rule.error().detail(), "sqlite-no-table");
     return {};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "connection.hpp"
+#include "sql/schema_checks.hpp"
 
 #include <span>
 #include <string>
@@ -10,33 +11,33 @@
 
 namespace nebis::sqlite {
 
-/// [a-z0-9_]{1,63}: a table name is part of a statement's text, so it can't be data (B104).
-bool good_table_name(std::string_view table) noexcept;
-Error bad_table_name();
+using driver::ColumnRule;
+
+inline constexpr driver::TableNameRule table_names{63, "sqlite_", false};
+inline bool good_table_name(std::string_view table) noexcept { return table_names.allows(table); }
+inline Error bad_table_name() { return table_names.error(); }
 
 /// The text of schema.sql for this table.
 std::string schema_sql(std::string_view table);
 
-/// What schema.sql says about a column of the record table.
-struct ColumnRule {
-    std::string_view name;
-    std::string_view type;
-    bool required;
-};
+/// The columns of schema.sql.
 std::span<const ColumnRule> column_rules() noexcept;
 
 /// All rows of a query as text; NULL is the empty text.
 Result<std::vector<std::vector<std::string>>> query(Connection& connection, const std::string& sql,
                                                     std::string_view bound = {});
 
-/// The name of the unique, whole index on trace_id alone that compares bytes: the protocol's one arbiter.
+/// Returns the name of the unique index on trace_id alone that is not partial and compares bytes.
 Result<std::string> find_key(Connection& connection, const std::string& table);
 
-/// Makes what is missing; changes nothing that is there.
+/// **Errors**: `misconfigured` "sqlite-no-index" if no index starts with `column`.
+Result<void> verify_index(Connection& connection, const std::string& table, std::string_view column);
+
+/// Creates what is missing and changes nothing that exists.
 Result<void> create_schema(Connection& connection, const std::string& table);
 
-/// The clock set, the file writable and in write-ahead logging, table, columns, key and indexes as schema.sql makes
-/// them, no newer version (B106).
+/// Checks the clock, that the file is writable and uses write-ahead logging, the schema's version, and that columns,
+/// key and indexes match schema.sql.
 Result<void> verify_schema(Connection& connection, const std::string& table, StoreMillis now);
 
 }  // namespace nebis::sqlite
