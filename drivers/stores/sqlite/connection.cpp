@@ -42,8 +42,8 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, boo
     connection->checkpointer_.emplace(handle, options.vfs);
     connection->wait_until(deadline);
     sqlite3_busy_handler(handle, &Connection::on_busy, connection.get());
-    // A file that others may have written is read with suspicion: no view, trigger or default of it may call a function
-    // with side effects.
+    // Other programs may have written the file, so its views, triggers and defaults may not call functions with side
+    // effects.
     sqlite3_db_config(handle, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, nullptr);
     if (create && connection->switch_to_write_ahead_log() != SQLITE_OK)
         return error_of(handle, "switch the file to write-ahead logging");
@@ -103,7 +103,7 @@ int Connection::on_busy(void* self, int count) {
     using namespace std::chrono;
     const auto rest = static_cast<Connection*>(self)->wait_until_ - steady_clock::now();
     if (rest <= Deadline::duration::zero()) return 0;
-    // A commit takes a tenth of a millisecond on a good disk and ten on a bad one: start short, end at 2 ms, scattered.
+    // A commit takes a tenth of a millisecond on a good disk and ten on a bad one: back off up to 2 ms, with jitter.
     thread_local std::minstd_rand scatter{std::random_device{}()};
     const microseconds step(std::min(50 << std::min(count, 6), 2000));
     std::this_thread::sleep_for(std::min<Deadline::duration>(rest, step / 2 + microseconds(scatter() % step.count())));
@@ -116,7 +116,7 @@ void Connection::guard() noexcept {
 }
 
 bool Connection::guarded() noexcept {
-    // Setting a hook again is the only way to ask whose it was: SQLite answers with the old one's argument.
+    // Setting a hook again is the only way to learn who owned it: SQLite returns the previous argument.
     return sqlite3_commit_hook(handle_, &Connection::on_commit, this) == this &&
            sqlite3_rollback_hook(handle_, &Connection::on_rollback, this) == this;
 }

@@ -14,10 +14,10 @@ namespace nebis::sqlite {
 
 class Rows;
 
-/// One SQLite connection set up our way, its busy handler bounded by a deadline, and the statements prepared on it.
+/// One SQLite connection with its prepared statements. A deadline bounds its busy handler.
 class Connection {
 public:
-    /// `create`: make the file and switch it to write-ahead logging when it isn't there yet.
+    /// `create`: create the file if it is missing, and switch it to write-ahead logging.
     static Result<std::unique_ptr<Connection>> open(const Options& options, bool create, Deadline deadline);
     ~Connection();
     Connection(const Connection&) = delete;
@@ -25,36 +25,35 @@ public:
 
     sqlite3* get() const noexcept { return handle_; }
 
-    /// Waiting for another connection's lock ends here. SQLite's own time-out knows only a fixed span, and sleeps in
+    /// Sets when a wait for another connection's lock ends. SQLite's own timeout is a fixed duration and sleeps in
     /// steps of up to 100 ms.
     void wait_until(Deadline deadline) noexcept { wait_until_ = deadline; }
 
     /// The result code; the error's text is `sqlite3_errmsg(get())`.
     int run(const char* sql) const noexcept;
-    /// Several programs may do it to a new file at the same time, and SQLite doesn't wait there: tried again until
-    /// `wait_until`.
+    /// Retries until `wait_until`, because SQLite does not wait when several programs switch a new file at once.
     int switch_to_write_ahead_log();
     int begin_immediate();
     int begin_read();
     int commit();
-    /// A savepoint around other people's part of the transaction. The end fails when they have ended the transaction.
+    /// A savepoint around the handler's statements. `end_body` fails if the handler ended the transaction.
     int begin_body();
     int end_body(bool keep);
-    void rollback() noexcept;  ///< nothing when no transaction is open
+    void rollback() noexcept;  ///< does nothing if no transaction is open
     bool in_transaction() const noexcept { return sqlite3_get_autocommit(handle_) == 0; }
 
     /// The statements of one record table, prepared at the first call.
     Result<Rows*> rows(const std::string& table);
 
-    /// From here on a commit is refused unless allowed, and rollbacks are noticed: for connections that run other
-    /// people's code.
+    /// Installs hooks that refuse a commit unless it is allowed and that record rollbacks. For connections that run
+    /// application code.
     void guard() noexcept;
-    bool guarded() noexcept;  ///< false: somebody replaced our hooks
+    bool guarded() noexcept;  ///< false if the application replaced the hooks
     void allow_commit(bool allowed) noexcept { commit_allowed_ = allowed; }
     bool rolled_back() const noexcept { return rolled_back_; }
     void forget_rollback() noexcept { rolled_back_ = false; }
 
-    /// Not to be used again: after a fault that may have left it in any state.
+    /// Marks the connection as unusable, after an error that may have left it in any state.
     void spend() noexcept { spent_ = true; }
     bool spent() const noexcept { return spent_; }
 

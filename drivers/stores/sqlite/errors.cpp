@@ -13,18 +13,18 @@ Error error_of(int code, std::string_view doing, std::string detail) {
         case SQLITE_BUSY:
         case SQLITE_LOCKED:
         case SQLITE_PROTOCOL:
-            return make(ErrorKind::overloaded, "another transaction holds the file",
-                        "keep transactions on this file short; `busy-timeout-millis` bounds the wait", "sqlite-busy");
+            return make(ErrorKind::overloaded, "another transaction holds the lock on the file",
+                        "keep transactions on this file short; `busy-timeout-millis` limits the wait", "sqlite-busy");
         case SQLITE_FULL:
             return make(ErrorKind::unavailable, "the disk is full", "free space on the disk of the database file",
                         "sqlite-full");
         case SQLITE_IOERR:
-            return make(ErrorKind::unavailable, "the disk failed",
-                        "look at the kernel's log and the disk of the database file", "sqlite-io");
-        case SQLITE_INTERRUPT: return make(ErrorKind::unavailable, "it took too long", {}, "sqlite-interrupted");
+            return make(ErrorKind::unavailable, "a disk I/O error occurred",
+                        "check the kernel log and the disk of the database file", "sqlite-io");
+        case SQLITE_INTERRUPT: return make(ErrorKind::unavailable, "the statement timed out", {}, "sqlite-interrupted");
         case SQLITE_NOMEM: return make(ErrorKind::unavailable, "out of memory", {}, "sqlite-memory");
         case SQLITE_CANTOPEN:
-            return make(ErrorKind::unavailable, "the file can't be opened",
+            return make(ErrorKind::unavailable, "the file cannot be opened",
                         "check that the folder of `path` exists and that this user may write in it", "sqlite-cantopen");
         case SQLITE_READONLY:
         case SQLITE_PERM:
@@ -34,21 +34,21 @@ Error error_of(int code, std::string_view doing, std::string detail) {
                         "sqlite-readonly");
         case SQLITE_CORRUPT:
             return make(ErrorKind::corrupt, "the file is damaged",
-                        "stop, keep a copy, run `PRAGMA integrity_check`, restore a backup", "sqlite-corrupt");
+                        "stop the service, keep a copy of the file, run `PRAGMA integrity_check`, and restore a backup",
+                        "sqlite-corrupt");
         case SQLITE_NOTADB:
             return make(ErrorKind::corrupt, "the file is not a SQLite database", "check `path`", "sqlite-notadb");
         case SQLITE_TOOBIG: return make(ErrorKind::rejected_input, "the row is too large", {}, "sqlite-toobig");
         case SQLITE_CONSTRAINT:
             return make(
-                ErrorKind::misconfigured, "a constraint that is not ours refused the row",
-                "compare the table with schema.sql: no further constraint, index or trigger may refuse a record",
+                ErrorKind::misconfigured, "an additional constraint rejected the row",
+                "compare the table with schema.sql: remove any constraint, index or trigger that rejects records",
                 "sqlite-constraint");
         case SQLITE_ERROR:
         case SQLITE_SCHEMA:
-            return make(ErrorKind::misconfigured, "the table is not as it must be", "run `nebis migrate up`",
+            return make(ErrorKind::misconfigured, "the table does not match schema.sql", "run `nebis migrate up`",
                         "sqlite-schema");
-        default:
-            return make(ErrorKind::internal, "it answered something unexpected", {}, "sqlite-" + std::to_string(code));
+        default: return make(ErrorKind::internal, "an unexpected error occurred", {}, "sqlite-" + std::to_string(code));
     }
 }
 

@@ -10,20 +10,20 @@
 
 namespace nebis::sqlite {
 
-/// SQLite's (extended) result code as an Error of ours. `doing` completes "SQLite could not …".
-/// For everything but a commit: what failed is surely not applied once the transaction is rolled back.
+/// Converts an extended result code. `doing` completes "SQLite could not …". Except for a commit, the failed work is
+/// not applied once the transaction is rolled back.
 Error error_of(int code, std::string_view doing, std::string detail);
 Error error_of(sqlite3* connection, std::string_view doing);
 
-/// Did a failed COMMIT surely leave nothing? Source: SQLite's WAL: a commit counts when its last frame is whole in the
-/// log. A write that failed never wrote that frame whole; a failed *flush* or shared-memory update may leave it there
-/// to be found by a recovery after a crash.
+/// True if a failed COMMIT certainly applied nothing. A commit counts once its last frame is complete in the WAL. A
+/// failed write never completed that frame. A failed flush or shared-memory update may have left it there, where
+/// recovery after a crash finds it.
 bool commit_surely_failed(int code) noexcept;
 
-/// The connection may be left in any state or the file be damaged: close it and open another.
+/// The connection may be in any state, or the file may be damaged, so close it and open a new one.
 bool connection_is_spent(int code) noexcept;
 
-/// The fault lies in this one row (a constraint, a size); the transaction goes on.
+/// Only this row is the cause (a constraint, a size), and the transaction can continue.
 bool only_this_row(int code) noexcept;
 
 }  // namespace nebis::sqlite

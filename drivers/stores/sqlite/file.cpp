@@ -84,7 +84,7 @@ Deadline File::bounded(Deadline deadline) const {
 Result<std::unique_ptr<Connection>> File::connect(Deadline deadline) const {
     if (!names_a_file(options_.path))
         return Error(ErrorKind::misconfigured, "`path` must name a file", options_.path,
-                     "use the store `memory` where nothing is to be kept")
+                     "use the store `memory` if records need not be persistent")
             .with_code("sqlite-path");
     return Connection::open(options_, options_.create_schema, bounded(deadline));
 }
@@ -95,7 +95,7 @@ Result<std::shared_ptr<Connection>> File::lend(Deadline deadline) {
         std::unique_lock lock(mutex_);
         if (!returned_.wait_until(lock, bounded(deadline), [this] { return lent_ < options_.connections; }))
             return Error(ErrorKind::overloaded, "all connections of the SQLite file are in use", {},
-                         "raise `connections`, or run less at a time")
+                         "raise `connections`, or run fewer operations at a time")
                 .with_code("sqlite-pool");
         ++lent_;
         if (!idle_.empty()) {
@@ -122,8 +122,7 @@ void File::take_back(std::unique_ptr<Connection> connection) noexcept {
         const bool faulty = connection->spent() || connection_is_spent(sqlite3_extended_errcode(connection->get()));
         connection->allow_commit(true);
         connection->rollback();
-        // A borrower that replaced our hooks, or left something open that can't be rolled back, took the connection
-        // with it.
+        // Close the connection if the borrower replaced the hooks or left a transaction that cannot be rolled back.
         if (faulty || connection->in_transaction() || !connection->guarded()) connection.reset();
     }
     {

@@ -350,7 +350,8 @@ TEST_F(MysqlMigrate, newer_and_altered_schemas_are_left_alone) {
     sql("UPDATE idempotent_meta SET value = 1 WHERE name = 'idempotent_record/schema'");
     sql("UPDATE idempotent_meta SET value = value + 1 WHERE name = 'idempotent_record/schema/1'");
     EXPECT_THAT(run("status").out, HasSubstr("altered"));
-    for (const char* const command : {"plan", "up", "down"}) refused(command, 4, "applied from another text");
+    for (const char* const command : {"plan", "up", "down"})
+        refused(command, 4, "applied from a schema text that differs");
 }
 
 TEST_F(MysqlMigrate, down_loses_only_what_was_accepted) {

@@ -224,7 +224,7 @@ TEST_F(PostgresMigrate, times_without_a_zone_are_read_as_the_role_s_or_as_told) 
         ASSERT_EQ(done.code, 0) << done.err;
         EXPECT_EQ(sql("SELECT create_time FROM idempotent_record"), zone.empty() ? "1714521600000" : "1714550400000");
     }
-    refused("up", 4, "the server doesn't know the time zone", {"--time-zone", "Moon/Base"});
+    refused("up", 4, "the server does not know the time zone", {"--time-zone", "Moon/Base"});
     refused("up", 4, "not a time zone", {"--time-zone", "'; DROP"});
     sql("DROP TABLE idempotent_record, idempotent_meta, idempotent_key_rule");
     sql(article_table("idempotent_record", "TIMESTAMP"));
@@ -249,7 +249,7 @@ TEST_F(PostgresMigrate, rows_that_no_index_can_hold_are_counted_and_never_shown)
              Case{insert + "('s3cret', 'pay', 1, 'infinity')", "1 rows have no expire_time"},
              Case{"ALTER TABLE idempotent_record ADD region text NOT NULL", "column region must have a value"},
              Case{"ALTER TABLE idempotent_record DROP expire_time", "it has no column expire_time"},
-             Case{"ALTER TABLE idempotent_record ALTER expire_time TYPE date", "can't become bigint"},
+             Case{"ALTER TABLE idempotent_record ALTER expire_time TYPE date", "cannot be converted to bigint"},
          }) {
         sql("DROP TABLE IF EXISTS idempotent_record");
         sql(article_table("idempotent_record", "TIMESTAMPTZ", ""));
@@ -263,7 +263,7 @@ TEST_F(PostgresMigrate, rows_that_no_index_can_hold_are_counted_and_never_shown)
     }
     sql("DROP TABLE idempotent_record");
     sql("CREATE VIEW idempotent_record AS SELECT 1 AS trace_id");
-    refused("up", 4, "it is no plain table");
+    refused("up", 4, "it is not a plain table");
 }
 
 TEST_F(PostgresMigrate, missing_pieces_are_brought_and_rows_stay) {
@@ -328,11 +328,11 @@ TEST_F(PostgresMigrate, a_role_without_rights_is_told_what_it_lacks) {
     sql("ALTER ROLE " + clerk + " SET search_path = " + schema_);
     sql("GRANT USAGE ON SCHEMA " + schema_ + " TO " + clerk);
     const std::vector<std::string> as{"--set", "datasources.primary.username=" + clerk};
-    refused("status", 5, "run it as the role that owns the tables", as);
+    refused("status", 5, "run the migration as the role that owns the tables", as);
     sql("GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA " + schema_ + " TO " + clerk);
     EXPECT_EQ(run("status", as).code, 3);
-    refused("up", 5, "run it as the role that owns the tables", as);
-    refused("up", 5, "new ones need CREATE on the schema", {"--table", "other", as[0], as[1]});
+    refused("up", 5, "run the migration as the role that owns the tables", as);
+    refused("up", 5, "new tables need CREATE on the schema", {"--table", "other", as[0], as[1]});
 }
 
 TEST_F(PostgresMigrate, two_at_once_do_it_once_and_the_wait_is_bounded) {

@@ -305,7 +305,7 @@ TEST_F(SqliteMigrate, a_file_that_is_held_is_waited_for_and_no_longer_than_said)
     sqlite3* db = nullptr;
     sqlite3_open(path().c_str(), &db);
     sqlite3_exec(db, "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);
-    refused("up", 6, "another transaction holds the file", {"--lock-wait-seconds", "1"});
+    refused("up", 6, "another transaction holds the lock on the file", {"--lock-wait-seconds", "1"});
     auto later = std::async(std::launch::async, [&] { return run("up"); });
     std::this_thread::sleep_for(std::chrono::milliseconds(300));
     sqlite3_exec(db, "COMMIT", nullptr, nullptr, nullptr);

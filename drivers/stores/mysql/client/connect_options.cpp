@@ -17,7 +17,7 @@ constexpr const char* good_logins = "mysql_native_password,client_ed25519,cachin
 
 /// Shown without what stands in front of an @: somebody may have written a password there.
 Error bad_address(const std::string& address) {
-    return Error(ErrorKind::misconfigured, "not an address of MySQL", address.substr(address.rfind('@') + 1),
+    return Error(ErrorKind::misconfigured, "not a valid MySQL address", address.substr(address.rfind('@') + 1),
                  "write host:port, [v6]:port or unix:/path")
         .with_code("mysql-address");
 }

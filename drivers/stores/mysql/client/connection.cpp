@@ -80,11 +80,11 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
     auto password = password_of(options);
     if (!password) return std::move(password).error();
     if (options.database.empty())
-        return Error(ErrorKind::misconfigured, "MySQL needs `database`").with_code("mysql-database");
+        return Error(ErrorKind::misconfigured, "`database` must be set for MySQL").with_code("mysql-database");
     const auto until = std::min(deadline, steady_clock::now() + options.connect_timeout);
     Error last = too_late();
     for (std::size_t i = 0; i < places->size(); ++i) {
-        // One that swallows everything must leave time for the others.
+        // An address that never replies must leave time for the others.
         const auto now = steady_clock::now();
         const auto share = (until - now) / static_cast<std::int64_t>(places->size() - i);
         if (share <= share.zero()) break;
@@ -120,7 +120,8 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
         return connect_error(2026, "the server speaks no TLS");
     const bool mariadb = mariadb_connection(raw) != 0;
     if (mysql_get_server_version(raw) < (mariadb ? oldest_mariadb : oldest_mysql))
-        return Error(ErrorKind::misconfigured, "MySQL is too old", {}, "MariaDB 10.6 or MySQL 8.0 is needed")
+        return Error(ErrorKind::misconfigured, "the MySQL server is too old", {},
+                     "use MariaDB 10.6 or MySQL 8.0, or a newer version")
             .with_code("mysql-version");
     made->spent_ = false;
     if (auto pinned = made->pin(options, deadline); !pinned) return std::move(pinned).error();

@@ -2,6 +2,7 @@
 #include "errors.hpp"
 
 #include "nebis/split.hpp"
+#include "sql/schema_checks.hpp"
 
 #include <algorithm>
 #include <initializer_list>
@@ -16,10 +17,8 @@ struct Rule {
     const char* word;
     const char* why;
     const char* hint;
-    bool says = false;  ///< the server's words name things, never values
+    bool says = false;  ///< the server's message names objects but no values, so it may be shown
 };
-
-constexpr const char* schema_hint = "run `nebis migrate up`; `nebis migrate plan` shows what it would do";
 
 // Numbers of both servers; those above 3000 are MySQL's, those above 4000 MariaDB's or MySQL's.
 const Rule numbered[] = {
@@ -32,57 +31,51 @@ const Rule numbered[] = {
     {{1205, 3572},
      ErrorKind::overloaded,
      "mysql-lock-timeout",
-     "another transaction holds the row",
-     "keep transactions that touch records short; information_schema.innodb_trx shows who holds it"},
+     "another transaction holds a lock on the row",
+     "keep transactions that touch records short; information_schema.innodb_trx shows the holder"},
     {{1467},
      ErrorKind::overloaded,
      "mysql-auto-increment",
-     "no `id` was to be had for the row",
-     "an INSERT … SELECT or LOAD DATA into the table holds all other inserts up, unless `innodb_autoinc_lock_mode` is "
-     "2; else see whether `id` has reached its greatest value"},
+     "the server could not allocate an AUTO_INCREMENT `id`",
+     "an INSERT … SELECT or LOAD DATA into the table blocks all other inserts, unless `innodb_autoinc_lock_mode` is "
+     "2; otherwise check whether `id` has reached its maximum"},
     {{1213, 1614},
      ErrorKind::overloaded,
      "mysql-deadlock",
-     "it deadlocked with another transaction, or a cluster's other "
-     "node came first",
-     "let other programs lock records in the order of their keys, or not at all"},
+     "the transaction deadlocked with another one, or conflicted with one on another cluster node",
+     "other programs must lock records in key order, or not lock them"},
     {{3101},
      ErrorKind::overloaded,
      "mysql-certification",
-     "a transaction on another member of the group came first",
+     "the transaction conflicted with one on another member of the group",
      "try again; conflicts are rarer when all instances use the same member"},
     {{1020},
      ErrorKind::overloaded,
      "mysql-serialization",
-     "another transaction came first",
+     "the transaction conflicted with another one",
      "keep other transactions on the record table short"},
     {{1969, 3024},
      ErrorKind::unavailable,
      "mysql-statement-timeout",
-     "it took too long",
-     "look for a slow disk or a lock; `statement-timeout-millis` bounds it"},
-    {{1317}, ErrorKind::unavailable, "mysql-killed", "somebody killed the statement", ""},
+     "the statement timed out",
+     "check for a slow disk or a lock; `statement-timeout-millis` sets the limit"},
+    {{1317}, ErrorKind::unavailable, "mysql-killed", "another session killed the statement", ""},
     {{1397, 1402, 1613},
      ErrorKind::overloaded,
      "mysql-rolled-back",
      "the server rolled the transaction back",
-     "keep transactions short; look at the server's log"},
-    {{1180, 1401},
-     ErrorKind::maybe_applied,
-     "mysql-lost",
-     "the commit failed in the middle",
-     "look at the server's log",
-     true},
+     "keep transactions short; check the server's log"},
+    {{1180, 1401}, ErrorKind::maybe_applied, "mysql-lost", "the commit failed partway", "check the server's log", true},
     {{1290, 1792, 1836, 3100},
      ErrorKind::misconfigured,
      "mysql-readonly",
      "the server is read-only",
-     "point `address` at the primary; a replica can't keep records"},
+     "point `address` at the primary; a replica cannot store records"},
     {{1047},
      ErrorKind::unavailable,
      "mysql-cluster",
-     "this node of the cluster isn't ready",
-     "name several nodes in `address`, or wait until it has joined"},
+     "this node of the cluster is not ready",
+     "list several nodes in `address`, or wait until this one has joined"},
     {{1021, 1114},
      ErrorKind::unavailable,
      "mysql-full",
@@ -91,8 +84,8 @@ const Rule numbered[] = {
     {{3, 5, 28, 1026, 1030},
      ErrorKind::unavailable,
      "mysql-io",
-     "the server's disk failed",
-     "look at the server's log"},
+     "the server reported a disk I/O error",
+     "check the server's log"},
     {{1040, 1203, 1226},
      ErrorKind::overloaded,
      "mysql-connections",
@@ -102,55 +95,55 @@ const Rule numbered[] = {
      ErrorKind::overloaded,
      "mysql-resources",
      "the server is out of a resource",
-     "look at the server's memory"},
+     "check the server's memory"},
     {{1118, 1153},
      ErrorKind::rejected_input,
      "mysql-toobig",
      "the row is too large",
-     "raise `max_allowed_packet` of the server, or keep smaller bodies"},
+     "raise `max_allowed_packet` of the server, or store smaller bodies"},
     {{1264, 1292, 1366, 1406, 3988},
      ErrorKind::rejected_input,
      "mysql-data",
-     "a value can't be stored",
+     "a value cannot be stored",
      "operation and instance must be UTF-8 text of at most 255 characters"},
     {{1062, 1586},
      ErrorKind::misconfigured,
      "mysql-duplicate",
-     "a unique index that is not ours refused the row",
-     "compare the table with schema.sql: no further unique index may refuse a record"},
+     "an additional unique index rejected the row",
+     "compare the table with schema.sql: remove any unique index that rejects records"},
     {{1048}, ErrorKind::misconfigured, "mysql-guard", "a column must not be null", "compare the table with schema.sql"},
     {{1216, 1364, 1442, 1452, 1644, 3819, 4025},
      ErrorKind::misconfigured,
      "mysql-constraint",
-     "a constraint or a trigger that is not ours refused the row",
-     "compare the table with schema.sql: no further constraint or trigger may refuse a record"},
+     "an additional constraint or trigger rejected the row",
+     "compare the table with schema.sql: remove any constraint or trigger that rejects records"},
     {{1044, 1142, 1143, 1227, 1370, 1419},
      ErrorKind::misconfigured,
      "mysql-permission",
-     "a right is missing",
+     "a privilege is missing",
      "grant SELECT, INSERT, UPDATE and DELETE on the record table and its archive, and SELECT, INSERT and UPDATE on "
      "idempotent_key_rule and idempotent_meta; `create-schema` needs CREATE while a table is missing",
      true},
-    {{1146}, ErrorKind::misconfigured, "mysql-no-table", "a table is missing", schema_hint, true},
-    {{1054}, ErrorKind::misconfigured, "mysql-column", "a column is missing", schema_hint, true},
-    {{1176}, ErrorKind::misconfigured, "mysql-no-key", "an index is missing", schema_hint, true},
+    {{1146}, ErrorKind::misconfigured, "mysql-no-table", "a table is missing", driver::migrate_hint, true},
+    {{1054}, ErrorKind::misconfigured, "mysql-column", "a column is missing", driver::migrate_hint, true},
+    {{1176}, ErrorKind::misconfigured, "mysql-no-key", "an index is missing", driver::migrate_hint, true},
     {{1045, 1130, 1698, 1820, 1862, 2059, 2060, 3118, 3159, 4151},
      ErrorKind::misconfigured,
      "mysql-login",
      "the login was refused",
      "check `username`, `password` or `password-file`, `tls`, and the server's users",
      true},
-    {{1049, 1046}, ErrorKind::misconfigured, "mysql-database", "the database doesn't exist", "check `database`", true},
+    {{1049, 1046}, ErrorKind::misconfigured, "mysql-database", "the database does not exist", "check `database`", true},
     {{1665},
      ErrorKind::misconfigured,
      "mysql-binlog",
-     "the server replicates statements",
+     "the server uses statement-based replication",
      "set `binlog_format` of the server to ROW or MIXED"},
     {{126, 127, 144, 145, 1034, 1035, 1194, 1195, 1712},
      ErrorKind::corrupt,
      "mysql-corrupt",
      "the data is damaged",
-     "stop, keep a copy, restore a backup"},
+     "stop the service, keep a copy of the data, and restore a backup"},
     {{1053, 1927, 4031}, ErrorKind::unavailable, "mysql-shutdown", "the server is stopping or ended the session", ""},
 };
 
@@ -182,7 +175,7 @@ Error error_of(unsigned number, std::string_view message) {
     // A cluster's applier has rolled the transaction back during its COMMIT; 149 is the storage engine's deadlock.
     if (number == error_during_commit && mentions(" 149 ")) number = deadlock;
     if (const Rule* const rule = rule_of(number)) return made(*rule, number, message);
-    return Error(ErrorKind::internal, "MySQL answered something unexpected", "error " + std::to_string(number))
+    return Error(ErrorKind::internal, "MySQL returned an unexpected error", "error " + std::to_string(number))
         .with_code("mysql-" + std::to_string(number));
 }
 
@@ -191,20 +184,20 @@ Error connect_error(unsigned number, std::string message) {
         return Error(ErrorKind::misconfigured, "TLS with MySQL failed", std::move(message),
                      "the server must offer TLS, `tls-ca-file` must hold the authority of its certificate, and the "
                      "certificate must name the host of `address` or `tls-server-name`; `ssl-mode: verify-ca` skips "
-                     "the name; check `tls-cert-file` and `tls-key-file`, too")
+                     "the name; check `tls-cert-file` and `tls-key-file` as well")
             .with_code("mysql-tls");
     if (const Rule* const rule = rule_of(number)) return made(*rule, number, message);
-    return Error(ErrorKind::unavailable, "MySQL can't be reached", std::move(message),
-                 "check that it runs and that `address` is right")
+    return Error(ErrorKind::unavailable, "MySQL cannot be reached", std::move(message),
+                 "check that the server is running and that `address` is correct")
         .with_code("mysql-connection");
 }
 
 Error lost(std::string message) {
-    return Error(ErrorKind::maybe_applied, "the answer of MySQL was lost", std::move(message)).with_code("mysql-lost");
+    return Error(ErrorKind::maybe_applied, "the reply from MySQL was lost", std::move(message)).with_code("mysql-lost");
 }
 
 Error too_late() {
-    return Error(ErrorKind::unavailable, "MySQL was too slow for the caller's deadline").with_code("mysql-slow");
+    return Error(ErrorKind::unavailable, "MySQL did not reply before the caller's deadline").with_code("mysql-slow");
 }
 
 Error too_big() { return made(*rule_of(1153), 1153, {}); }

@@ -9,15 +9,14 @@
 
 namespace nebis::mysql {
 
-/// What the server answered to a statement, by its error number. Unless the kind is `maybe_applied`, nothing of the
-/// transaction is applied. Of the server's words only those are kept that hold no value: "Duplicate entry '…'" shows
-/// the key (B105).
+/// Converts a server error. Unless the kind is `maybe_applied`, nothing of the transaction is applied. The server's
+/// message is kept only if it cannot contain a value: "Duplicate entry '…'" would reveal the key.
 Error error_of(unsigned number, std::string_view message);
 
-/// Why no connection came about, by the client library's or the server's number.
+/// Converts the error of a failed connection attempt. `number` comes from the client library or the server.
 Error connect_error(unsigned number, std::string message);
 
-/// The connection broke or was too slow after something had been sent.
+/// The connection broke or timed out after a statement was sent.
 Error lost(std::string message);
 using driver::surely_not_applied;
 Error too_late();
@@ -27,20 +26,20 @@ Error read_only(std::string reason);
 Error node_not_ready();
 Error rolled_back_by_server();
 
-/// The number is the client library's own: the connection is gone.
+/// The error comes from the client library, which means that the connection is lost.
 constexpr bool is_clients(unsigned number) noexcept { return number >= 2000 && number < 3000; }
-/// The server ended the session: how far it came isn't known.
+/// The server ended the session: the outcome of the statement is unknown.
 bool is_farewell(unsigned number) noexcept;
 
-/// A condition that a script set for its batch doesn't hold.
+/// A condition that a script set for its batch does not hold.
 bool is_guard(const Error& error) noexcept;
-/// The fault may lie in one row of the batch (a constraint, a size, bytes that are no text, a lock): repeat row by row.
+/// One row of the batch may be the cause (a constraint, a size, invalid text, a lock), so retry row by row.
 bool perhaps_one_row(const Error& error) noexcept;
-/// Somebody else's transaction holds what we wanted.
+/// Another transaction holds a conflicting lock.
 bool is_lock_fault(const Error& error) noexcept;
 bool is_too_big(const Error& error) noexcept;
 bool is_duplicate(const Error& error) noexcept;
-/// Open another connection: the server was demoted under this one.
+/// The server was demoted while this connection was open, so open a new one.
 bool connection_is_spent(const Error& error) noexcept;
 
 }  // namespace nebis::mysql

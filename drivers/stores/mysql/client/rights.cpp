@@ -34,7 +34,7 @@ Result<void> verify_rights(Connection& connection, const std::string& table, boo
     write_probes(script, "idempotent_key_rule", "operation,digest,update_time");
     write_probes(script, "idempotent_meta", "name,value");
     auto probed = connection.run(script, deadline);
-    // A lock that a backup or an ALTER TABLE holds says nothing about rights.
+    // A lock that a backup or an ALTER TABLE holds says nothing about privileges.
     if (probed || is_lock_fault(probed.error())) return {};
     return std::move(probed).error();
 }

@@ -35,7 +35,7 @@ SslMode ssl_mode_of(const Tls& tls) noexcept {
 Result<void> prepare_tls(MYSQL* handle, const Tls& tls) {
     const SslMode mode = ssl_mode_of(tls);
     if (tls.enabled && mode < SslMode::required)
-        return bad_tls_settings("`tls: true` demands TLS, but `ssl-mode` allows connections without it",
+        return bad_tls_settings("`tls: true` requires TLS, but `ssl-mode` allows connections without it",
                                 "remove `tls`, or set `ssl-mode` to required, verify-ca or verify-identity");
     if (!tls.server_name.empty() && mode != SslMode::verify_identity)
         return bad_tls_settings("`tls-server-name` is set, but this `ssl-mode` does not check the server's name",

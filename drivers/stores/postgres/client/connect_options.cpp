@@ -25,7 +25,7 @@ Result<std::string> password_of(const Options& options) {
 
 /// Shown without what stands in front of an @: somebody may have written a password there.
 Error bad_address(const std::string& address) {
-    return Error(ErrorKind::misconfigured, "not an address of PostgreSQL", address.substr(address.rfind('@') + 1),
+    return Error(ErrorKind::misconfigured, "not a valid PostgreSQL address", address.substr(address.rfind('@') + 1),
                  "write host:port, [v6]:port or unix:/folder/.s.PGSQL.5432")
         .with_code("postgres-address");
 }

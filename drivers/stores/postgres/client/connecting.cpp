@@ -105,7 +105,7 @@ Result<void> Connection::connect(Deadline deadline) {
 Result<void> Connection::log_in(bool must_be_writable, Deadline deadline) {
     if (auto up = connect(deadline); !up) return up;
     if (PQserverVersion(connection_) < 140000)
-        return Error(ErrorKind::misconfigured, "PostgreSQL is too old", {}, "version 14 or newer is needed")
+        return Error(ErrorKind::misconfigured, "the PostgreSQL server is too old", {}, "use version 14 or newer")
             .with_code("postgres-version");
     auto session = query_alone(
         "SELECT pg_backend_pid(), current_setting('transaction_read_only'), current_setting('role'), "

@@ -28,11 +28,11 @@ std::int64_t millis_until(Deadline deadline) {
 }
 
 Error too_late() {
-    return Error(ErrorKind::unavailable, "PostgreSQL was too slow for the caller's deadline")
+    return Error(ErrorKind::unavailable, "PostgreSQL did not reply before the caller's deadline")
         .with_code("postgres-slow");
 }
 
-/// The server ended the session: how far it came isn't known.
+/// The server ended the session: the outcome of the statement is unknown.
 bool is_fatal(PGresult* result) {
     const char* const severity = PQresultErrorField(result, PG_DIAG_SEVERITY_NONLOCALIZED);
     const char* const state = PQresultErrorField(result, PG_DIAG_SQLSTATE);

@@ -9,12 +9,12 @@
 
 namespace nebis::postgres {
 
-/// What PostgreSQL answered to a statement, by its SQLSTATE. Whatever failed so is surely not applied: the server
-/// rolled it back. `message` is the primary message at most: the detail of a constraint holds the key (B105).
+/// Converts a server error. The server has rolled the statement back. Pass only the primary message, because the detail
+/// of a constraint violation contains the key.
 Error error_of(std::string_view sqlstate, std::string message);
 
-/// Why no connection came about. libpq keeps no SQLSTATE for it, so its text decides; what isn't known is
-/// `unavailable`.
+/// Converts the error of a failed connection attempt. libpq gives no SQLSTATE for it, so the text decides; unknown text
+/// is `unavailable`.
 Error connect_error(std::string message);
 Error unreachable(std::string detail);
 
@@ -22,15 +22,15 @@ Error unreachable(std::string detail);
 Error unreplicated();
 bool is_unreplicated(const Error& error) noexcept;
 
-/// The connection broke or was too slow after something had been sent. Of `message` only the first line is told.
+/// The connection broke or timed out after a statement was sent. Only the first line of `message` is kept.
 Error lost(std::string message);
 using driver::surely_not_applied;
 
-/// The fault may lie in one row of the batch (a constraint, a size, bytes that are no text, a lock): repeat row by row.
+/// One row of the batch may be the cause (a constraint, a size, invalid text, a lock), so retry row by row.
 bool perhaps_one_row(const Error& error) noexcept;
-/// Somebody else's transaction holds what we wanted.
+/// Another transaction holds a conflicting lock.
 bool is_lock_fault(const Error& error) noexcept;
-/// Open another connection: prepared statements no longer fit, or the server was demoted under this one.
+/// The prepared statements are stale or the server was demoted, so open a new connection.
 bool connection_is_spent(const Error& error) noexcept;
 
 }  // namespace nebis::postgres
