@@ -7,7 +7,7 @@
 #include "nebis/starter.hpp"
 #include "program.hpp"
 #include "support/mariadb_server.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 

@@ -5,7 +5,7 @@
 #include "nebis/nebis.hpp"
 #include "nebis/starter.hpp"
 #include "program.hpp"
-#include "temporary_folder.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <gmock/gmock.h>
 
