@@ -41,7 +41,7 @@ TEST(MysqlReplication, a_start_warns_where_a_failover_may_forget) {
         const std::string variable = prefix + name;
         primary.run("SET GLOBAL " + variable + "=" + value);
         EXPECT_THAT(cautions(),
-                    ElementsAre(testing::AllOf(HasSubstr("a failover may forget"), HasSubstr("`" + variable))));
+                    ElementsAre(testing::AllOf(HasSubstr("a failover can lose"), HasSubstr("`" + variable))));
         primary.run("SET GLOBAL " + variable + "=" + whole);
         EXPECT_TRUE(eventually([&] { return cautions().empty(); })) << variable;
     }

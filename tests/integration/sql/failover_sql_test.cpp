@@ -177,7 +177,7 @@ TEST_P(SqlFailover, fault_29_to_a_replica_that_lagged_forgets_what_only_the_prim
     });
     ASSERT_EQ(run(at, "kept", counting).outcome, Outcome::fresh);
     stop_waiting_for_the_replica();
-    EXPECT_THAT(instance().engine.warnings(), testing::Contains(testing::HasSubstr("a failover may forget")))
+    EXPECT_THAT(instance().engine.warnings(), testing::Contains(testing::HasSubstr("a failover can lose")))
         << "who starts now is told";
     apply_what_came();
     servers.stop(replica);
