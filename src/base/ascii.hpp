@@ -6,7 +6,7 @@
 #include <cstring>
 #include <string_view>
 
-/// ASCII text. Never the locale's rules: keys must not depend on where a process runs.
+/// ASCII text functions. They ignore the locale, because keys must be the same in every process.
 namespace nebis::base {
 
 constexpr char lower(char c) noexcept { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
@@ -16,12 +16,12 @@ constexpr bool is_alpha(char c) noexcept { return lower(c) >= 'a' && lower(c) <=
 constexpr bool is_blank(char c) noexcept { return c == ' ' || (c >= '\t' && c <= '\r'); }
 
 constexpr bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept {
-    // Most are spelled alike, and that is quickly seen.
+    // Fast path: most inputs are identical.
     return a.size() == b.size() &&
            (a == b || std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) { return lower(x) == lower(y); }));
 }
 
-/// ' ' to '~' alone. Eight at a time, for keys and ids are looked at on every request.
+/// Whether every character is between ' ' and '~'. Checks eight at a time, because it runs on every request.
 inline bool is_printable(std::string_view text) noexcept {
     constexpr std::uint64_t each = 0x0101010101010101;
     std::uint64_t word = 0, bad = 0;
@@ -29,8 +29,8 @@ inline bool is_printable(std::string_view text) noexcept {
         return std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
     for (std::size_t at = 0; at < text.size(); at += sizeof word) {
         std::memcpy(&word, text.data() + std::min(at, text.size() - sizeof word), sizeof word);  // the last two overlap
-        // The top bit of a byte: set itself, by borrowing below ' ', or by carrying from DEL. What runs over into the
-        // next byte comes from a bad one.
+        // A byte's top bit is set if it is not ASCII, if subtracting ' ' borrows, or if it is DEL. Only an invalid byte
+        // carries into its neighbour.
         bad |= word | (word - each * ' ') | (word + each);
     }
     return (bad & each * 0x80) == 0;
@@ -42,7 +42,7 @@ constexpr std::string_view trim(std::string_view text) noexcept {
     return text;
 }
 
-/// Takes the piece before the next `separator` off `rest`.
+/// Removes and returns the part of `rest` before the next `separator`.
 constexpr std::string_view next_piece(std::string_view& rest, char separator) noexcept {
     const std::string_view piece = rest.substr(0, rest.find(separator));
     rest.remove_prefix(std::min(rest.size(), piece.size() + 1));

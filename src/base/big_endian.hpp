@@ -7,7 +7,7 @@
 
 namespace nebis::base {
 
-/// Four or eight bytes as the number they spell: it sorts as they do, and is the same on every machine.
+/// Reads four or eight bytes as a big-endian number, which sorts like the bytes on every machine.
 template <class Word>
 std::uint64_t load_big_endian(const char* bytes) noexcept {
     Word word;

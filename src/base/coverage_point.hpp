@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string_view>
 
-/// Marks on branches that should be rare: tests and proofs ask whether they were ever taken, so that "it works" never
-/// means "it was never tried". A mark taken costs an increment; one not taken costs nothing.
+/// Counters on rare branches, so that tests and proofs can check that a branch was reached. Reaching one costs an
+/// atomic increment.
 namespace nebis::base {
 
 class CoveragePoint {
@@ -16,7 +16,7 @@ public:
     }
     void hit() noexcept { hits_.fetch_add(1, std::memory_order_relaxed); }
 
-    /// How often the mark of that text was taken, all places of that text together.
+    /// The total count of all points with this text.
     static std::uint64_t hits(std::string_view text) noexcept {
         std::uint64_t sum = 0;
         for (const CoveragePoint* mark = head_.load(std::memory_order_acquire); mark; mark = mark->next_)

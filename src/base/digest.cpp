@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The plain functions of SHA-256 are marked as deprecated in favour of EVP, which allocates, locks and looks up for
-// each hash: a fifth of the whole cost for a body of 300 bytes. The name must stand before OpenSSL's headers.
+// The SHA256_* functions are deprecated in favour of EVP, but EVP allocates, locks and looks up the algorithm for each
+// hash, which is a fifth of the cost for a 300-byte body. The macro must precede OpenSSL's headers.
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "base/digest.hpp"
 
@@ -65,7 +65,7 @@ bool fill_random(std::span<unsigned char> out) noexcept {
 }
 
 std::string to_hex(std::span<const unsigned char> bytes) {
-    // Computed, not looked up: so the compiler does sixteen at a time.
+    // Arithmetic instead of a table lets the compiler vectorize the loop.
     const auto digit = [](unsigned char half) { return static_cast<char>(half + (half < 10 ? '0' : 'a' - 10)); };
     std::string text(bytes.size() * 2, '0');
     char* const out = text.data();
@@ -106,7 +106,7 @@ bool from_base64url(std::string_view text, std::string& out) {
             out.push_back(static_cast<char>(bits >> held));
         }
     }
-    // A lone last character holds no whole byte; left-over bits must be zero, or one value would have several texts.
+    // A single trailing character holds no whole byte. Unused bits must be zero, so that each value has one encoding.
     return held < 6 && (bits & ((1u << held) - 1)) == 0;
 }
 

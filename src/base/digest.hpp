@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-/// SHA-256, HMAC and the encodings of bytes as text. OpenSSL stays behind this header.
+/// SHA-256, HMAC and text encodings of bytes. Users of this header need no OpenSSL header.
 namespace nebis::base {
 
 using Digest = std::array<unsigned char, 32>;
@@ -31,21 +31,21 @@ private:
 Digest sha256(std::string_view bytes);
 Digest hmac_sha256(std::string_view secret, std::string_view bytes);
 
-/// Equal, in a time that doesn't depend on where they differ.
+/// Compares in a time that does not depend on where the texts differ.
 bool constant_time_equal(std::string_view a, std::string_view b) noexcept;
-/// False when the generator has no randomness.
+/// Returns false if the random number generator fails.
 bool fill_random(std::span<unsigned char> out) noexcept;
 
 std::string to_hex(std::span<const unsigned char> bytes);
 std::string to_base64url(std::string_view bytes);  ///< RFC 4648 §5 without padding
-/// False for a foreign character, an impossible length, or stray bits in the last one: each byte string has one text.
+/// Returns false for an invalid character, an impossible length or non-zero unused bits.
 bool from_base64url(std::string_view text, std::string& out);
 
 inline std::string_view as_text(std::span<const unsigned char> bytes) noexcept {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
-/// Length first, then the bytes: what is appended one after the other this way can be taken apart in one way only.
+/// Appends the length and then the bytes, so that a concatenation of such fields is unambiguous.
 void append_framed(std::string& out, std::string_view bytes);
 
 }  // namespace nebis::base

@@ -12,7 +12,7 @@ std::shared_ptr<const std::function<void(std::string_view)>> listener;
 }  // namespace
 
 namespace detail {
-std::atomic<bool> probing{false};
+std::atomic<bool> failpoints_enabled{false};
 
 void failpoint(std::string_view point) {
     std::shared_ptr<const std::function<void(std::string_view)>> current;
@@ -24,11 +24,11 @@ void failpoint(std::string_view point) {
 }
 }  // namespace detail
 
-void set_failpoint_handler(std::function<void(std::string_view point)> probe) {
+void set_failpoint_handler(std::function<void(std::string_view point)> handler) {
     const std::lock_guard lock(mutex);
-    const bool on = static_cast<bool>(probe);
-    listener = on ? std::make_shared<const std::function<void(std::string_view)>>(std::move(probe)) : nullptr;
-    detail::probing.store(on, std::memory_order_relaxed);
+    const bool on = static_cast<bool>(handler);
+    listener = on ? std::make_shared<const std::function<void(std::string_view)>>(std::move(handler)) : nullptr;
+    detail::failpoints_enabled.store(on, std::memory_order_relaxed);
 }
 
 }  // namespace nebis::base

@@ -15,7 +15,7 @@ namespace nebis::base {
 /// Changes in the child of every fork().
 unsigned process_generation() noexcept;
 
-/// What an inherited engine answers.
+/// The error that an inherited engine returns.
 Error forked_error();
 
 /// Keeps an inherited object alive until the process ends.

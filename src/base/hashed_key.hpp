@@ -7,8 +7,7 @@
 
 namespace nebis::base {
 
-/// A trace id with its hash, computed once for the several tables it is looked up in. A view. The hash never leaves the
-/// process.
+/// A view of a trace id with its hash, computed once for several look-ups. The hash is valid only in this process.
 struct HashedKey {
     HashedKey(std::string_view trace_id) noexcept
         : text(trace_id), hash(std::hash<std::string_view>{}(trace_id)) {}  // NOLINT: implicit
@@ -21,7 +20,7 @@ struct HashedKey {
         return a.hash == b.hash && a.text == b.text;
     }
 
-    /// High bits choose the shard, so that the tables inside get evenly spread low ones.
+    /// Uses the high bits, so that the low bits stay evenly distributed within a shard.
     std::size_t shard(std::size_t count) const noexcept { return (hash >> 48) % count; }
 };
 

@@ -38,7 +38,7 @@ struct Reserve {
 
 Owner new_owner_id() {
     thread_local Reserve reserve;
-    const unsigned now = process_generation();  // a child must not use the bytes that its parent has in reserve
+    const unsigned now = process_generation();  // a forked child must not reuse its parent's bytes
     Owner owner;
     if (reserve.made_in != now || reserve.used + owner.bytes.size() > reserve.bytes.size()) {
         fill(reserve.bytes.data(), reserve.bytes.size());

@@ -5,9 +5,9 @@
 
 namespace nebis::base {
 
-/// 128 bits from the kernel, new for each attempt; never the same in two processes, a forked child included. Never
-/// derived from key, thread, clock or a client's header (C16). Aborts when the kernel has no randomness to give: then
-/// nothing here is safe.
+/// 128 random bits from the kernel, new for each attempt and never shared with a forked child. They are not derived
+/// from the key, thread, clock or request. Aborts if the kernel provides no randomness, because ownership would be
+/// unsafe.
 Owner new_owner_id();
 
 }  // namespace nebis::base

@@ -8,14 +8,14 @@
 
 namespace nebis {
 
-/// Each thread's own T, made when it is first asked for, destroyed when the thread ends; the main thread's stays. So
-/// does a `thread_local`, but one that needs a destructor ends the process where there is no memory to note it.
+/// One T for each thread, created on first use and destroyed when the thread ends (the main thread's is never
+/// destroyed). Replaces `thread_local`, which aborts the process if there is no memory to register the destructor.
 template <class T>
 class PerThread {
 public:
     /// **Errors**: throws std::bad_alloc.
     static T& get() { return mine ? *mine : make(); }
-    /// Null where nobody has asked for it yet.
+    /// Null if this thread has not called `get`.
     static T* there() noexcept { return mine; }
 
 private:
@@ -30,7 +30,8 @@ private:
         if (::pthread_key_create(&key, destroy) != 0) throw std::bad_alloc();
         return key;
     }
-    /// Whoever is destroyed later may ask again, and gets a new one: the C library comes by several times.
+    /// A later thread-exit destructor may call `get` again. The C library runs several rounds, so that one is freed
+    /// too.
     static void destroy(void* own) noexcept {
         mine = nullptr;
         delete static_cast<T*>(own);

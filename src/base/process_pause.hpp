@@ -5,8 +5,8 @@
 
 namespace nebis::base {
 
-/// Whoever learns so much too late that there is no answer has slept himself: his process was stopped, its machine was
-/// moved, or a driver kept him. That tells nothing about the server.
+/// True if the deadline passed over 100 ms ago. This process was then probably paused (stopped, migrated, or blocked in
+/// a driver), so the time-out must not count as a failure of the server.
 inline bool process_was_paused(std::chrono::steady_clock::time_point now,
                                std::chrono::steady_clock::time_point deadline) noexcept {
     return now > deadline + std::chrono::milliseconds(100);

@@ -9,9 +9,9 @@
 
 namespace nebis::base {
 
-/// For `std::allocate_shared` of one large object per request: each thread keeps the block it gave back last, and takes
-/// it for the next. Blocks beyond a kilobyte are too large for malloc's own per-thread cache; the way through its bins
-/// costs more than the rest of making one.
+/// An allocator for `std::allocate_shared` of one large object per request. Each thread reuses the block that it freed
+/// last. Blocks above a kilobyte bypass malloc's per-thread cache, and its slow path costs more than constructing the
+/// object.
 template <class T>
 struct RecyclingAllocator {
     using value_type = T;
@@ -37,7 +37,7 @@ struct RecyclingAllocator {
     friend bool operator==(const RecyclingAllocator&, const RecyclingAllocator&) noexcept { return true; }
 
 private:
-    // AddressSanitizer must see each use after the end. g++ and clang tell of it in their own ways.
+    // Off under AddressSanitizer, which must see every use after free. GCC and Clang announce it differently.
 #if defined(__SANITIZE_ADDRESS__)
     static constexpr bool keeps = false;
 #elif defined(__has_feature)

@@ -9,14 +9,14 @@
 
 namespace nebis::base {
 
-/// What is said when the process has run out of something. Texts this short need no memory of their own.
+/// The error for an exhausted resource. The texts fit the small-string buffer, so this does not allocate.
 inline Error resource_error(const std::exception& fault, ErrorKind kind) {
     if (dynamic_cast<const std::bad_alloc*>(&fault)) return {kind, "out of memory"};
     if (dynamic_cast<const std::system_error*>(&fault)) return {kind, "out of threads"};
-    return {kind, "it broke off"};
+    return {kind, "internal error"};
 }
 
-/// An error that must be told, with its sentence if there is memory for it.
+/// An error with this message, or "out of memory" if the message cannot be allocated.
 inline Error error_of(ErrorKind kind, const char* message) noexcept {
     try {
         return {kind, message};

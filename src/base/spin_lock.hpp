@@ -5,7 +5,7 @@
 
 namespace nebis::base {
 
-/// Tells the processor that a loop only waits.
+/// The processor's spin-wait hint.
 inline void cpu_relax() noexcept {
 #if defined(__x86_64__) || defined(__i386__)
     __builtin_ia32_pause();
@@ -14,12 +14,11 @@ inline void cpu_relax() noexcept {
 #endif
 }
 
-/// Takes a mutex whose holders need less than a microsecond. Sleeping until such a holder is done costs both threads
-/// tens of times what it still has to do; so its end is looked for a moment first. A holder that lost its processor
-/// meanwhile is slept for as usual.
+/// Locks a mutex that is held for less than a microsecond. Sleeping would cost both threads far more than that, so it
+/// spins briefly before it blocks.
 inline std::unique_lock<std::mutex> lock_with_spin(std::mutex& mutex) {
-    constexpr int looks = 60;
-    for (int look = 0; look < looks; ++look) {
+    constexpr int spins = 60;
+    for (int spin = 0; spin < spins; ++spin) {
         if (std::unique_lock lock(mutex, std::try_to_lock); lock) return lock;
         cpu_relax();
     }

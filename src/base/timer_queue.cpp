@@ -8,7 +8,7 @@ namespace nebis::base {
 TimerQueue::Id TimerQueue::at(Clock::time_point when, Task task) {
     const std::lock_guard lock(mutex_);
     if (stopping_) return {};
-    // First: a task without a thread would never run.
+    // Start the thread first: if that throws, no task is left that would never run.
     if (!thread_.joinable()) thread_ = std::thread([this] { loop(); });
     const Id id{when, ++number_};
     const auto place = tasks_.emplace(id, std::move(task)).first;
@@ -17,7 +17,7 @@ TimerQueue::Id TimerQueue::at(Clock::time_point when, Task task) {
 }
 
 bool TimerQueue::cancel(const Id& id) {
-    Task dropped;  // destroyed without the mutex: it may own the last handle of something big
+    Task dropped;  // destroyed after the unlock, because its destructor may run arbitrary code
     const std::lock_guard lock(mutex_);
     const auto place = tasks_.find(id);
     if (place == tasks_.end()) return false;

@@ -13,9 +13,7 @@
 
 namespace nebis::base {
 
-/// One thread that calls back later: ends of waits, deadlines of queues. Tasks must not block. The thread starts with
-/// the first task.
-/// **Threads**: safe.
+/// Runs tasks at given times on one thread, which starts with the first task. Tasks must not block. **Threads**: safe.
 class TimerQueue {
 public:
     using Clock = std::chrono::steady_clock;
@@ -32,9 +30,9 @@ public:
     TimerQueue& operator=(const TimerQueue&) = delete;
 
     Id at(Clock::time_point when, Task task);
-    /// True: it won't run. False: it ran, runs, or was never there.
+    /// Returns true if the task was removed before it started.
     bool cancel(const Id& id);
-    /// No task runs after it; those left are dropped.
+    /// Drops the pending tasks. None runs afterwards.
     void stop();
 
 private:

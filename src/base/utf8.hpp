@@ -6,8 +6,7 @@
 
 namespace nebis::base {
 
-/// How many bytes the UTF-8 sequence at the front of a text takes; 0 when it is malformed (overlong, surrogate, cut,
-/// beyond U+10FFFF).
+/// The length of the first UTF-8 sequence; 0 if it is malformed (overlong, surrogate, truncated or above U+10FFFF).
 inline std::size_t utf8_sequence(std::string_view text) noexcept {
     const auto byte = [&](std::size_t i) { return i < text.size() ? static_cast<unsigned char>(text[i]) : 0u; };
     const auto tail = [&](std::size_t i) { return (byte(i) & 0xc0u) == 0x80u; };
