@@ -63,13 +63,13 @@ proctype request(byte me) {
         :: recorded -> answer()
         :: else -> at[me] = WAITING
         fi }
-    // code: src/runtime/call/flight_member.cpp FlightMember::mark_running
+    // code: src/runtime/call/parts/flight_member.cpp FlightMember::mark_running
     // code: src/runtime/duplicates/single_flight.cpp SingleFlight::mark_running
     :: d_step { at[me] == LEADING && !recorded -> running = true; tell(BUSY, false); at[me] = RUNNING }
-    // code: src/runtime/call/flight_member.cpp FlightMember::kind_of
+    // code: src/runtime/call/parts/flight_member.cpp FlightMember::kind_of
     :: d_step { at[me] == LEADING && recorded -> outcome = ANSWER; at[me] = LANDING }
     // fault: it is fenced off, never starts, or its caller leaves
-    // code: src/runtime/call/flight_member.cpp FlightMember::kind_of
+    // code: src/runtime/call/parts/flight_member.cpp FlightMember::kind_of
     :: d_step { (at[me] == LEADING || at[me] == RUNNING) && faults -> faults--; outcome = AGAIN; at[me] = LANDING }
     // code: src/runtime/call/handler_steps.cpp Call::call_handler
     :: d_step { at[me] == RUNNING ->
@@ -86,11 +86,11 @@ proctype request(byte me) {
     :: d_step { at[me] == REFUSED -> ending = true; at[me] = ENDING }
     // code: src/runtime/call/backend_steps.cpp Call::finished
     :: d_step { at[me] == WRITTEN -> outcome = ANSWER; at[me] = LANDING }
-    // code: src/runtime/call/flight_member.cpp FlightMember::complete
+    // code: src/runtime/call/parts/flight_member.cpp FlightMember::complete
     // code: src/runtime/duplicates/single_flight.cpp SingleFlight::complete
 #ifdef WRONG_LANDING  // the flight ends only after its joiners were told: who joins in between is forgotten
     :: d_step { at[me] == LANDING && outcome != NOTHING -> tell(outcome, true); told[me] = outcome; outcome = NOTHING }
-    // code: src/runtime/call/flight_member.cpp FlightMember::complete
+    // code: src/runtime/call/parts/flight_member.cpp FlightMember::complete
     :: d_step { at[me] == LANDING && outcome == NOTHING ->
 #else
     :: d_step { at[me] == LANDING -> tell(outcome, true); told[me] = outcome; outcome = NOTHING;

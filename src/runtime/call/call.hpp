@@ -5,12 +5,12 @@
 #include "protocol/request_machine.hpp"
 #include "runtime/backend/job.hpp"
 #include "runtime/call/admit.hpp"
-#include "runtime/call/correction.hpp"
 #include "runtime/call/delivery.hpp"
-#include "runtime/call/handler_runner.hpp"
+#include "runtime/call/parts/correction.hpp"
+#include "runtime/call/parts/handler_runner.hpp"
+#include "runtime/call/parts/time_budget.hpp"
+#include "runtime/call/parts/unprotected.hpp"
 #include "runtime/call/previous_keys.hpp"
-#include "runtime/call/time_budget.hpp"
-#include "runtime/call/unprotected.hpp"
 #include "runtime/duplicates/waiter.hpp"
 
 #include <atomic>

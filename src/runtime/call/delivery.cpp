@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/call/delivery.hpp"
 
-#include "runtime/call/answer_builder.hpp"
+#include "runtime/call/parts/answer_builder.hpp"
 
 #include <utility>
 

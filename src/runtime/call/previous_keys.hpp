@@ -2,8 +2,8 @@
 #pragma once
 
 #include "runtime/backend/job.hpp"
-#include "runtime/call/answer_builder.hpp"
-#include "runtime/call/request_hasher.hpp"
+#include "runtime/call/parts/answer_builder.hpp"
+#include "runtime/call/parts/request_hasher.hpp"
 
 #include <memory>
 #include <optional>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/answer_builder.hpp"
+#include "runtime/call/parts/answer_builder.hpp"
 
 #include "base/coverage_point.hpp"
 #include "base/resource_errors.hpp"

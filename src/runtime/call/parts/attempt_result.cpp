@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/attempt_result.hpp"
+#include "runtime/call/parts/attempt_result.hpp"
 
 #include "base/coverage_point.hpp"
 #include "nebis/refusals.hpp"

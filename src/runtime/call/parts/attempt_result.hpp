@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/extend.hpp"
-#include "runtime/call/call_context.hpp"
+#include "runtime/call/parts/call_context.hpp"
 
 #include <exception>
 #include <utility>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/correction.hpp"
+#include "runtime/call/parts/correction.hpp"
 
 #include "base/coverage_point.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/call/call_context.hpp"
+#include "runtime/call/parts/call_context.hpp"
 
 #include <memory>
 #include <utility>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/flight_member.hpp"
+#include "runtime/call/parts/flight_member.hpp"
 
 #include "base/coverage_point.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/handler_runner.hpp"
+#include "runtime/call/parts/handler_runner.hpp"
 
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"

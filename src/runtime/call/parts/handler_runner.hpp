@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/call/attempt_result.hpp"
-#include "runtime/call/flight_member.hpp"
+#include "runtime/call/parts/attempt_result.hpp"
+#include "runtime/call/parts/flight_member.hpp"
 
 #include <exception>
 #include <functional>

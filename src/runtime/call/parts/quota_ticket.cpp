@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/quota_ticket.hpp"
+#include "runtime/call/parts/quota_ticket.hpp"
 
 #include "base/coverage_point.hpp"
 

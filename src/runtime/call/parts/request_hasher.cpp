@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/request_hasher.hpp"
+#include "runtime/call/parts/request_hasher.hpp"
 
 #include "base/coverage_point.hpp"
 

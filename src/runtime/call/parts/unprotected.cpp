@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "runtime/call/unprotected.hpp"
+#include "runtime/call/parts/unprotected.hpp"
 
 namespace nebis::runtime {
 namespace {
