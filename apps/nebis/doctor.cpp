@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "doctor.hpp"
-
 #include "common_flags.hpp"
 #include "doctor_tables.hpp"
 #include "nebis/lease_advice.hpp"
+#include "subcommands.hpp"
 
 #include <boost/json.hpp>
 

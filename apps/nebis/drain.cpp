@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "drain.hpp"
-
 #include "common_flags.hpp"
-#include "nebis/drain.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/starter.hpp"
+#include "nebis/subcommands.hpp"
+#include "subcommands.hpp"
 
 #include <cstdio>
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace nebis::app {
 namespace {

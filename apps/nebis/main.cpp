@@ -1,14 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "doctor.hpp"
-#include "drain.hpp"
-#include "migrate.hpp"
-#include "nebis/migrate.hpp"
+#include "nebis/subcommands.hpp"
 #include "nebis/version.hpp"
-#include "reseal.hpp"
-#include "selftest.hpp"
-#include "split.hpp"
+#include "subcommands.hpp"
 #include "suggestion.hpp"
-#include "v1.hpp"
 
 #include <cstdio>
 #include <exception>

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "migrate.hpp"
-
 #include "common_flags.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/migrate.hpp"
 #include "nebis/starter.hpp"
+#include "nebis/subcommands.hpp"
+#include "subcommands.hpp"
 
 #include <boost/json.hpp>
 
@@ -12,7 +11,6 @@
 #include <cstdio>
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace nebis::app {
 namespace {

@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "reseal.hpp"
-
 #include "common_flags.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/reseal.hpp"
 #include "nebis/starter.hpp"
+#include "nebis/subcommands.hpp"
+#include "subcommands.hpp"
 
 #include <cstdio>
 #include <memory>
-#include <string>
-#include <vector>
 
 namespace nebis::app {
 namespace {

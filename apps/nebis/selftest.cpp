@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "selftest.hpp"
-
 #include "atomic_runner.hpp"
 #include "common_flags.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/migrate.hpp"
 #include "nebis/starter.hpp"
+#include "nebis/subcommands.hpp"
 #include "selftest_cases.hpp"
+#include "subcommands.hpp"
 
 #include <boost/json.hpp>
 
 #include <cstdio>
 #include <memory>
-#include <string>
 #include <vector>
 
 namespace nebis::app {

@@ -2,7 +2,6 @@
 #include "selftest_cases.hpp"
 
 #include <atomic>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <random>

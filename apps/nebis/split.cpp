@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "split.hpp"
-
 #include "common_flags.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/split.hpp"
 #include "nebis/starter.hpp"
+#include "nebis/subcommands.hpp"
+#include "subcommands.hpp"
 
 #include <cstdio>
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace nebis::app {
 namespace {

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "v1.hpp"
-
 #include "common_flags.hpp"
 #include "nebis/redis_v1.hpp"
 #include "nebis/starter.hpp"
+#include "subcommands.hpp"
 
 #include <boost/json.hpp>
 
@@ -11,7 +10,6 @@
 #include <cstdio>
 #include <memory>
 #include <string>
-#include <vector>
 
 namespace nebis::app {
 namespace {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Replaces v1.cpp where Nebis is built without Redis.
-#include "v1.hpp"
+#include "subcommands.hpp"
 
 namespace nebis::app {
 

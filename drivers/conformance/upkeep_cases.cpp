@@ -3,7 +3,6 @@
 #include "nebis/rewrite.hpp"
 #include "store_bench.hpp"
 
-#include <algorithm>
 #include <string>
 #include <thread>
 

@@ -62,11 +62,7 @@ Drivers standard_drivers() {
 
 Result<LockService> lock_service(const std::string& file, const OpenOptions& options) {
     const Drivers drivers = standard_drivers();
-    config::LoadOptions load;
-    if (options.use_environment) load.environment = config::process_environment();
-    load.sets = options.sets;
-    load.drivers = &drivers;
-    auto settings = config::load(file, load);
+    auto settings = config::load(file, config::load_options(options, &drivers));
     if (!settings) return std::move(settings).error();
     LockService found{settings->lock.driver, {}};
     found.settings.data_source = "lock";

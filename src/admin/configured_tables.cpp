@@ -9,11 +9,7 @@ namespace nebis::runtime {
 
 Result<ConfiguredTables> configured_tables(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                            const std::string& data_source, const std::string& table) {
-    config::LoadOptions load;
-    if (options.use_environment) load.environment = config::process_environment();
-    load.sets = options.sets;
-    load.drivers = &drivers;
-    auto settings = config::load(file, load);
+    auto settings = config::load(file, config::load_options(options, &drivers));
     if (!settings) return std::move(settings).error();
     const auto source = settings->data_sources.find(data_source);
     if (source == settings->data_sources.end()) {

@@ -309,11 +309,7 @@ private:
 
 Result<std::vector<SplitPair>> split(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                      const std::string& operation, const SplitOptions& how, Deadline deadline) {
-    config::LoadOptions load;
-    if (options.use_environment) load.environment = config::process_environment();
-    load.sets = options.sets;
-    load.drivers = &drivers;
-    auto settings = config::load(file, load);
+    auto settings = config::load(file, config::load_options(options, &drivers));
     if (!settings) return std::move(settings).error();
     auto resolved = config::resolve(*settings, Policy{.operation = operation});
     if (!resolved) return std::move(resolved).error();

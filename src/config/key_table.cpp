@@ -4,6 +4,7 @@
 #include "config/value_checks.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace nebis::config {
 
@@ -15,8 +16,10 @@ std::vector<Row> cors_and_log_rows();
 std::span<const Row> table() {
     static const std::vector<Row> rows = [] {
         auto all = operation_rows();
-        for (const auto& more : {storage_rows(), instance_rows(), cors_and_log_rows()})
-            all.insert(all.end(), more.begin(), more.end());
+        std::ranges::move(storage_rows(), std::back_inserter(all));
+        for (Row& row : all) row.operation = true;
+        std::ranges::move(instance_rows(), std::back_inserter(all));
+        std::ranges::move(cors_and_log_rows(), std::back_inserter(all));
         return all;
     }();
     return rows;

@@ -6,6 +6,7 @@
 #include "config/input/sources.hpp"
 #include "config/input/value_spellings.hpp"
 #include "config/key_names.hpp"
+#include "nebis/engine.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -465,6 +466,12 @@ Result<Settings> load(const std::string& path, const LoadOptions& options) {
 
 Result<Settings> load_text(std::string_view text, const std::string& name, const LoadOptions& options) {
     return Loader(options, name, false).run(text, false);
+}
+
+LoadOptions load_options(const OpenOptions& options, const Drivers* drivers) {
+    LoadOptions load{.sets = options.sets, .drivers = drivers};
+    if (options.use_environment) load.environment = process_environment();
+    return load;
 }
 
 }  // namespace nebis::config

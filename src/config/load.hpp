@@ -10,6 +10,10 @@
 #include <string_view>
 #include <vector>
 
+namespace nebis {
+struct OpenOptions;
+}
+
 namespace nebis::config {
 
 /// What is read beside the file. Precedence: `sets` > `environment` > file > default.
@@ -24,6 +28,9 @@ struct LoadOptions {
 
 /// The variables of this process that concern Nebis.
 std::map<std::string, std::string> process_environment();
+
+/// The options with which an engine or an admin command reads its configuration.
+LoadOptions load_options(const OpenOptions& options, const Drivers* drivers);
 
 /// Read a configuration file. An empty one means all defaults.
 /// **Errors**: `misconfigured`, a line for each fault with file:line:column and a hint.

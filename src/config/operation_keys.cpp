@@ -15,6 +15,11 @@ unsigned char* choice(E& field) {
     return reinterpret_cast<unsigned char*>(&field);
 }
 
+template <KeyRule::Kind kind>
+Field key_field(Target& target) {
+    return KeyField{&target.operation.key, kind};
+}
+
 constexpr std::int64_t day_hours = 24;
 constexpr std::int64_t year_hours = 365 * day_hours;
 constexpr std::int64_t year_millis = year_hours * 3'600'000;
@@ -27,7 +32,6 @@ std::vector<Row> operation_rows() {
         {.path = "profile",
          .field = [](T& t) -> Field { return choice(t.operation.profile); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"strict", "article"},
          .fleet = true,
          .about =
@@ -37,23 +41,18 @@ std::vector<Row> operation_rows() {
         {.path = "enabled",
          .field = [](T& t) -> Field { return &t.operation.enabled; },
          .kind = Kind::flag,
-         .operation = true,
          .about = "`false` is the same as `enforcement: off`."},
         {.path = "enforcement",
          .field = [](T& t) -> Field { return choice(t.operation.enforcement); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"enforce", "observe", "off"},
          .about = "`observe` runs every request, stores nothing, and counts the requests that would have been rejected "
                   "or replayed. `off` passes requests through unchanged."},
 
         // ---- which request is it
         {.path = "key-expression",
-         .field = [](T& t) -> Field {
-             return KeyField{&t.operation.key, KeyRule::Kind::expression};
-         },
+         .field = key_field<KeyRule::Kind::expression>,
          .kind = Kind::text,
-         .operation = true,
          .min = 1,
          .max = 1024,
          .check = check_key_expression,
@@ -64,11 +63,8 @@ std::vector<Row> operation_rows() {
              "An expression that computes the key, such as `#request.orderId + ':' + #request.userId`. A null or blank "
              "result is an error. Changing the expression gives old requests new keys; see `key-rule-guard`."},
         {.path = "key-from-header",
-         .field = [](T& t) -> Field {
-             return KeyField{&t.operation.key, KeyRule::Kind::header};
-         },
+         .field = key_field<KeyRule::Kind::header>,
          .kind = Kind::text,
-         .operation = true,
          .min = 1,
          .max = 128,
          .check = check_header_name,
@@ -77,11 +73,8 @@ std::vector<Row> operation_rows() {
          .unset = "see `key-expression`",
          .about = "The header that contains the key. The IETF draft uses `Idempotency-Key`."},
         {.path = "key-from-token",
-         .field = [](T& t) -> Field {
-             return KeyField{&t.operation.key, KeyRule::Kind::token};
-         },
+         .field = key_field<KeyRule::Kind::token>,
          .kind = Kind::list,
-         .operation = true,
          .min = 1,
          .max = 2,
          .check = check_header_or_pointer,
@@ -91,11 +84,8 @@ std::vector<Row> operation_rows() {
          .about = "Use a one-time token as the key. It is read from this header or, if the header is missing, from "
                   "this JSON pointer in the body: `[X-Idempotent-Token, /token]`."},
         {.path = "key-fields",
-         .field = [](T& t) -> Field {
-             return KeyField{&t.operation.key, KeyRule::Kind::fields};
-         },
+         .field = key_field<KeyRule::Kind::fields>,
          .kind = Kind::list,
-         .operation = true,
          .min = 1,
          .max = 32,
          .check = check_json_pointer,
@@ -104,11 +94,8 @@ std::vector<Row> operation_rows() {
          .unset = "see `key-expression`",
          .about = "The request fields that form the key, as JSON pointers: `[/orderId, /userId]`."},
         {.path = "key-generator",
-         .field = [](T& t) -> Field {
-             return KeyField{&t.operation.key, KeyRule::Kind::generator};
-         },
+         .field = key_field<KeyRule::Kind::generator>,
          .kind = Kind::text,
-         .operation = true,
          .min = 1,
          .max = 128,
          .check = check_plain_name,
@@ -117,11 +104,8 @@ std::vector<Row> operation_rows() {
          .unset = "see `key-expression`",
          .about = "The registered name of the KeyGenerator that computes the key."},
         {.path = "key-rule",
-         .field = [](T& t) -> Field {
-             return KeyField{&t.operation.key, KeyRule::Kind::automatic};
-         },
+         .field = key_field<KeyRule::Kind::automatic>,
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"automatic", "all-parameters"},
          .alternative = "key",
          .fleet = true,
@@ -131,7 +115,6 @@ std::vector<Row> operation_rows() {
         {.path = "accept-key-rule",
          .field = [](T& t) -> Field { return &t.operation.accept_key_rule; },
          .kind = Kind::text,
-         .operation = true,
          .max = 64,
          .check = check_digest_start,
          .unset = "no change of the rule is accepted",
@@ -142,18 +125,15 @@ std::vector<Row> operation_rows() {
         {.path = "key-required",
          .field = [](T& t) -> Field { return &t.operation.key_required; },
          .kind = Kind::flag,
-         .operation = true,
          .about = "`false` lets a request without a key run unprotected, and counts it."},
         {.path = "strict-key-header",
          .field = [](T& t) -> Field { return &t.operation.strict_key_header; },
          .kind = Kind::flag,
-         .operation = true,
          .about = "`true` accepts the key header only as a quoted Structured Field String, as the IETF draft requires. "
                   "`false` also accepts unquoted text."},
         {.path = "noise",
          .field = [](T& t) -> Field { return &t.operation.noise; },
          .kind = Kind::list,
-         .operation = true,
          .max = 256,
          .check = check_json_pointer,
          .fleet = true,
@@ -164,7 +144,6 @@ std::vector<Row> operation_rows() {
         {.path = "default-noise",
          .field = [](T& t) -> Field { return &t.operation.default_noise; },
          .kind = Kind::flag,
-         .operation = true,
          .fleet = true,
          .unset = "only `clientRequestTime` is excluded; `true` for an operation that release 0.1.0 registered",
          .about = "`true` excludes `clientRequestTime`, `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId` "
@@ -173,7 +152,6 @@ std::vector<Row> operation_rows() {
         {.path = "check-previous-keys",
          .field = [](T& t) -> Field { return &t.operation.check_previous_keys; },
          .kind = Kind::flag,
-         .operation = true,
          .about = "Applies to operations that release 0.1.0 registered, and to all operations with `key-rule-guard: "
                   "false`. If 0.1.0 would give a request a different key, Nebis also looks for a record under that key "
                   "and reserves it, which costs one more write. Set `false` once you will not roll back to 0.1.0 and "
@@ -181,7 +159,6 @@ std::vector<Row> operation_rows() {
         {.path = "compare",
          .field = [](T& t) -> Field { return choice(t.operation.compare); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"request", "key"},
          .fleet = true,
          .about =
@@ -190,7 +167,6 @@ std::vector<Row> operation_rows() {
         {.path = "hash-headers",
          .field = [](T& t) -> Field { return &t.operation.hash_headers; },
          .kind = Kind::list,
-         .operation = true,
          .max = 32,
          .check = check_header_name,
          .fleet = true,
@@ -198,7 +174,6 @@ std::vector<Row> operation_rows() {
         {.path = "corrected-requests",
          .field = [](T& t) -> Field { return choice(t.operation.corrected_requests); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"automatic", "allow", "refuse"},
          .about = "Whether a different request may use a key whose last attempt failed without any effect (FAIL). "
                   "`automatic` allows it if the key comes from a key expression or from key fields, because the client "
@@ -206,7 +181,6 @@ std::vector<Row> operation_rows() {
         {.path = "raw-bodies",
          .field = [](T& t) -> Field { return &t.operation.raw_bodies; },
          .kind = Kind::flag,
-         .operation = true,
          .fleet = true,
          .about = "`true` compares request bodies byte for byte. Use it for bodies that are declared as JSON or a form "
                   "but are not valid. A different member order, whitespace or timestamp then makes a different "
@@ -214,7 +188,6 @@ std::vector<Row> operation_rows() {
         {.path = "scope",
          .field = [](T& t) -> Field { return choice(t.operation.scope); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"caller", "tenant", "public"},
          .fleet = true,
          .about = "Which callers share a key. `caller`: each tenant and principal has its own keys, so a caller never "
@@ -223,7 +196,6 @@ std::vector<Row> operation_rows() {
         {.path = "scope-header",
          .field = [](T& t) -> Field { return &t.operation.scope_header; },
          .kind = Kind::text,
-         .operation = true,
          .max = 128,
          .check = check_header_name,
          .fleet = true,
@@ -234,14 +206,12 @@ std::vector<Row> operation_rows() {
         {.path = "caller-required",
          .field = [](T& t) -> Field { return &t.operation.caller_required; },
          .kind = Kind::flag,
-         .operation = true,
          .about = "`true` rejects requests without a verified principal."},
 
         // ---- effect and lease
         {.path = "mode",
          .field = [](T& t) -> Field { return choice(t.operation.mode); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"execute", "atomic", "hooked", "mark"},
          .fleet = true,
          .about = "How the handler's effect and the record are committed. `execute`: in separate commits. `atomic`: "
@@ -252,7 +222,6 @@ std::vector<Row> operation_rows() {
         {.path = "claim",
          .field = [](T& t) -> Field { return choice(t.operation.claim); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"before", "inside"},
          .fleet = true,
          .about = "Applies to `atomic` only. `before` commits the record first, so duplicates see it immediately; use "
@@ -261,7 +230,6 @@ std::vector<Row> operation_rows() {
         {.path = "lock-expire-millis",
          .field = [](T& t) -> Field { return &t.operation.lease; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 10,
          .max = 60'000,
          .about = "The lease: how long an attempt keeps its right to execute without a renewal.",
@@ -271,13 +239,11 @@ std::vector<Row> operation_rows() {
         {.path = "lock-renew.enabled",
          .field = [](T& t) -> Field { return &t.operation.renew; },
          .kind = Kind::flag,
-         .operation = true,
          .about = "Renew the lease while the handler runs. Without renewal, every handler must finish within "
                   "`lock-expire-millis`."},
         {.path = "lock-renew.renew-interval-millis",
          .field = [](T& t) -> Field { return &t.operation.renew_interval; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 3,
          .max = 60'000,
          .about = "How often leases are renewed. Nebis uses at most a third of the lease.",
@@ -286,7 +252,6 @@ std::vector<Row> operation_rows() {
         {.path = "lock-renew.max-expire-millis",
          .field = [](T& t) -> Field { return &t.operation.lease_max; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 10,
          .max = 3'600'000,
          .about = "The maximum duration of an attempt, including renewals.",
@@ -297,7 +262,6 @@ std::vector<Row> operation_rows() {
         {.path = "record-expire-hours",
          .field = [](T& t) -> Field { return &t.operation.retention; },
          .kind = Kind::hours,
-         .operation = true,
          .min = 1,
          .max = year_hours,
          .alternative = "retention",
@@ -308,7 +272,6 @@ std::vector<Row> operation_rows() {
         {.path = "record-expire-millis",
          .field = [](T& t) -> Field { return &t.operation.retention; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 20,
          .max = year_millis,
          .alternative = "retention",
@@ -319,7 +282,6 @@ std::vector<Row> operation_rows() {
         {.path = "longest-retry-millis",
          .field = [](T& t) -> Field { return &t.operation.longest_retry; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 1,
          .max = year_millis,
          .unset = "none, so the retention is not checked",
@@ -331,7 +293,6 @@ std::vector<Row> operation_rows() {
         {.path = "unknown-retention-hours",
          .field = [](T& t) -> Field { return &t.operation.unknown_retention; },
          .kind = Kind::hours,
-         .operation = true,
          .min = 1,
          .max = year_hours,
          .alternative = "unknown-retention",
@@ -343,7 +304,6 @@ std::vector<Row> operation_rows() {
         {.path = "unknown-retention-millis",
          .field = [](T& t) -> Field { return &t.operation.unknown_retention; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 20,
          .max = year_millis,
          .alternative = "unknown-retention",
@@ -356,7 +316,6 @@ std::vector<Row> operation_rows() {
         {.path = "duplicate-handler",
          .field = [](T& t) -> Field { return choice(t.operation.on_duplicate); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"throw", "return", "wait"},
          .about =
              "What a duplicate receives while the first attempt is in progress, while its outcome is unknown, or when "
@@ -365,7 +324,6 @@ std::vector<Row> operation_rows() {
         {.path = "wait-millis",
          .field = [](T& t) -> Field { return &t.operation.wait; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 1,
          .max = 3'600'000,
          .about = "How long a duplicate waits with `duplicate-handler: wait`, or for an uncommitted attempt with "
@@ -375,13 +333,11 @@ std::vector<Row> operation_rows() {
         {.path = "on-finished",
          .field = [](T& t) -> Field { return choice(t.operation.on_finished); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"replay", "refuse"},
          .about = "What a duplicate of a finished request receives: the stored response or a rejection."},
         {.path = "on-unknown",
          .field = [](T& t) -> Field { return choice(t.operation.on_unknown); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"hold", "ask", "retry"},
          .fleet = true,
          .about = "What happens to a duplicate when it is not known whether the effect happened. `hold`: it receives "
@@ -390,7 +346,6 @@ std::vector<Row> operation_rows() {
         {.path = "local-cache-millis",
          .field = [](T& t) -> Field { return &t.operation.local_cache; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 0,
          .max = 600'000,
          .about = "How long this process answers duplicates of finished requests from memory. 0 disables the cache.",
@@ -399,7 +354,6 @@ std::vector<Row> operation_rows() {
         {.path = "response-producer",
          .field = [](T& t) -> Field { return &t.operation.response_producer.name; },
          .kind = Kind::text,
-         .operation = true,
          .min = 1,
          .max = 128,
          .check = check_plain_name,
@@ -410,7 +364,6 @@ std::vector<Row> operation_rows() {
         {.path = "unlisted",
          .field = [](T& t) -> Field { return choice(t.operation.unlisted); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"unknown", "fail"},
          .fleet = true,
          .about = "The record's status after an exception that is in none of the lists. `unknown` is the safe choice "
@@ -419,7 +372,6 @@ std::vector<Row> operation_rows() {
         {.path = "retryable-exceptions",
          .field = [](T& t) -> Field { return &t.operation.retryable_exceptions; },
          .kind = Kind::list,
-         .operation = true,
          .max = 256,
          .check = check_exception_type,
          .about = "C++ exception types that mean that the request had no effect and may run again. Types that do not "
@@ -427,21 +379,18 @@ std::vector<Row> operation_rows() {
         {.path = "final-exceptions",
          .field = [](T& t) -> Field { return &t.operation.final_exceptions; },
          .kind = Kind::list,
-         .operation = true,
          .max = 256,
          .check = check_exception_type,
          .about = "C++ exception types that are a final result: every duplicate receives the same failure."},
         {.path = "unknown-exceptions",
          .field = [](T& t) -> Field { return &t.operation.unknown_exceptions; },
          .kind = Kind::list,
-         .operation = true,
          .max = 256,
          .check = check_exception_type,
          .about = "C++ exception types after which it is not known whether the effect happened."},
         {.path = "exception-classifier",
          .field = [](T& t) -> Field { return &t.operation.exception_classifier.name; },
          .kind = Kind::text,
-         .operation = true,
          .min = 1,
          .max = 128,
          .check = check_plain_name,
@@ -450,7 +399,6 @@ std::vector<Row> operation_rows() {
         {.path = "outcome-resolver",
          .field = [](T& t) -> Field { return &t.operation.outcome_resolver.name; },
          .kind = Kind::text,
-         .operation = true,
          .min = 1,
          .max = 128,
          .check = check_plain_name,
@@ -459,7 +407,6 @@ std::vector<Row> operation_rows() {
         {.path = "transaction-hooks",
          .field = [](T& t) -> Field { return &t.operation.transaction_hooks.name; },
          .kind = Kind::text,
-         .operation = true,
          .min = 1,
          .max = 128,
          .check = check_plain_name,
@@ -468,13 +415,11 @@ std::vector<Row> operation_rows() {
         {.path = "fail-open",
          .field = [](T& t) -> Field { return &t.operation.fail_open; },
          .kind = Kind::flag,
-         .operation = true,
          .about = "Continue with the record table when the lock service is unavailable or slow. The table still "
                   "prevents duplicates, but requests are slower."},
         {.path = "on-store-failure",
          .field = [](T& t) -> Field { return choice(t.operation.on_store_failure); },
          .kind = Kind::choice,
-         .operation = true,
          .choices = {"deny", "allow"},
          .about = "What happens when the store is unavailable. `deny` answers 503. `allow` runs the request "
                   "unprotected and counts it. If the store reports that it is busy, or there are too many concurrent "
@@ -482,7 +427,6 @@ std::vector<Row> operation_rows() {
         {.path = "budget-millis",
          .field = [](T& t) -> Field { return &t.operation.budget; },
          .kind = Kind::millis,
-         .operation = true,
          .min = 5,
          .max = 60'000,
          .about =

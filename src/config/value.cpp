@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <limits>
 
 /// Texts of the configuration to typed fields, and back.
 namespace nebis::config {

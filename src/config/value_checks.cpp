@@ -5,7 +5,6 @@
 #include "identify/expression/key_expression.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <string>
 

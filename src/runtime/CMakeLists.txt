@@ -3,10 +3,11 @@ nebis_core_part(runtime
             attempt/classify_exception.cpp attempt/coordinator.cpp attempt/execution.cpp attempt/lease_renewer.cpp
             attempt/stored_response.cpp
             backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
-            call/admit.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp call/backend_steps.cpp call/begin_handoff.cpp
-            call/call.cpp call/completion.cpp call/parts/correction.cpp call/delivery.cpp call/parts/flight_member.cpp
-            call/parts/handler_runner.cpp call/handler_steps.cpp call/out_of_resources.cpp call/previous_keys.cpp
-            call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/request_log.cpp call/parts/unprotected.cpp call/wait_steps.cpp
+            call/admit.cpp call/backend_steps.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
+            call/delivery.cpp call/handler_steps.cpp call/out_of_resources.cpp call/previous_keys.cpp
+            call/request_log.cpp call/wait_steps.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
+            call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp
+            call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/parts/unprotected.cpp
             context/handler_checks.cpp context/operation_state.cpp context/shard_map.cpp
             duplicates/local_cache.cpp duplicates/remote_waiters.cpp duplicates/single_flight.cpp
             engine/backends.cpp engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp

@@ -3,7 +3,6 @@
 #include "nebis/etcd.hpp"
 #include "toolkit/lock_value.hpp"
 
-#include <algorithm>
 #include <exception>
 #include <utility>
 

@@ -6,7 +6,6 @@
 #include "session.hpp"
 #include "v1_compat.hpp"
 
-#include <algorithm>
 #include <exception>
 #include <mutex>
 #include <utility>

@@ -7,7 +7,6 @@
 #include "payload/response_format.hpp"
 
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 namespace nebis::mysql {

@@ -2,9 +2,8 @@
 #include "client/pool.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/mysql.hpp"
-#include "schema/migrations.hpp"
 #include "schema/schema.hpp"
-#include "schema/shard_table.hpp"
+#include "schema/table_tools.hpp"
 #include "sql/server_settings.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/errors.hpp"
-#include "client/replication.hpp"
+#include "client/server_checks.hpp"
 #include "mysql_store.hpp"
 #include "requests.hpp"
 #include "schema/schema.hpp"

@@ -2,12 +2,10 @@
 #include "client/connect_options.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/postgres.hpp"
-#include "schema/migrations.hpp"
 #include "schema/schema.hpp"
-#include "schema/shard_table.hpp"
+#include "schema/table_tools.hpp"
 #include "sql/server_settings.hpp"
 
-#include <string>
 #include <utility>
 #include <vector>
 

@@ -33,11 +33,8 @@ std::string default_instance_name(bool stable) {
 // ---- open
 
 Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts) {
-    config::LoadOptions load;
-    if (parts.options.use_environment) load.environment = config::process_environment();
-    load.sets = parts.options.sets;
     // An injected store replaces the default store and lock, so their driver names are not checked.
-    load.drivers = parts.store ? nullptr : &parts.drivers;
+    const auto load = config::load_options(parts.options, parts.store ? nullptr : &parts.drivers);
     auto settings = config::load_text(parts.configuration, "configuration", load);
     if (!settings) return std::move(settings).error();
     return make(std::move(parts), *std::move(settings));

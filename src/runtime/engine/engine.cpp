@@ -34,11 +34,7 @@ Result<Engine> Engine::make(Parts parts) {
 }
 
 Result<Engine> Engine::open(const std::string& file, Drivers drivers, OpenOptions options) {
-    config::LoadOptions load;
-    if (options.use_environment) load.environment = config::process_environment();
-    load.sets = options.sets;
-    load.drivers = &drivers;
-    auto settings = config::load(file, load);
+    auto settings = config::load(file, config::load_options(options, &drivers));
     if (!settings) return std::move(settings).error();
     Parts parts;
     parts.drivers = std::move(drivers);

@@ -3,7 +3,7 @@
 
 #include "errors.hpp"
 #include "idle_timeout.hpp"
-#include "primary.hpp"
+#include "server_checks.hpp"
 #include "tls.hpp"
 
 #include <poll.h>

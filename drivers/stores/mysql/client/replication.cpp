@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "replication.hpp"
-
 #include "errors.hpp"
 #include "facts.hpp"
+#include "server_checks.hpp"
 
 #include <cstdint>
 

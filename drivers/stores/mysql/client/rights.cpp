@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "rights.hpp"
-
 #include "base/ascii.hpp"
 #include "errors.hpp"
+#include "server_checks.hpp"
 #include "sql/archive_options.hpp"
 
 namespace nebis::mysql {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "migrations.hpp"
-
 #include "client/errors.hpp"
 #include "schema.hpp"
 #include "schema/adopt_table.hpp"
 #include "sql/archive_options.hpp"
 #include "sql/lock_retry.hpp"
+#include "table_tools.hpp"
 
 #include <algorithm>
 

@@ -2,12 +2,10 @@
 #include "schema.hpp"
 
 #include "client/errors.hpp"
-#include "client/rights.hpp"
+#include "client/server_checks.hpp"
 #include "schema/introspection.hpp"
 #include "sql/archive_options.hpp"
 #include "sql/schema_text.hpp"
-
-#include <algorithm>
 
 namespace nebis::mysql {
 

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "shard_table.hpp"
-
 #include "client/errors.hpp"
 #include "payload/response_format.hpp"
 #include "schema/introspection.hpp"
 #include "session.hpp"
 #include "sql/split_lock.hpp"
+#include "table_tools.hpp"
 
 #include <utility>
 

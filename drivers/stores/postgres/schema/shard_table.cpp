@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "shard_table.hpp"
-
 #include "base/digest.hpp"
 #include "client/errors.hpp"
 #include "nebis/split.hpp"
 #include "payload/response_format.hpp"
 #include "schema.hpp"
 #include "sql/split_lock.hpp"
+#include "table_tools.hpp"
 
 #include <charconv>
 #include <utility>

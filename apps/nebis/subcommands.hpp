@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "exit_code.hpp"
+
+#include <CLI/CLI.hpp>
+
+/// Each function adds a subcommand, which runs while the command line is parsed and leaves its exit code in `code`.
+namespace nebis::app {
+
+void add_doctor(CLI::App& app, ExitCode& code);
+void add_drain(CLI::App& app, ExitCode& code);
+void add_migrate(CLI::App& app, ExitCode& code);
+void add_reseal(CLI::App& app, ExitCode& code);
+void add_selftest(CLI::App& app, ExitCode& code);
+void add_split(CLI::App& app, ExitCode& code);
+void add_v1(CLI::App& app, ExitCode& code);
+
+}  // namespace nebis::app
