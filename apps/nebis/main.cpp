@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "nebis/subcommands.hpp"
+#include "nebis/migrate.hpp"
 #include "nebis/version.hpp"
 #include "subcommands.hpp"
 #include "suggestion.hpp"

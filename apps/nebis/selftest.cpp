@@ -2,8 +2,8 @@
 #include "atomic_runner.hpp"
 #include "common_flags.hpp"
 #include "nebis/engine.hpp"
+#include "nebis/migrate.hpp"
 #include "nebis/starter.hpp"
-#include "nebis/subcommands.hpp"
 #include "selftest_cases.hpp"
 #include "subcommands.hpp"
 

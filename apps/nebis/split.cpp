@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "nebis/split.hpp"
+
 #include "common_flags.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/starter.hpp"
-#include "nebis/subcommands.hpp"
 #include "subcommands.hpp"
 
 #include <cstdio>
