@@ -32,3 +32,4 @@ nebis_compile_alone(engines/postgres_floor.cpp engines/redis_duplicates.cpp engi
 target_include_directories(nebis-bench-engines PRIVATE "${Nebis_SOURCE_DIR}/drivers/stores" "${Nebis_SOURCE_DIR}/drivers/common"
                            "${Nebis_SOURCE_DIR}/tests")
 target_include_directories(nebis-bench-engines SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
+set_property(SOURCE engines/postgres_floor.cpp PROPERTY INCLUDE_DIRECTORIES "${Nebis_SOURCE_DIR}/drivers/stores/postgres")

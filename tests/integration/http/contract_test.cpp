@@ -85,7 +85,7 @@ TEST_F(HttpContract, I12_a_missing_or_malformed_key_names_the_header_and_the_for
     serve_orders();
     EXPECT_NE(detail(post("")).find("Idempotency-Key"), std::string::npos);
     const std::string lenient = detail(post("\"half"));
-    for (const auto* part : {"Idempotency-Key", "1 to 255 printable ASCII characters", "double quotes", "bare"})
+    for (const auto* part : {"Idempotency-Key", "1 to 255 printable ASCII characters", "double quotes", "unquoted"})
         EXPECT_NE(lenient.find(part), std::string::npos) << lenient;
     auto policy = by_header("createOrder");
     policy.key = header("X-Pay-Once");

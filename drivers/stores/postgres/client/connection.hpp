@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "../statements.hpp"
 #include "codec.hpp"
 #include "connect_options.hpp"
 #include "nebis/postgres.hpp"
+#include "statements.hpp"
 
 #include <unistd.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "../client/connection.hpp"
+#include "client/connection.hpp"
 #include "exclusive_lock.hpp"
 #include "schema/introspection.hpp"
 
