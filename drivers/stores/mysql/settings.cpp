@@ -93,7 +93,7 @@ Result<Database> Database::open(const Engine& engine, std::string_view data_sour
 }
 
 void add_to(Drivers& drivers) {
-    drivers.stores["mysql"] = driver::table_factory(options_of, table_names, store);
+    drivers.stores["mysql"] = driver::table_factory<Store, Options>(options_of, table_names, store);
     drivers.migrations["mysql"] = driver::table_factory(options_of, table_names, migrations);
     drivers.shard_tables["mysql"] = driver::table_factory(options_of, table_names, shard_table);
     drivers.store_keys["mysql"] = keys();

@@ -58,7 +58,7 @@ Result<Database> Database::open(const Engine& engine, std::string_view data_sour
 }
 
 void add_to(Drivers& drivers) {
-    drivers.stores["postgres"] = driver::table_factory(options_of, table_names, store);
+    drivers.stores["postgres"] = driver::table_factory<Store, Options>(options_of, table_names, store);
     drivers.migrations["postgres"] = driver::table_factory(options_of, table_names, migrations);
     drivers.shard_tables["postgres"] = driver::table_factory(options_of, table_names, shard_table);
     drivers.store_keys["postgres"] = keys();

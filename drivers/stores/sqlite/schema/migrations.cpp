@@ -53,7 +53,7 @@ public:
         auto plan = connection_ ? read_plan() : plan_for_new_table();
         if (own_transaction) connection_->rollback();
         if (plan && needs_wal_)
-            plan->steps.insert(plan->steps.begin(), {{"switch the file to write-ahead logging", to_wal}});
+            plan->steps.insert(plan->steps.begin(), {SchemaStep{"switch the file to write-ahead logging", to_wal}});
         return plan;
     }
 
