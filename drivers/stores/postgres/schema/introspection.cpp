@@ -17,6 +17,7 @@ Result<std::vector<Catalogue::Column>> Catalogue::read_columns(Connection& conne
         deadline);
     if (!found) return std::move(found).error();
     std::vector<Column> all;
+    all.reserve(static_cast<std::size_t>(found->size()));
     for (int i = 0; i < found->size(); ++i)
         all.push_back({std::string(found->bytes(i, 0)), std::string(found->bytes(i, 1)), found->bytes(i, 2) == "1",
                        found->bytes(i, 3) == "1"});

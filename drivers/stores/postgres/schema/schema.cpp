@@ -56,6 +56,7 @@ Result<void> verify_version(Connection& connection, const std::string& table, De
         "SELECT value FROM idempotent_meta WHERE name IN ('schema', '" + table + "/schema')", deadline);
     if (!versions) return std::move(versions).error();
     std::vector<std::string> all;
+    all.reserve(static_cast<std::size_t>(versions->size()));
     for (int row = 0; row < versions->size(); ++row) all.emplace_back(versions->bytes(row, 0));
     return driver::check_versions(all, "postgres-schema-version");
 }

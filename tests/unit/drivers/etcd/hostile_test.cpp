@@ -106,7 +106,7 @@ TEST(EtcdHostile, replies_without_an_end_meet_a_limit) {
          }) {
         FakeHttp server(after_a_grant(says), says.for_ever ? 17 : 0);  // the status line is a piece of its own
         const auto started = Clock::now();
-        const auto rest = lock_at(server.address()).acquire("k", 1, seconds(60), seconds(1));
+        const auto rest = lock_at(server.address()).acquire("k", 1, seconds(60), seconds(says.for_ever ? 30 : 1));
         ASSERT_FALSE(rest);
         EXPECT_EQ(rest.error().kind(), ErrorKind::maybe_applied) << rest.error().text();
         EXPECT_LT(Clock::now() - started, seconds(10));
