@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "headers.hpp"
 
+#include "base/ascii.hpp"
 #include "base/digest.hpp"
 #include "base/owner_id.hpp"
 
@@ -36,7 +37,7 @@ constexpr std::array<std::string_view, 13> never_kept = {"Set-Cookie",
                                                          "Idempotency-Status",
                                                          "Retry-After"};
 
-char lower(char c) noexcept { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+using base::lower;
 
 template <class Names>
 bool among(const Names& names, std::string_view name) noexcept {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "path.hpp"
 
+#include "base/ascii.hpp"
+
 #include <algorithm>
 
 namespace nebis::http {
@@ -17,19 +19,12 @@ bool query_character(char c) noexcept {
     return path_character(c) || in(";/?%[]|{}^`\"<>", c);
 }  // what browsers leave unescaped, too
 
-int hex(char c) noexcept {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
 Error refused(std::string why) { return Error(ErrorKind::rejected_input, std::move(why)).with_code("bad-request"); }
 
 /// The byte that "%XX" at the beginning of `text` stands for; -1 when it isn't such.
 int escaped_byte(std::string_view text) noexcept {
-    if (text.size() < 3 || hex(text[1]) < 0 || hex(text[2]) < 0) return -1;
-    return hex(text[1]) * 16 + hex(text[2]);
+    if (text.size() < 3 || base::hex_value(text[1]) < 0 || base::hex_value(text[2]) < 0) return -1;
+    return base::hex_value(text[1]) * 16 + base::hex_value(text[2]);
 }
 
 Result<std::string> normalised_segment(std::string_view segment) {
@@ -130,8 +125,8 @@ bool valid_authority(std::string_view text) noexcept {
         end = text.find(']');
         if (end == std::string_view::npos) return false;
         const auto inside = text.substr(1, end - 1);
-        if (inside.empty() ||
-            !std::all_of(inside.begin(), inside.end(), [](char c) { return hex(c) >= 0 || c == ':' || c == '.'; }))
+        if (inside.empty() || !std::all_of(inside.begin(), inside.end(),
+                                           [](char c) { return base::hex_value(c) >= 0 || c == ':' || c == '.'; }))
             return false;
         ++end;
     } else {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/number.hpp"
 #include "dispatcher.hpp"
 #include "nebis/health.hpp"
 #include "nebis/http.hpp"
 #include "net/listener.hpp"
 
-#include <charconv>
 #include <utility>
 
 namespace nebis::http {
@@ -13,10 +13,7 @@ namespace {
 
 template <class T>
 T setting(const Engine& engine, std::string_view path, T otherwise) {
-    const auto text = engine.setting(path);
-    T value{};
-    const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), value);
-    return code == std::errc{} && end == text.data() + text.size() ? value : otherwise;
+    return base::parse_number<T>(engine.setting(path)).value_or(otherwise);
 }
 
 std::chrono::milliseconds millis(const Engine& engine, std::string_view path, std::chrono::milliseconds otherwise) {

@@ -86,7 +86,7 @@ public:
         std::uint64_t version = claim.version;
         if (claim.inside) {
             auto& begun = opened.reply->begun;
-            if (!begun) return driver::found(driver::held_by_somebody(0));
+            if (!begun) return driver::found(driver::in_progress_at(0));
             if (!*begun) return driver::ended(Kind::rolled_back, begun->error());
             if ((*begun)->kind != BeginOutcome::Kind::acquired) return driver::found(**begun);
             version = (*begun)->version;

@@ -136,7 +136,7 @@ Result<BeginOutcome> RecordServer::judge(const BeginRequest& request, Row* row, 
 Result<BeginOutcome> RecordServer::begin(const BeginRequest& request, Node node) {
     if (locked(request.trace_id)) {
         evidence_.struck(Trouble::row_was_locked);
-        return driver::held_by_somebody(now());
+        return driver::in_progress_at(now());
     }
     const auto at = rows_.find(request.trace_id);
     Row* const row = at == rows_.end() ? nullptr : &at->second;
@@ -295,9 +295,9 @@ std::optional<Result<BeginOutcome>> RecordServer::claim(Transaction transaction,
 
 Result<BeginOutcome> RecordServer::seen(const BeginRequest& request) {
     const auto at = rows_.find(request.trace_id);
-    if (at == rows_.end()) return driver::held_by_somebody(now());
+    if (at == rows_.end()) return driver::in_progress_at(now());
     const auto verdict = protocol::judge_begin(at->second.head, request, now());
-    if (protocol::acquires(verdict) || verdict == BeginVerdict::lapse) return driver::held_by_somebody(now());
+    if (protocol::acquires(verdict) || verdict == BeginVerdict::lapse) return driver::in_progress_at(now());
     auto out = protocol::refused_begin(at->second.head, verdict, now());
     auto record = record_of(request.trace_id, at->second);
     if (!record) return std::move(record).error();

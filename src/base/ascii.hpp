@@ -14,6 +14,10 @@ constexpr char upper(char c) noexcept { return c >= 'a' && c <= 'z' ? static_cas
 constexpr bool is_digit(char c) noexcept { return c >= '0' && c <= '9'; }
 constexpr bool is_alpha(char c) noexcept { return lower(c) >= 'a' && lower(c) <= 'z'; }
 constexpr bool is_blank(char c) noexcept { return c == ' ' || (c >= '\t' && c <= '\r'); }
+/// Returns -1 if `c` is not a hexadecimal digit.
+constexpr int hex_value(char c) noexcept {
+    return is_digit(c) ? c - '0' : lower(c) >= 'a' && lower(c) <= 'f' ? lower(c) - 'a' + 10 : -1;
+}
 
 constexpr bool equal_ignoring_case(std::string_view a, std::string_view b) noexcept {
     // Fast path: most inputs are identical.

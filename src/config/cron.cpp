@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/cron.hpp"
 
+#include "base/number.hpp"
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstddef>
 #include <span>
 #include <string>
@@ -57,10 +58,7 @@ std::optional<int> number(const FieldRule& rule, std::string_view text) {
                                   [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; });
     });
     if (named != rule.names.end()) return rule.min + static_cast<int>(named - rule.names.begin());
-    int value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (text.empty() || text[0] == '-' || error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
-    return value;
+    return text.starts_with('-') ? std::nullopt : base::parse_number<int>(text);
 }
 
 // Calls mark(value) for each value that the field's text allows.

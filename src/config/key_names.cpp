@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/key_names.hpp"
 
+#include "base/ascii.hpp"
 #include "config/key_table.hpp"
 
 #include <algorithm>
@@ -12,7 +13,7 @@
 namespace nebis::config {
 namespace {
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
+using base::lower;
 
 std::string folded(std::string_view text) {
     std::string out;

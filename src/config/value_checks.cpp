@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/value_checks.hpp"
 
+#include "base/number.hpp"
 #include "config/cron.hpp"
 #include "identify/expression/key_expression.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 
 namespace nebis::config {
@@ -117,9 +117,7 @@ std::optional<Complaint> check_listen(std::string_view text) {
     const bool bracketed = host.starts_with("[") && host.ends_with("]") && host.size() > 2;
     if (!bracketed && std::ranges::any_of(host, [](char c) { return !is_alnum(c) && !is_one_of(c, ".-_"); }))
         return complaint;
-    unsigned number = 0;
-    const auto [end, fault] = std::from_chars(port.data(), port.data() + port.size(), number);
-    if (port.empty() || fault != std::errc{} || end != port.data() + port.size() || number > 65'535) return complaint;
+    if (!base::parse_number<std::uint16_t>(port)) return complaint;
     return std::nullopt;
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/lease_advice.hpp"
 
+#include "base/number.hpp"
 #include "telemetry/lease_rule.hpp"
 
-#include <charconv>
 #include <cmath>
 #include <map>
 #include <optional>
@@ -30,10 +30,7 @@ struct Sample {
 std::optional<double> number(std::string_view text) {
     if (text == "+Inf") return HUGE_VAL;
     if (text.starts_with('+')) text.remove_prefix(1);
-    double value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-    return value;
+    return base::parse_number<double>(text);
 }
 
 /// Takes what stands before `mark` off the front, and `mark` itself.

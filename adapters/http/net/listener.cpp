@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/listener.hpp"
 
+#include "base/number.hpp"
 #include "connection.hpp"
 #include "net/coroutine.hpp"
 
@@ -14,7 +15,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <csignal>
 #include <mutex>
 #include <vector>
@@ -37,17 +37,14 @@ Result<tcp::endpoint> endpoint_of(const std::string& listen) {
     const auto colon = listen.rfind(':');
     if (colon == std::string::npos) return wrong();
     auto host = listen.substr(0, colon);
-    unsigned port = 0;
-    const auto* const first = listen.data() + colon + 1;
-    const auto* const last = listen.data() + listen.size();
-    const auto [end, code] = std::from_chars(first, last, port);
-    if (code != std::errc{} || end != last || port > 65535) return wrong();
+    const auto port = base::parse_number<std::uint16_t>(std::string_view(listen).substr(colon + 1));
+    if (!port) return wrong();
     if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
     if (host == "localhost") host = "127.0.0.1";
     error_code bad;
     const auto address = asio::ip::make_address(host, bad);
     if (bad) return wrong();
-    return tcp::endpoint(address, static_cast<std::uint16_t>(port));
+    return tcp::endpoint(address, *port);
 }
 
 /// How long a client who has begun to connect may take to end that, once nobody else may begin.

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "redis_client/address.hpp"
 
+#include "base/number.hpp"
+
 #include <algorithm>
-#include <charconv>
 
 namespace nebis::redis {
 namespace {
@@ -26,10 +27,8 @@ std::string Address::text() const {
 }
 
 Result<Address> make_address(std::string_view host, std::string_view port) {
-    std::uint16_t number = 0;
-    const auto [end, fault] = std::from_chars(port.data(), port.data() + port.size(), number);
-    if (fault != std::errc() || end != port.data() + port.size() || number == 0)
-        return bad("has no port between 1 and 65535");
+    const std::uint16_t number = base::parse_port(port);
+    if (number == 0) return bad("has no port between 1 and 65535");
     const bool clean =
         std::ranges::all_of(host, [](char c) { return c > ' ' && c < 0x7f && c != '[' && c != ']' && c != '@'; });
     if (host.empty() || host.size() > longest_host || !clean) return bad("has no host name");

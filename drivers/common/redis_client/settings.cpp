@@ -22,27 +22,15 @@ void read_topology(driver::SettingsReader& read, Topology& into) {
         read.refuse("topology", "single, sentinel or cluster");
 }
 
-void read_credentials(driver::SettingsReader& read, const std::string& before, Credentials& into) {
-    read.text(before + "username", into.username);
-    read.text(before + "password", into.password);
-    read.text(before + "password-file", into.password_file);
-    if (!into.password.empty() && !into.password_file.empty())
-        read.refuse(before + "password-file", "omitted when `password` is set");
-}
-
 }  // namespace
 
 void read_servers(driver::SettingsReader& read, Options& into) {
     read.list("address", into.addresses);
     read_topology(read, into.topology);
     read.text("master-name", into.master_name);
-    read_credentials(read, "", into.credentials);
-    read_credentials(read, "sentinel-", into.sentinel_credentials);
-    read.flag("tls", into.tls.enabled);
-    read.text("tls-ca-file", into.tls.ca_file);
-    read.text("tls-cert-file", into.tls.cert_file);
-    read.text("tls-key-file", into.tls.key_file);
-    read.text("tls-server-name", into.tls.server_name);
+    read.credentials("", into.credentials);
+    read.credentials("sentinel-", into.sentinel_credentials);
+    read.tls(into.tls);
     read.text("key-prefix", into.key_prefix);
     std::size_t database = 0;
     read.number("database", database, 0, most_databases);

@@ -71,10 +71,10 @@ AtomicReport AtomicAttempt::report_committed_row() {
     auto lookup = transaction_.read_committed();
     if (!lookup) return claim_failed(std::move(lookup).error());
     auto& [now, row, refusal] = *lookup;
-    if (!row) return found(held_by_somebody(now.millis));
+    if (!row) return found(in_progress_at(now.millis));
     if (!row->has_value()) return claim_failed(std::move(*row).error());
     // The other transaction is about to make the same write.
-    if ((*row)->needs_write() || !refusal) return found(held_by_somebody(now.millis));
+    if ((*row)->needs_write() || !refusal) return found(in_progress_at(now.millis));
     if (!refusal->has_value()) return claim_failed(std::move(*refusal).error());
     return found(**std::move(refusal));
 }

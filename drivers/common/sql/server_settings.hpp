@@ -15,21 +15,14 @@ template <class Options>
 void read_server_options(SettingsReader& read, Options& options, std::size_t most_connections) {
     read.list("address", options.addresses);
     read.text("database", options.database);
-    read.text("username", options.username);
-    read.text("password", options.password);
-    read.text("password-file", options.password_file);
-    read.flag("tls", options.tls.enabled);
-    read.text("tls-ca-file", options.tls.ca_file);
-    read.text("tls-cert-file", options.tls.cert_file);
-    read.text("tls-key-file", options.tls.key_file);
+    read.credentials("", options);
+    read.tls(options.tls);
     read.millis("connect-timeout-millis", options.connect_timeout);
     read.millis("statement-timeout-millis", options.statement_timeout);
     read.number("connections", options.connections, 1, most_connections);
     read.millis("connection-wait-millis", options.connection_wait);
     read.flag("create-schema", options.create_schema);
     read_archive(read, options.archive);
-    if (!options.password.empty() && !options.password_file.empty())
-        read.refuse("password-file", "omitted when `password` is set");
 }
 
 /// The parts of the common keys that differ between the servers.

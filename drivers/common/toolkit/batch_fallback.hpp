@@ -13,10 +13,11 @@ void fill(Outcomes out, const Error& error) {
     for (auto& one : out) one = error;
 }
 
-/// Runs the whole batch; when it failed for what may be one row's sake, each row alone, so that no other is harmed.
-/// `perhaps_one_row(Error)` tells which faults are of that kind; `alone` may still better the Error of such a row.
+/// Runs the batch. If `perhaps_one_row(error)` says that a single row may have failed it, runs each row separately.
+/// `alone` may replace the error of a row that failed on its own.
 template <class Requests, class Outcomes, class Batch, class Perhaps, class Alone>
 void in_one_or_each(Requests in, Outcomes out, Batch batch, Perhaps perhaps_one_row, Alone alone) {
+    if (in.empty()) return;
     auto done = batch(in, out);
     if (done) return;
     if (in.size() == 1 || !perhaps_one_row(done.error())) {

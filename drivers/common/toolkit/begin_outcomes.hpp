@@ -17,7 +17,7 @@ inline BeginOutcome acquired(std::uint64_t version, std::uint32_t attempts, cons
 }
 
 /// Locked, or being inserted, by somebody: alive.
-inline BeginOutcome held_by_somebody(StoreMillis now) {
+inline BeginOutcome in_progress_at(StoreMillis now) {
     BeginOutcome out;
     out.kind = BeginOutcome::Kind::in_progress;
     out.now = now;

@@ -1,21 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "toolkit/settings_reader.hpp"
 
-#include <charconv>
+#include "base/number.hpp"
+
 #include <utility>
 
 namespace nebis::driver {
-namespace {
-
-std::optional<std::int64_t> number_in(std::string_view text, std::int64_t least, std::int64_t most) {
-    std::int64_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, fault] = std::from_chars(text.data(), end, number);
-    if (fault != std::errc() || stop != end || number < least || number > most) return {};
-    return number;
-}
-
-}  // namespace
 
 const std::string* SettingsReader::value(std::string_view key) const {
     const auto at = settings_.values.find(std::string(key));
@@ -58,16 +48,17 @@ void SettingsReader::flag(std::string_view key, bool& into) {
 void SettingsReader::number(std::string_view key, std::size_t& into, std::size_t least, std::size_t most) {
     const auto* const written = value(key);
     if (!written) return;
-    const auto read = number_in(*written, static_cast<std::int64_t>(least), static_cast<std::int64_t>(most));
-    if (!read) return refuse(key, "a number from " + std::to_string(least) + " to " + std::to_string(most));
-    into = static_cast<std::size_t>(*read);
+    const auto read = base::parse_number<std::size_t>(*written);
+    if (!read || *read < least || *read > most)
+        return refuse(key, "a number from " + std::to_string(least) + " to " + std::to_string(most));
+    into = *read;
 }
 
 void SettingsReader::millis(std::string_view key, std::chrono::milliseconds& into, std::int64_t most) {
     const auto* const written = value(key);
     if (!written) return;
-    const auto read = number_in(*written, 1, most);
-    if (!read) return refuse(key, "a number from 1 to " + std::to_string(most));
+    const auto read = base::parse_number<std::int64_t>(*written);
+    if (!read || *read < 1 || *read > most) return refuse(key, "a number from 1 to " + std::to_string(most));
     into = std::chrono::milliseconds(*read);
 }
 

@@ -11,8 +11,8 @@
 
 namespace nebis::driver {
 
-/// Reads the values of a data source into a driver's options. The first value that can't be is kept as `fault`; a key
-/// that isn't written leaves its option alone.
+/// Reads the values of a data source into a driver's options. The first invalid value is kept as `fault`. A key that is
+/// not set leaves its option unchanged.
 class SettingsReader {
 public:
     static constexpr std::int64_t longest_millis = 600'000;
@@ -27,6 +27,21 @@ public:
     void number(std::string_view key, std::size_t& into, std::size_t least, std::size_t most);
     void millis(std::string_view key, std::chrono::milliseconds& into, std::int64_t most = longest_millis);  ///< from 1
     void refuse(std::string_view key, std::string_view must);
+    /// Reads `username`, `password` and `password-file`, each after `prefix`.
+    void credentials(const std::string& prefix, auto& into) {
+        text(prefix + "username", into.username);
+        text(prefix + "password", into.password);
+        text(prefix + "password-file", into.password_file);
+        if (!into.password.empty() && !into.password_file.empty())
+            refuse(prefix + "password-file", "omitted when `password` is set");
+    }
+    void tls(auto& into) {
+        flag("tls", into.enabled);
+        text("tls-ca-file", into.ca_file);
+        text("tls-cert-file", into.cert_file);
+        text("tls-key-file", into.key_file);
+        if constexpr (requires { into.server_name; }) text("tls-server-name", into.server_name);
+    }
 
     const std::optional<Error>& fault() const noexcept { return fault_; }
 

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "gateway_json.hpp"
 
+#include "base/number.hpp"
 #include "base64.hpp"
 
 #include <boost/json.hpp>
-
-#include <charconv>
 
 namespace nebis::etcd {
 namespace {
@@ -88,12 +87,7 @@ std::optional<std::int64_t> integer(const json::object& in, std::string_view nam
     if (!found) return 0;
     if (const auto* const plain = found->if_int64()) return *plain;
     const auto* const text = found->if_string();
-    if (!text) return std::nullopt;
-    std::int64_t out = 0;
-    const char* const end = text->data() + text->size();
-    const auto [stop, fault] = std::from_chars(text->data(), end, out);
-    if (fault != std::errc() || stop != end) return std::nullopt;
-    return out;
+    return text ? base::parse_number<std::int64_t>({text->data(), text->size()}) : std::nullopt;
 }
 
 std::optional<std::string> bytes(const json::object& in, std::string_view name) {

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "http.hpp"
 
+#include "base/number.hpp"
+
 #include <curl/curl.h>
 
 #include <algorithm>
-#include <charconv>
 #include <new>
 #include <utility>
 
@@ -69,11 +70,9 @@ Result<Address> parse_address(const std::string& text) {
     };
     Address made;
     made.host = part(CURLUPART_HOST);
-    const std::string port = part(CURLUPART_PORT);
-    const char* const end = port.data() + port.size();
-    const auto [stop, fault] = std::from_chars(port.data(), end, made.port);
+    made.port = base::parse_port(part(CURLUPART_PORT));
     if (made.host.empty()) return bad("has no host");
-    if (fault != std::errc() || stop != end || made.port == 0) return bad("has no port");
+    if (made.port == 0) return bad("has no port");
     return made;
 }
 

@@ -12,18 +12,10 @@ Result<Options> options_of(const DriverSettings& settings) {
     Options options;
     driver::SettingsReader read(settings, "etcd-setting");
     read.list("address", options.addresses);
-    read.text("username", options.credentials.username);
-    read.text("password", options.credentials.password);
-    read.text("password-file", options.credentials.password_file);
-    read.flag("tls", options.tls.enabled);
-    read.text("tls-ca-file", options.tls.ca_file);
-    read.text("tls-cert-file", options.tls.cert_file);
-    read.text("tls-key-file", options.tls.key_file);
-    read.text("tls-server-name", options.tls.server_name);
+    read.credentials("", options.credentials);
+    read.tls(options.tls);
     read.text("key-prefix", options.key_prefix);
     read.millis("connect-timeout-millis", options.connect_timeout);
-    if (!options.credentials.password.empty() && !options.credentials.password_file.empty())
-        read.refuse("password-file", "omitted when `password` is set");
     if (read.fault()) return *read.fault();
     return options;
 }

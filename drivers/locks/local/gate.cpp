@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/number.hpp"
 #include "table.hpp"
 
-#include <charconv>
 #include <new>
 
 namespace nebis::local {
@@ -83,10 +83,8 @@ Result<Options> options_of(const DriverSettings& settings) {
     const auto number = [&](std::string_view key, std::int64_t most, auto set) -> Result<void> {
         const auto at = settings.values.find(std::string(key));
         if (at == settings.values.end()) return {};
-        std::int64_t value = 0;
-        const char* const end = at->second.data() + at->second.size();
-        const auto [stop, error] = std::from_chars(at->second.data(), end, value);
-        if (error != std::errc() || stop != end || value < 0 || value > most)
+        const std::int64_t value = base::parse_number<std::int64_t>(at->second).value_or(-1);
+        if (value < 0 || value > most)
             return Error(ErrorKind::misconfigured,
                          "`" + std::string(key) + "` must be a number from 0 to " + std::to_string(most))
                 .with_code("local-setting");

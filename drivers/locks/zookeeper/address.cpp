@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "address.hpp"
 
-#include <charconv>
-#include <cstdint>
+#include "base/number.hpp"
 
 namespace nebis::zookeeper {
 namespace {
@@ -18,10 +17,8 @@ Result<std::string> one(std::string_view text) {
     const auto colon = text.rfind(':');
     if (colon == std::string_view::npos) return bad("has no port");
     std::string_view host = text.substr(0, colon);
-    const std::string_view port = text.substr(colon + 1);
-    std::uint16_t number = 0;
-    const auto [stop, fault] = std::from_chars(port.data(), port.data() + port.size(), number);
-    if (fault != std::errc() || stop != port.data() + port.size() || number == 0) return bad("has no port");
+    const std::uint16_t number = base::parse_port(text.substr(colon + 1));
+    if (number == 0) return bad("has no port");
     const bool bracketed = host.starts_with('[') && host.ends_with(']');
     if (bracketed) host = host.substr(1, host.size() - 2);
     if (host.empty()) return bad("has no host");

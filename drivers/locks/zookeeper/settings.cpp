@@ -12,14 +12,10 @@ Result<Options> options_of(const DriverSettings& settings) {
     Options options;
     driver::SettingsReader read(settings, "zookeeper-setting");
     read.list("address", options.addresses);
-    read.text("username", options.credentials.username);
-    read.text("password", options.credentials.password);
-    read.text("password-file", options.credentials.password_file);
+    read.credentials("", options.credentials);
     read.text("key-prefix", options.key_prefix);
     read.millis("session-timeout-millis", options.session_timeout);
     read.millis("connect-timeout-millis", options.connect_timeout);
-    if (!options.credentials.password.empty() && !options.credentials.password_file.empty())
-        read.refuse("password-file", "omitted when `password` is set");
     if (read.fault()) return *read.fault();
     return options;
 }

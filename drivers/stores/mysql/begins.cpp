@@ -5,7 +5,6 @@
 #include "requests.hpp"
 #include "session.hpp"
 #include "toolkit/batch_fallback.hpp"
-#include "toolkit/begin_outcomes.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -18,9 +17,8 @@
 namespace nebis::mysql {
 
 using driver::acquired;
-using driver::held_by_somebody;
+using driver::in_progress_at;
 using driver::late_at;
-using protocol::BeginVerdict;
 using protocol::RowHead;
 using protocol::StoreTime;
 
@@ -98,7 +96,7 @@ void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline 
         perhaps_one_row,
         [&](const BeginRequest& request, Result<BeginOutcome>& one) {
             // Another session is changing the row, or inserting the key without its named lock.
-            if (is_lock_fault(one.error())) one = held_by_somebody(0);
+            if (is_lock_fault(one.error())) one = in_progress_at(0);
             if (one || !is_duplicate(one.error())) return;
             // The other session has committed. Find out whether the key's index refused the row, or another one.
             const std::size_t alone = 0;
@@ -110,7 +108,7 @@ void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline 
             }
             // No row: either another index refused it, or clean-up has deleted it and the key is free.
             auto again = begin_free_ones(std::span(&request, 1), std::span(&one, 1), deadline);
-            if (!again) one = is_lock_fault(again.error()) ? held_by_somebody(0) : Result<BeginOutcome>(again.error());
+            if (!again) one = is_lock_fault(again.error()) ? in_progress_at(0) : Result<BeginOutcome>(again.error());
         });
 }
 
@@ -168,8 +166,7 @@ std::vector<Chosen> chosen(std::span<const BeginRequest> in, std::span<const std
 
 }  // namespace
 
-void Session::look_at(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
-                      Deadline deadline) {
+void Session::look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) {
     Script script;
     write_clock(script);
     const auto clock = script.statement("SELECT @ms");
@@ -185,31 +182,19 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
     const StoreMillis now = (*answers)[clock].number(0, 0);
     const Answer& rows = (*answers)[found];
     // A key without a row is being inserted by another session, unless the request was late.
-    for (const auto i : which) out[i] = protocol::late(in[i], now) ? late_at(now) : held_by_somebody(now);
+    for (const auto i : which) out[i] = protocol::late(in[i], now) ? late_at(now) : in_progress_at(now);
     std::vector<std::size_t> existing;
     for (std::size_t row = 0; row < rows.size(); ++row) {
         const auto i = place(in, rows.bytes(row, 0));
         if (protocol::late(in[i], now)) continue;
-        const RecordRow view{rows, row};
-        if (auto judged = driver::judge(view, in[i], now, incomplete_rollback_mark); !judged)
-            out[i] = std::move(judged).error();
-        else if (judged->needs_write())
+        if (driver::judge_unlocked(RecordRow{rows, row}, in[i], now, incomplete_rollback_mark, out[i]))
             existing.push_back(i);
-        else
-            out[i] = driver::refused(view, *judged, now);
     }
-    if (existing.empty()) return;
     std::sort(existing.begin(), existing.end());
-    auto taken = take_over(in, existing, out, deadline);
-    if (taken) return;
-    for (const auto i : existing) out[i] = taken.error();
-    if (existing.size() == 1 || !perhaps_one_row(taken.error())) return;
-    for (const auto i : existing)
-        if (auto one = take_over(in, std::span(&i, 1), out, deadline); !one) out[i] = std::move(one).error();
+    take_over_each(in, existing, out, deadline);
 }
 
-Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
-                                Deadline deadline) {
+Result<void> Session::take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) {
     Script holding;
     write_open(holding);
     open_look(holding, in, which);
@@ -222,34 +207,19 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     if (!held) return surely_not_applied(std::move(held).error());
     const StoreTime time{(*held)[clock].number(0, 0), static_cast<std::uint64_t>((*held)[clock].number(0, 1))};
     const Answer& rows = (*held)[locked];
-    for (const auto i : which) out[i] = held_by_somebody(time.millis);
+    for (const auto i : which) out[i] = in_progress_at(time.millis);
     Script writing;
     for (std::size_t row = 0; row < rows.size(); ++row) {
         const auto i = place(in, rows.bytes(row, 0));
-        const RecordRow view{rows, row};
-        auto judged = driver::judge(view, in[i], time.millis, incomplete_rollback_mark);
-        if (!judged) {
-            out[i] = std::move(judged).error();
-            continue;
-        }
-        if (protocol::late(in[i], time.millis)) {
-            out[i] = late_at(time.millis);
-            continue;
-        }
-        const auto& [head, verdict] = *judged;
-        if (protocol::acquires(verdict)) {
-            const RowHead made = protocol::begun_row(&head, verdict, in[i], 0, time);
+        const auto take = [&](const RowHead& head, const RowHead& made) {
             write_taken(writing, quoted_, in[i], head, made);
-            out[i] = acquired(made.version, made.attempts, made.owner, time.millis);
-            out[i]->took_over = verdict == BeginVerdict::take_over;
-            out[i]->counts_as_new = verdict == BeginVerdict::counts_as_new;
-            continue;
-        }
-        out[i] = driver::refused(view, *judged, time.millis);
-        if (verdict != BeginVerdict::lapse || !out[i]) continue;
-        writing.open("UPDATE ").sql(quoted_).sql(" SET status=4,update_time=").number(time.millis);
-        writing.sql(" WHERE trace_id=").bytes(in[i].trace_id);
-        writing.sql(" AND version=").number(static_cast<std::int64_t>(head.version)).sql(" AND status=0").close();
+        };
+        const auto lapse = [&](const RowHead& head) {
+            writing.open("UPDATE ").sql(quoted_).sql(" SET status=4,update_time=").number(time.millis);
+            writing.sql(" WHERE trace_id=").bytes(in[i].trace_id);
+            writing.sql(" AND version=").number(static_cast<std::int64_t>(head.version)).sql(" AND status=0").close();
+        };
+        driver::judge_locked(RecordRow{rows, row}, in[i], time, incomplete_rollback_mark, out[i], take, lapse);
     }
     if (writing.statements() == 0) {
         connection_->tidy(deadline);
@@ -266,30 +236,19 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
 
 // ---- both kinds
 
-void Session::write(std::span<const FinishRequest> finishes, Finished finished, std::span<const BeginRequest> begins,
-                    Begun begun, Deadline deadline) {
-    if (!finishes.empty() && !begins.empty()) {
-        Script script;
-        write_open(script);
-        const auto held = write_finishes(script, finishes);
-        write_new(script, begins);
-        const auto clock = script.statement("SELECT @ms,@v");
-        CommitLocks().add(finishes).add(begins).write_commit(script);
-        const auto answers = run(script, deadline);
-        if (answers) {
-            settle_new(begins, (*answers)[clock], begun);
-            settle_finishes(finishes, (*answers)[held], finished, deadline);
-            return;
-        }
-        if (!perhaps_one_row(answers.error())) {
-            driver::fill(finished, answers.error());
-            driver::fill(begun, answers.error());
-            return;
-        }
-        // Nothing was applied. One row may be the cause, so retry finishes and begins separately.
-    }
-    finish(finishes, finished, deadline);
-    begin(begins, begun, deadline);
+Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finished finished,
+                                  std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
+    Script script;
+    write_open(script);
+    const auto held = write_finishes(script, finishes);
+    write_new(script, begins);
+    const auto clock = script.statement("SELECT @ms,@v");
+    CommitLocks().add(finishes).add(begins).write_commit(script);
+    auto answers = run(script, deadline);
+    if (!answers) return std::move(answers).error();
+    settle_new(begins, (*answers)[clock], begun);
+    settle_finishes(finishes, (*answers)[held], finished, deadline);
+    return {};
 }
 
 }  // namespace nebis::mysql

@@ -6,7 +6,6 @@
 #include "payload/response_format.hpp"
 #include "requests.hpp"
 #include "session.hpp"
-#include "toolkit/batch_fallback.hpp"
 
 #include <utility>
 
@@ -22,14 +21,6 @@ std::size_t Session::write_finishes(Script& script, std::span<const FinishReques
     write_clock(script);
     write_finished(script.open("UPDATE ").sql(quoted_), in);
     return close_for_held(script, in);
-}
-
-void Session::finish(std::span<const FinishRequest> in, Finished out, Deadline deadline) {
-    if (in.empty()) return;
-    driver::in_one_or_each(
-        in, out,
-        [&](std::span<const FinishRequest> some, Finished outcomes) { return finish_batch(some, outcomes, deadline); },
-        perhaps_one_row, [](const FinishRequest&, Result<FinishOutcome>&) {});
 }
 
 Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline) {
@@ -58,81 +49,25 @@ Result<void> Session::finish_with_tombstone(FinishRequest request, Finished out,
 
 void Session::settle_finishes(std::span<const FinishRequest> in, const Answer& told, Finished out, Deadline deadline) {
     const Held held(told, in.size());
-    const auto applied_at = [](StoreMillis when) {
-        FinishOutcome done;
-        done.applied = true;
-        done.now = when;
-        return done;
-    };
-    for (std::size_t i = 0; i < in.size(); ++i) {
-        if (held.written[i]) {
-            out[i] = applied_at(held.now);
-            continue;
-        }
-        auto found = read_back(in[i].trace_id, deadline);
-        // Still as it was asked for: somebody held it, a renewal most likely.
-        if (found && found->record) {
-            protocol::RowHead head;
-            head.status = found->record->status;
-            head.version = found->record->version;
-            head.owner = found->record->owner;
-            if (protocol::may_finish(head, in[i])) {
-                Script alone;
-                write_open(alone);
-                write_clock(alone);
-                const auto update = write_finish(alone, quoted_, in[i]);
-                const auto clock = alone.statement("SELECT @ms");
-                CommitLocks().add(in.subspan(i, 1)).write_commit(alone);
-                auto waited = run(alone, deadline);
-                if (!waited) {
-                    out[i] = std::move(waited).error();
-                    continue;
-                }
-                if ((*waited)[update].affected() == 1) {
-                    out[i] = applied_at((*waited)[clock].number(0, 0));
-                    continue;
-                }
-                found = read_back(in[i].trace_id, deadline);
-            }
-        }
-        if (!found) {
-            out[i] = std::move(found).error();
-            continue;
-        }
-        FinishOutcome done;
-        done.now = found->now;
-        done.current = std::move(found->record);
-        out[i] = std::move(done);
-    }
+    for (std::size_t i = 0; i < in.size(); ++i)
+        out[i] = held.written[i] ? driver::applied_at(held.now) : finish_skipped(in[i], deadline);
 }
 
-Result<FindOutcome> Session::read_back(std::string_view trace_id, Deadline deadline) {
-    const FindRequest one{trace_id};
-    Result<FindOutcome> found = FindOutcome{};
-    find(std::span(&one, 1), std::span(&found, 1), deadline);
-    return found;
+Result<std::optional<StoreMillis>> Session::finish_waiting(const FinishRequest& request, Deadline deadline) {
+    Script script;
+    write_open(script);
+    write_clock(script);
+    const auto update = write_finish(script, quoted_, request);
+    const auto clock = script.statement("SELECT @ms");
+    CommitLocks().add(std::span(&request, 1)).write_commit(script);
+    auto answers = run(script, deadline);
+    if (!answers) return std::move(answers).error();
+    return (*answers)[update].affected() == 1 ? std::optional((*answers)[clock].number(0, 0)) : std::nullopt;
 }
 
 // ---- renew
 
-void Session::renew(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline) {
-    if (in.empty()) return;
-    driver::in_one_or_each(
-        in, out,
-        [&](std::span<const RenewRequest> some, std::span<Result<RenewOutcome>> outcomes) {
-            return renew_batch(some, outcomes, deadline);
-        },
-        perhaps_one_row,
-        [](const RenewRequest&, Result<RenewOutcome>& one) {
-            if (!is_lock_fault(one.error())) return;
-            RenewOutcome locked;
-            locked.kind = RenewOutcome::Kind::locked;
-            one = locked;
-        });
-}
-
-Result<void> Session::renew_batch(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out,
-                                  Deadline deadline) {
+Result<void> Session::renew_batch(std::span<const RenewRequest> in, Renewed out, Deadline deadline) {
     const auto write_still = [](Script& script, const RenewRequest& one) {
         write_attempt(script, one.version, one.owner);
         script.sql(one.ask ? " AND status=4 AND lease_expire_time<=@ms" : " AND status=0");

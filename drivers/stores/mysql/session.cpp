@@ -14,7 +14,8 @@
 namespace nebis::mysql {
 
 Session::Session(Options options, std::string table, std::unique_ptr<Connection> connection)
-    : options_(std::move(options)),
+    : ServerSession(perhaps_one_row, is_lock_fault),
+      options_(std::move(options)),
       table_(std::move(table)),
       quoted_("`" + table_ + "`"),
       archive_("`" + driver::archive_of(table_) + "`"),

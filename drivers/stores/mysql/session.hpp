@@ -2,31 +2,23 @@
 #pragma once
 
 #include "client/connection.hpp"
-#include "nebis/backlog.hpp"
-#include "nebis/lease_census.hpp"
-#include "nebis/rewrite.hpp"
+#include "sql/server_session.hpp"
 
 #include <span>
 
 namespace nebis::mysql {
 
-/// One connection to a record table. A batch of finishes and begins takes one round trip and one commit. Begins whose
-/// key has a row read it in a further round trip. If that row must change, it is locked, judged by the record rules and
-/// written in a separate transaction.
-class Session final : public StoreSession, public RowRewriter, public LeaseCensus, public BacklogCensus {
+class Session final : public driver::ServerSession {
 public:
     Session(Options options, std::string table, std::unique_ptr<Connection> connection);
 
-    void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override;
-    void finish(std::span<const FinishRequest> in, std::span<Result<FinishOutcome>> out, Deadline deadline) override;
-    void write(std::span<const FinishRequest> finishes, std::span<Result<FinishOutcome>> finished,
-               std::span<const BeginRequest> begins, std::span<Result<BeginOutcome>> begun, Deadline deadline) override;
-    void renew(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline) override;
+    void begin(std::span<const BeginRequest> in, Begun out, Deadline deadline) override;
     void find(std::span<const FindRequest> in, std::span<Result<FindOutcome>> out, Deadline deadline) override;
     Result<std::vector<Record>> recover(const RecoverRequest& request, Deadline deadline) override;
     Result<std::size_t> clean(const CleanRequest& request, Deadline deadline) override;
     Result<bool> purge(std::string_view trace_id, std::uint64_t version, Deadline deadline) override;
     Result<RowPage> page(std::string_view after, std::size_t limit, Deadline deadline) override;
+    Result<RowPage> archive_page(driver::ArchivePlace after, std::size_t limit, Deadline deadline) override;
     void rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline) override;
     Result<std::unique_ptr<RowRewriter>> archive(Deadline deadline) override;
     Result<Leases> leases(Deadline deadline) override;
@@ -36,10 +28,6 @@ public:
                                  Deadline deadline) override;
 
 private:
-    class Archive;
-    using Begun = std::span<Result<BeginOutcome>>;
-    using Finished = std::span<Result<FinishOutcome>>;
-
     /// Reconnects first if the connection is unusable. After an error no transaction is left open.
     Result<Answers> run(const Script& script, Deadline deadline);
     /// `run` for a script that changes nothing. Never returns `maybe_applied`.
@@ -67,18 +55,19 @@ private:
     void begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     static void settle_new(std::span<const BeginRequest> in, const Answer& clock, Begun out);
     Result<void> begin_free_ones(std::span<const BeginRequest> in, Begun out, Deadline deadline);
-    void look_at(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out, Deadline deadline);
-    Result<void> take_over(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
-                           Deadline deadline);
+    void look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
+    Result<void> take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) override;
+    Result<void> write_batch(std::span<const FinishRequest> finishes, Finished finished,
+                             std::span<const BeginRequest> begins, Begun begun, Deadline deadline) override;
 
     // finishes.cpp
     /// Returns the index of the answer that `settle_finishes` needs.
     std::size_t write_finishes(Script& script, std::span<const FinishRequest> in) const;
     void settle_finishes(std::span<const FinishRequest> in, const Answer& told, Finished out, Deadline deadline);
-    Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline);
+    Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline) override;
+    Result<std::optional<StoreMillis>> finish_waiting(const FinishRequest& request, Deadline deadline) override;
     Result<void> finish_with_tombstone(FinishRequest request, Finished out, Deadline deadline);
-    Result<FindOutcome> read_back(std::string_view trace_id, Deadline deadline);
-    Result<void> renew_batch(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline);
+    Result<void> renew_batch(std::span<const RenewRequest> in, Renewed out, Deadline deadline) override;
 
     // schema/row_rewriter.cpp
     Result<void> rewrite_batch(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline);

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "session.hpp"
 
-#include "client/errors.hpp"
 #include "requests.hpp"
 #include "toolkit/batch_fallback.hpp"
-#include "toolkit/begin_outcomes.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,9 +11,8 @@ namespace nebis::postgres {
 
 using driver::acquired;
 using driver::fill;
-using driver::held_by_somebody;
+using driver::in_progress_at;
 using driver::late_at;
-using protocol::BeginVerdict;
 using protocol::RowHead;
 using protocol::StoreTime;
 
@@ -70,14 +67,13 @@ Result<std::vector<Rows>> Session::read(std::initializer_list<Step> steps, Deadl
 // ---- begin
 
 void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
-    if (in.empty()) return;
     driver::in_one_or_each(
         in, out,
         [&](std::span<const BeginRequest> some, Begun outcomes) { return begin_batch(some, outcomes, deadline); },
         perhaps_one_row,
         [](const BeginRequest&, Result<BeginOutcome>& one) {
             // Another session is changing the row, or inserting the key without its advisory lock.
-            if (is_lock_fault(one.error())) one = held_by_somebody(0);
+            if (is_lock_fault(one.error())) one = in_progress_at(0);
         });
 }
 
@@ -104,8 +100,7 @@ void Session::settle_begun(std::span<const BeginRequest> in, const Rows& inserte
     if (!left.empty()) look_at(in, left, out, deadline);
 }
 
-void Session::look_at(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
-                      Deadline deadline) {
+void Session::look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) {
     const Params asked = asked_rows(in, which);
     // A new snapshot, which sees the rows that prevented the inserts.
     auto rows = read({{Sql::look, &asked}}, deadline);
@@ -122,25 +117,14 @@ void Session::look_at(std::span<const BeginRequest> in, std::span<const std::siz
         if (protocol::late(in[i], now))
             out[i] = late_at(now);
         else if (seen.is_null(row, record_column))
-            out[i] = held_by_somebody(now);
-        else if (auto judged = driver::judge(view, in[i], now, escaped_mark); !judged)
-            out[i] = std::move(judged).error();
-        else if (judged->needs_write())
+            out[i] = in_progress_at(now);
+        else if (driver::judge_unlocked(view, in[i], now, escaped_mark, out[i]))
             existing.push_back(i);
-        else
-            out[i] = driver::refused(view, *judged, now);
     }
-    if (existing.empty()) return;
-    auto taken = take_over(in, existing, out, deadline);
-    if (taken) return;
-    for (const auto i : existing) out[i] = taken.error();
-    if (existing.size() == 1 || !perhaps_one_row(taken.error())) return;
-    for (const auto i : existing)
-        if (auto one = take_over(in, std::span(&i, 1), out, deadline); !one) out[i] = std::move(one).error();
+    take_over_each(in, existing, out, deadline);
 }
 
-Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
-                                Deadline deadline) {
+Result<void> Session::take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) {
     const Params asked = asked_rows(in, which);
     // The clock is read after the locks are taken.
     auto rows = run({{Sql::open_transaction}, {Sql::lock, &asked}, {Sql::now}}, deadline);
@@ -148,34 +132,18 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
     const Rows& locked = rows->at(1);
     const StoreMillis now = rows->at(2).number(0, 0);
     const StoreTime time{now, static_cast<std::uint64_t>(now) * 1000};
-    for (const auto i : which) out[i] = held_by_somebody(now);
+    for (const auto i : which) out[i] = in_progress_at(now);
     Taking taking;
     std::vector<std::size_t> taken;
     std::vector<LapsedRow> lapsed;
     for (int row = 0; row < locked.size(); ++row) {
         const auto i = which[place(locked, row)];
-        const RecordRow view{locked, row, record_column};
-        auto judged = driver::judge(view, in[i], now, escaped_mark);
-        if (!judged) {
-            out[i] = std::move(judged).error();
-            continue;
-        }
-        if (protocol::late(in[i], now)) {
-            out[i] = late_at(now);
-            continue;
-        }
-        const auto& [head, verdict] = *judged;
-        if (protocol::acquires(verdict)) {
-            const RowHead made = protocol::begun_row(&head, verdict, in[i], 0, time);
+        const auto take = [&](const RowHead& head, const RowHead& made) {
             taking.add(in[i], head, made);
             taken.push_back(i);
-            out[i] = acquired(made.version, made.attempts, made.owner, now);
-            out[i]->took_over = verdict == BeginVerdict::take_over;
-            out[i]->counts_as_new = verdict == BeginVerdict::counts_as_new;
-            continue;
-        }
-        out[i] = driver::refused(view, *judged, now);
-        if (verdict == BeginVerdict::lapse && out[i]) lapsed.push_back({in[i].trace_id, head.version, head.owner});
+        };
+        const auto lapse = [&](const RowHead& head) { lapsed.push_back({in[i].trace_id, head.version, head.owner}); };
+        driver::judge_locked(RecordRow{locked, row, record_column}, in[i], time, escaped_mark, out[i], take, lapse);
     }
     if (taken.empty() && lapsed.empty()) {
         if (auto ended = run({{Sql::roll_back}}, deadline); !ended && connection_) connection_->spend();
@@ -198,14 +166,6 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, std::span<cons
 
 // ---- finish
 
-void Session::finish(std::span<const FinishRequest> in, Finished out, Deadline deadline) {
-    if (in.empty()) return;
-    driver::in_one_or_each(
-        in, out,
-        [&](std::span<const FinishRequest> some, Finished outcomes) { return finish_batch(some, outcomes, deadline); },
-        perhaps_one_row, [](const FinishRequest&, Result<FinishOutcome>&) {});
-}
-
 Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline) {
     const Params params = finished_rows(in);
     auto rows = run({{Sql::finish, &params}}, deadline);
@@ -217,98 +177,35 @@ Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished o
 void Session::settle_finished(std::span<const FinishRequest> in, const Rows& finished, Finished out,
                               Deadline deadline) {
     std::vector<bool> applied(in.size(), false);
-    const auto note = [&](const Rows& written, std::size_t offset) {
-        for (int row = 0; row < written.size(); ++row) {
-            const auto i = offset + place(written, row);
-            FinishOutcome done;
-            done.applied = true;
-            done.now = written.number(row, now_column);
-            out[i] = std::move(done);
-            applied[i] = true;
-        }
-    };
-    note(finished, 0);
-    const auto read_back = [&](std::size_t i) -> Result<FindOutcome> {
-        const FindRequest one{in[i].trace_id};
-        Result<FindOutcome> found = FindOutcome{};
-        find(std::span(&one, 1), std::span(&found, 1), deadline);
-        return found;
-    };
-    for (std::size_t i = 0; i < in.size(); ++i) {
-        if (applied[i]) continue;
-        auto found = read_back(i);
-        // The row still matches, so it was skipped because it was locked, most likely by a renewal.
-        if (found && found->record) {
-            RowHead head;
-            head.status = found->record->status;
-            head.version = found->record->version;
-            head.owner = found->record->owner;
-            if (protocol::may_finish(head, in[i])) {
-                const Params alone = finished_rows(in.subspan(i, 1));
-                auto waited = run({{Sql::finish_waiting, &alone}}, deadline);
-                if (!waited) {
-                    out[i] = std::move(waited).error();
-                    continue;
-                }
-                note(waited->at(0), i);
-                if (applied[i]) continue;
-                found = read_back(i);
-            }
-        }
-        if (!found) {
-            out[i] = std::move(found).error();
-            continue;
-        }
-        FinishOutcome done;
-        done.now = found->now;
-        done.current = std::move(found->record);
-        out[i] = std::move(done);
+    for (int row = 0; row < finished.size(); ++row) {
+        const auto i = place(finished, row);
+        out[i] = driver::applied_at(finished.number(row, now_column));
+        applied[i] = true;
     }
+    for (std::size_t i = 0; i < in.size(); ++i)
+        if (!applied[i]) out[i] = finish_skipped(in[i], deadline);
 }
 
-// ---- both
+Result<std::optional<StoreMillis>> Session::finish_waiting(const FinishRequest& request, Deadline deadline) {
+    const Params params = finished_rows(std::span(&request, 1));
+    auto rows = run({{Sql::finish_waiting, &params}}, deadline);
+    if (!rows) return std::move(rows).error();
+    return rows->at(0).size() == 0 ? std::nullopt : std::optional(rows->at(0).number(0, now_column));
+}
 
-void Session::write(std::span<const FinishRequest> finishes, Finished finished, std::span<const BeginRequest> begins,
-                    Begun begun, Deadline deadline) {
-    if (!finishes.empty() && !begins.empty()) {
-        const Params done = finished_rows(finishes), fresh = new_rows(begins);
-        auto rows = run({{Sql::finish, &done}, {Sql::insert_new, &fresh}}, deadline);
-        if (rows) {
-            settle_finished(finishes, rows->at(0), finished, deadline);
-            settle_begun(begins, rows->at(1), begun, deadline);
-            return;
-        }
-        if (!perhaps_one_row(rows.error())) {
-            fill(finished, rows.error());
-            fill(begun, rows.error());
-            return;
-        }
-        // Nothing was applied. One row may be the cause, so retry finishes and begins separately.
-    }
-    finish(finishes, finished, deadline);
-    begin(begins, begun, deadline);
+Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finished finished,
+                                  std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
+    const Params done = finished_rows(finishes), fresh = new_rows(begins);
+    auto rows = run({{Sql::finish, &done}, {Sql::insert_new, &fresh}}, deadline);
+    if (!rows) return std::move(rows).error();
+    settle_finished(finishes, rows->at(0), finished, deadline);
+    settle_begun(begins, rows->at(1), begun, deadline);
+    return {};
 }
 
 // ---- renew, find
 
-void Session::renew(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline) {
-    if (in.empty()) return;
-    driver::in_one_or_each(
-        in, out,
-        [&](std::span<const RenewRequest> some, std::span<Result<RenewOutcome>> outcomes) {
-            return renew_batch(some, outcomes, deadline);
-        },
-        perhaps_one_row,
-        [](const RenewRequest&, Result<RenewOutcome>& one) {
-            if (!is_lock_fault(one.error())) return;
-            RenewOutcome locked;
-            locked.kind = RenewOutcome::Kind::locked;
-            one = locked;
-        });
-}
-
-Result<void> Session::renew_batch(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out,
-                                  Deadline deadline) {
+Result<void> Session::renew_batch(std::span<const RenewRequest> in, Renewed out, Deadline deadline) {
     const Params params = renewed_rows(in);
     auto rows = run({{Sql::renew, &params}}, deadline);
     if (!rows) return std::move(rows).error();

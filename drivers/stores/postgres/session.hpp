@@ -2,9 +2,8 @@
 #pragma once
 
 #include "client/connection.hpp"
-#include "nebis/backlog.hpp"
-#include "nebis/lease_census.hpp"
-#include "nebis/rewrite.hpp"
+#include "client/errors.hpp"
+#include "sql/server_session.hpp"
 #include "standby_barrier.hpp"
 
 #include <initializer_list>
@@ -12,30 +11,25 @@
 
 namespace nebis::postgres {
 
-/// One connection to a record table. A batch of finishes and begins takes one round trip and one commit. Begins whose
-/// key has a row read it in a second round trip. If that row must change, it is locked, judged by the record rules and
-/// written in a separate transaction.
-class Session final : public StoreSession, public RowRewriter, public LeaseCensus, public BacklogCensus {
+class Session final : public driver::ServerSession {
 public:
     /// `connection` must be prepared for `use`.
     Session(Options options, std::string table, Use use, std::unique_ptr<Connection> connection,
             std::shared_ptr<StandbyBarrier> barrier)
-        : options_(std::move(options)),
+        : ServerSession(perhaps_one_row, is_lock_fault),
+          options_(std::move(options)),
           table_(std::move(table)),
           use_(use),
           connection_(std::move(connection)),
           barrier_(std::move(barrier)) {}
 
-    void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override;
-    void finish(std::span<const FinishRequest> in, std::span<Result<FinishOutcome>> out, Deadline deadline) override;
-    void write(std::span<const FinishRequest> finishes, std::span<Result<FinishOutcome>> finished,
-               std::span<const BeginRequest> begins, std::span<Result<BeginOutcome>> begun, Deadline deadline) override;
-    void renew(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline) override;
+    void begin(std::span<const BeginRequest> in, Begun out, Deadline deadline) override;
     void find(std::span<const FindRequest> in, std::span<Result<FindOutcome>> out, Deadline deadline) override;
     Result<std::vector<Record>> recover(const RecoverRequest& request, Deadline deadline) override;
     Result<std::size_t> clean(const CleanRequest& request, Deadline deadline) override;
     Result<bool> purge(std::string_view trace_id, std::uint64_t version, Deadline deadline) override;
     Result<RowPage> page(std::string_view after, std::size_t limit, Deadline deadline) override;
+    Result<RowPage> archive_page(driver::ArchivePlace after, std::size_t limit, Deadline deadline) override;
     void rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline) override;
     Result<std::unique_ptr<RowRewriter>> archive(Deadline deadline) override;
     Result<Leases> leases(Deadline deadline) override;
@@ -45,10 +39,6 @@ public:
                                  Deadline deadline) override;
 
 private:
-    class Archive;
-    using Begun = std::span<Result<BeginOutcome>>;
-    using Finished = std::span<Result<FinishOutcome>>;
-
     /// Reconnects first if the connection is unusable.
     Result<std::vector<Rows>> run(std::initializer_list<Step> steps, Deadline deadline);
     /// `run` for steps that change nothing. Never returns `maybe_applied`.
@@ -58,13 +48,14 @@ private:
     /// After the commit, sets each outcome from the rows that `insert_new` returned.
     void settle_begun(std::span<const BeginRequest> in, const Rows& inserted, Begun out, Deadline deadline);
     /// Reads and judges the rows of the begins that inserted nothing.
-    void look_at(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out, Deadline deadline);
-    /// Locks and updates existing rows that change owner or become UNKNOWN.
-    Result<void> take_over(std::span<const BeginRequest> in, std::span<const std::size_t> which, Begun out,
-                           Deadline deadline);
-    Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline);
+    void look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
+    Result<void> take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) override;
+    Result<void> write_batch(std::span<const FinishRequest> finishes, Finished finished,
+                             std::span<const BeginRequest> begins, Begun begun, Deadline deadline) override;
+    Result<void> finish_batch(std::span<const FinishRequest> in, Finished out, Deadline deadline) override;
+    Result<std::optional<StoreMillis>> finish_waiting(const FinishRequest& request, Deadline deadline) override;
     void settle_finished(std::span<const FinishRequest> in, const Rows& finished, Finished out, Deadline deadline);
-    Result<void> renew_batch(std::span<const RenewRequest> in, std::span<Result<RenewOutcome>> out, Deadline deadline);
+    Result<void> renew_batch(std::span<const RenewRequest> in, Renewed out, Deadline deadline) override;
 
     /// Runs one clean-up statement and returns the number of rows. **Errors**: "upkeep-elsewhere".
     Result<std::size_t> remove_rows(Sql sql, const Params& params, Deadline deadline);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/input/url.hpp"
 
+#include "base/number.hpp"
 #include "config/input/value_spellings.hpp"
 
 #include <algorithm>
@@ -355,11 +356,7 @@ std::optional<std::vector<Endpoint>> parse_endpoints(std::string_view text) {
     return endpoints;
 }
 
-bool is_port(std::string_view text) {
-    unsigned number = 0;
-    const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
-    return fault == std::errc{} && end == text.data() + text.size() && number >= 1 && number <= 65'535;
-}
+bool is_port(std::string_view text) { return base::parse_port(text) != 0; }
 
 std::string address_of(std::string_view driver, const std::vector<Endpoint>& endpoints) {
     static const std::map<std::string_view, std::string> default_ports{

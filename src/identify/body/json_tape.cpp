@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "identify/body/json_tape.hpp"
 
+#include "base/ascii.hpp"
 #include "base/per_thread.hpp"
 #include "base/utf8.hpp"
 
@@ -151,19 +152,12 @@ std::string why(const boost::system::error_code& code, std::size_t depth, std::s
     return at(stop) + (code == error::incomplete ? " it ends too early" : " it has a syntax error");
 }
 
-int hex_value(char c) noexcept {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
 /// Percent-decodes into the arena. False for a broken escape.
 bool append_decoded(std::string& arena, std::string_view text) {
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (text[i] == '%') {
-            const int high = i + 1 < text.size() ? hex_value(text[i + 1]) : -1;
-            const int low = i + 2 < text.size() ? hex_value(text[i + 2]) : -1;
+            const int high = i + 1 < text.size() ? base::hex_value(text[i + 1]) : -1;
+            const int low = i + 2 < text.size() ? base::hex_value(text[i + 2]) : -1;
             if (high < 0 || low < 0) return false;
             arena.push_back(static_cast<char>(high * 16 + low));
             i += 2;

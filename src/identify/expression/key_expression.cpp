@@ -3,10 +3,10 @@
 
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
+#include "base/number.hpp"
 #include "identify/expression/key_parts.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace nebis::identify {
@@ -375,11 +375,7 @@ bool collect_fixed(const Expression& e, std::string& fixed) {
 
 std::optional<std::size_t> argument_position(std::string_view variable) noexcept {
     if (!variable.starts_with('p') && !variable.starts_with('a')) return std::nullopt;
-    std::size_t position = 0;
-    const char* const end = variable.data() + variable.size();
-    const auto [rest, error] = std::from_chars(variable.data() + 1, end, position);
-    if (error != std::errc{} || rest != end) return std::nullopt;
-    return position;
+    return base::parse_number<std::size_t>(variable.substr(1));
 }
 
 Error partial_arguments_error() {

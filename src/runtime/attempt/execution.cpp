@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/execution.hpp"
 
+#include "base/digest.hpp"
 #include "nebis/error.hpp"
 #include "runtime/attempt/execution_state.hpp"
 
@@ -33,16 +34,7 @@ std::stop_token Execution::stop_token() const noexcept {
 }
 bool Execution::holds_lease() const noexcept { return state_->holds_lease(); }
 
-std::string Execution::owner() const {
-    static constexpr char digits[] = "0123456789abcdef";
-    std::string text;
-    text.reserve(2 * state_->owner.bytes.size());
-    for (const unsigned char byte : state_->owner.bytes) {
-        text.push_back(digits[byte >> 4]);
-        text.push_back(digits[byte & 15]);
-    }
-    return text;
-}
+std::string Execution::owner() const { return base::to_hex(state_->owner.bytes); }
 
 std::chrono::steady_clock::time_point Execution::deadline() const noexcept {
     using Clock = std::chrono::steady_clock;

@@ -256,14 +256,7 @@ void LeaseRenewer::loop() {
 }
 
 void LeaseRenewer::stop() {
-    std::thread thread;
-    {
-        const std::lock_guard lock(mutex_);
-        stopping_ = true;
-        thread.swap(thread_);
-        changed_.notify_all();
-    }
-    if (thread.joinable()) thread.join();
+    base::stop_thread(thread_, mutex_, changed_, stopping_);
     // An attempt that outlasted the drain may be owned only by its lease, and it owns this renewer. Break that cycle.
     const std::lock_guard tick_lock(ticking_);
     for (std::size_t slot = 0;; ++slot) {

@@ -173,15 +173,6 @@ void RemoteWaiters::check_records() {
     for (const Wake& wake : wakes) wake();
 }
 
-void RemoteWaiters::stop() {
-    std::thread thread;
-    {
-        const std::lock_guard lock(mutex_);
-        stopping_ = true;
-        thread.swap(thread_);
-        changed_.notify_all();
-    }
-    if (thread.joinable()) thread.join();
-}
+void RemoteWaiters::stop() { base::stop_thread(thread_, mutex_, changed_, stopping_); }
 
 }  // namespace nebis::runtime

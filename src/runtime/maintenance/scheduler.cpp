@@ -292,15 +292,6 @@ void Scheduler::loop() {
     }
 }
 
-void Scheduler::stop() {
-    std::thread thread;
-    {
-        const std::lock_guard lock(mutex_);
-        stopping_ = true;
-        thread.swap(thread_);
-        changed_.notify_all();
-    }
-    if (thread.joinable()) thread.join();
-}
+void Scheduler::stop() { base::stop_thread(thread_, mutex_, changed_, stopping_); }
 
 }  // namespace nebis::runtime

@@ -1,23 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "codec.hpp"
 
+#include "base/number.hpp"
 #include "commit_locks.hpp"
 
-#include <charconv>
 #include <optional>
 
 namespace nebis::mysql {
-namespace {
-
-std::optional<std::int64_t> whole_number(std::string_view text) {
-    std::int64_t number = 0;
-    const char* const end = text.data() + text.size();
-    const auto [stop, fault] = std::from_chars(text.data(), end, number);
-    if (fault != std::errc() || stop != end) return {};
-    return number;
-}
-
-}  // namespace
 
 Answer::Answer(MYSQL_RES* result) : result_(result), columns_(mysql_num_fields(result)) {
     rows_.reserve(mysql_num_rows(result));
@@ -34,7 +23,7 @@ std::string_view Answer::bytes(std::size_t row, unsigned column) const noexcept 
 }
 
 std::int64_t Answer::number(std::size_t row, unsigned column) const noexcept {
-    return whole_number(bytes(row, column)).value_or(0);
+    return base::parse_number<std::int64_t>(bytes(row, column)).value_or(0);
 }
 
 Result<std::int64_t> RecordRow::status() const {
@@ -43,7 +32,7 @@ Result<std::int64_t> RecordRow::status() const {
         return Error(ErrorKind::overloaded, "the commit of a record has not reached the server's disk yet", {},
                      "retry; if this persists, check the server's disk")
             .with_code("mysql-committing");
-    return whole_number(text).value_or(-1);
+    return base::parse_number<std::int64_t>(text).value_or(-1);
 }
 
 }  // namespace nebis::mysql

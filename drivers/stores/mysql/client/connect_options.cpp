@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connect_options.hpp"
 
+#include "base/number.hpp"
 #include "tls.hpp"
 #include "toolkit/password_file.hpp"
-
-#include <charconv>
 
 namespace nebis::mysql {
 namespace {
 
-constexpr int highest_port = 65535;
 constexpr unsigned int longest_silence = 65;  // seconds; no lease is longer than 60
 constexpr std::string_view unix_scheme = "unix:";
 /// Those that never show the password to a server that isn't the right one.
@@ -37,12 +35,8 @@ Result<Place> parse(const std::string& address) {
         place.host = place.host.substr(1, place.host.size() - 2);
     else if (place.host.find_first_of(":@") != std::string::npos)
         return bad_address(address);
-    const char* const end = address.data() + address.size();
-    int port = 0;
-    const auto [stop, fault] = std::from_chars(address.data() + colon + 1, end, port);
-    if (fault != std::errc() || stop != end || port < 1 || port > highest_port || place.host.empty())
-        return bad_address(address);
-    place.port = static_cast<unsigned>(port);
+    place.port = base::parse_port(std::string_view(address).substr(colon + 1));
+    if (place.port == 0 || place.host.empty()) return bad_address(address);
     return place;
 }
 

@@ -5,7 +5,6 @@
 #include "payload/response_format.hpp"
 #include "requests.hpp"
 #include "session.hpp"
-#include "sql/archive_options.hpp"
 #include "toolkit/batch_fallback.hpp"
 
 #include <utility>
@@ -18,48 +17,29 @@ constexpr unsigned version_column = 3;
 
 RowPage page_of(const Answer& rows, StoreMillis now) {
     RowPage page;
-    for (std::size_t row = 0; row < rows.size(); ++row) {
-        auto record = read_record(rows, row, now);
-        if (record)
-            page.rows.push_back(*std::move(record));
-        else
-            ++page.unreadable;
-    }
+    for (std::size_t row = 0; row < rows.size(); ++row) driver::add_to_page(page, read_record(rows, row, now));
     return page;
 }
 
 }  // namespace
 
-/// Rewrites the archive table through a session of its own.
-class Session::Archive final : public RowRewriter {
-public:
-    explicit Archive(std::unique_ptr<Session> session) : session_(std::move(session)) {}
-
-    Result<RowPage> page(std::string_view after, std::size_t limit, Deadline deadline) override {
-        const driver::ArchivePlace place = driver::archive_place(after);
-        Script script;
-        write_clock(script);
-        const auto clock = script.statement("SELECT @ms");
-        script.open("SELECT ").sql(record_columns).sql(" FROM ").sql(session_->quoted_);
-        // A row comparison would be shorter, but would not use the index.
-        script.sql(" WHERE trace_id>=").bytes(place.trace_id).sql(" AND (trace_id>").bytes(place.trace_id);
-        script.sql(" OR version>").number(place.version).sql(") ORDER BY trace_id,version LIMIT ");
-        const auto found = script.number(static_cast<std::int64_t>(limit)).close();
-        auto answers = session_->read(script, deadline);
-        if (!answers) return std::move(answers).error();
-        const Answer& rows = (*answers)[found];
-        RowPage page = page_of(rows, (*answers)[clock].number(0, 0));
-        if (rows.size() == limit)
-            page.last = driver::to_text({rows.bytes(limit - 1, 0), rows.number(limit - 1, version_column)});
-        return page;
-    }
-    void rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline) override {
-        session_->rewrite(in, out, deadline);
-    }
-
-private:
-    std::unique_ptr<Session> session_;
-};
+Result<RowPage> Session::archive_page(driver::ArchivePlace after, std::size_t limit, Deadline deadline) {
+    Script script;
+    write_clock(script);
+    const auto clock = script.statement("SELECT @ms");
+    script.open("SELECT ").sql(record_columns).sql(" FROM ").sql(quoted_);
+    // A row comparison would be shorter, but would not use the index.
+    script.sql(" WHERE trace_id>=").bytes(after.trace_id).sql(" AND (trace_id>").bytes(after.trace_id);
+    script.sql(" OR version>").number(after.version).sql(") ORDER BY trace_id,version LIMIT ");
+    const auto found = script.number(static_cast<std::int64_t>(limit)).close();
+    auto answers = read(script, deadline);
+    if (!answers) return std::move(answers).error();
+    const Answer& rows = (*answers)[found];
+    RowPage page = page_of(rows, (*answers)[clock].number(0, 0));
+    if (rows.size() == limit)
+        page.last = driver::to_text({rows.bytes(limit - 1, 0), rows.number(limit - 1, version_column)});
+    return page;
+}
 
 Result<RowPage> Session::page(std::string_view after, std::size_t limit, Deadline deadline) {
     Script script;
@@ -77,7 +57,6 @@ Result<RowPage> Session::page(std::string_view after, std::size_t limit, Deadlin
 }
 
 void Session::rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline) {
-    if (in.empty()) return;
     driver::in_one_or_each(
         in, out,
         [&](std::span<const RewriteRequest> some, std::span<Result<bool>> outcomes) {
@@ -127,8 +106,7 @@ Result<std::unique_ptr<RowRewriter>> Session::archive(Deadline deadline) {
     auto there = read(script, deadline);
     if (!there) return std::move(there).error();
     if ((*there)[found].size() == 0) return std::unique_ptr<RowRewriter>();
-    return std::unique_ptr<RowRewriter>(
-        std::make_unique<Archive>(std::make_unique<Session>(options_, name, std::unique_ptr<Connection>())));
+    return archive_rewriter(std::make_unique<Session>(options_, name, std::unique_ptr<Connection>()));
 }
 
 }  // namespace nebis::mysql

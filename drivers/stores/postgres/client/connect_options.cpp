@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connect_options.hpp"
 
+#include "base/number.hpp"
 #include "errors.hpp"
 #include "toolkit/password_file.hpp"
 
@@ -9,13 +10,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <memory>
 
 namespace nebis::postgres {
 namespace {
 
-constexpr int highest_port = 65535;
 constexpr std::string_view unix_scheme = "unix:", socket_name = "/.s.PGSQL.";
 
 Result<std::string> password_of(const Options& options) {
@@ -55,11 +54,7 @@ Result<Place> parse(const std::string& address) {
             return bad_address(address);
         if (is_number(place.host)) place.number = place.host;
     }
-    int port = 0;
-    const char* const end = place.port.data() + place.port.size();
-    const auto [stop, fault] = std::from_chars(place.port.data(), end, port);
-    if (fault != std::errc() || stop != end || port < 1 || port > highest_port ||
-        place.host.find_first_of(std::string_view(",\0", 2)) != std::string::npos)
+    if (base::parse_port(place.port) == 0 || place.host.find_first_of(std::string_view(",\0", 2)) != std::string::npos)
         return bad_address(address);
     return place;
 }

@@ -2,7 +2,6 @@
 #include "client/errors.hpp"
 #include "requests.hpp"
 #include "session.hpp"
-#include "sql/archive_options.hpp"
 #include "toolkit/batch_fallback.hpp"
 
 #include <utility>
@@ -14,13 +13,8 @@ constexpr int version_column = record_column + 3;
 
 RowPage page_of(const Rows& found) {
     RowPage page;
-    for (int row = 0; row < found.size(); ++row) {
-        auto record = read_record(found, row, record_column, found.number(row, now_column));
-        if (record)
-            page.rows.push_back(*std::move(record));
-        else
-            ++page.unreadable;
-    }
+    for (int row = 0; row < found.size(); ++row)
+        driver::add_to_page(page, read_record(found, row, record_column, found.number(row, now_column)));
     return page;
 }
 
@@ -28,33 +22,20 @@ bool is_full(const Rows& found, std::size_t limit) { return static_cast<std::siz
 
 }  // namespace
 
-/// Rewrites the archive table through a session of its own.
-class Session::Archive final : public RowRewriter {
-public:
-    explicit Archive(std::unique_ptr<Session> session) : session_(std::move(session)) {}
-
-    Result<RowPage> page(std::string_view after, std::size_t limit, Deadline deadline) override {
-        const driver::ArchivePlace place = driver::archive_place(after);
-        Params params;
-        params.add(std::string(place.trace_id));
-        params.add(place.version);
-        params.add(to_signed(limit));
-        auto rows = session_->read({{Sql::page_archive, &params}}, deadline);
-        if (!rows) return std::move(rows).error();
-        const Rows& found = rows->at(0);
-        RowPage page = page_of(found);
-        const int last = found.size() - 1;
-        if (is_full(found, limit))
-            page.last = driver::to_text({found.bytes(last, record_column), found.number(last, version_column)});
-        return page;
-    }
-    void rewrite(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline) override {
-        session_->rewrite(in, out, deadline);
-    }
-
-private:
-    std::unique_ptr<Session> session_;
-};
+Result<RowPage> Session::archive_page(driver::ArchivePlace after, std::size_t limit, Deadline deadline) {
+    Params params;
+    params.add(std::string(after.trace_id));
+    params.add(after.version);
+    params.add(to_signed(limit));
+    auto rows = read({{Sql::page_archive, &params}}, deadline);
+    if (!rows) return std::move(rows).error();
+    const Rows& found = rows->at(0);
+    RowPage page = page_of(found);
+    const int last = found.size() - 1;
+    if (is_full(found, limit))
+        page.last = driver::to_text({found.bytes(last, record_column), found.number(last, version_column)});
+    return page;
+}
 
 Result<RowPage> Session::page(std::string_view after, std::size_t limit, Deadline deadline) {
     Params params;
@@ -88,8 +69,8 @@ Result<std::unique_ptr<RowRewriter>> Session::archive(Deadline deadline) {
     if (!there) return surely_not_applied(std::move(there).error());
     if (there->size() == 0) return std::unique_ptr<RowRewriter>();
     if (auto ready = (*connection)->prepare(name, deadline, Use::archive_rows); !ready) return std::move(ready).error();
-    return std::unique_ptr<RowRewriter>(std::make_unique<Archive>(
-        std::make_unique<Session>(options_, name, Use::archive_rows, *std::move(connection), barrier_)));
+    return archive_rewriter(
+        std::make_unique<Session>(options_, name, Use::archive_rows, *std::move(connection), barrier_));
 }
 
 }  // namespace nebis::postgres
