@@ -14,14 +14,16 @@ Fault bad_framing(std::string detail) { return {"bad-request", std::move(detail)
 
 }  // namespace
 
-std::variant<std::size_t, Fault> ChunkScanner::scan(std::string_view bytes) {
+std::variant<std::size_t, Fault> ChunkScanner::scan(std::string_view bytes, std::string* data, std::string* trailer) {
     std::size_t at = 0;
     while (at < bytes.size() && state_ != State::done) {
         if (state_ != State::data) {
+            if (trailer && state_ == State::trailer) trailer->push_back(bytes[at]);
             if (auto fault = take(bytes[at++])) return *std::move(fault);
             continue;
         }
         const auto skipped = std::min<std::uint64_t>(remaining_, bytes.size() - at);
+        if (data) data->append(bytes.substr(at, skipped));
         at += skipped;
         data_bytes_ += skipped;
         remaining_ -= skipped;

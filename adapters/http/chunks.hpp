@@ -21,8 +21,10 @@ public:
     /// The trailer has the limits of a head.
     explicit ChunkScanner(const HeadLimits& limits) : limits_(limits) {}
 
-    /// `bytes` follow those of the previous call. Returns how many of them belong to the body.
-    std::variant<std::size_t, Fault> scan(std::string_view bytes);
+    /// `bytes` follow those of the previous call. Returns how many of them belong to the body. The chunks' contents are
+    /// appended to `data` and the trailer lines to `trailer`, if these are given.
+    std::variant<std::size_t, Fault> scan(std::string_view bytes, std::string* data = nullptr,
+                                          std::string* trailer = nullptr);
     bool done() const noexcept { return state_ == State::done; }
 
 private:

@@ -189,6 +189,8 @@ Handler Exchange::wrap(std::shared_ptr<const Handler> handler) const {
     });
 }
 
+Response Exchange::keep(Response reply) const { return state_->keep(std::move(reply)); }
+
 Response Exchange::respond(Answer answer) const {
     const auto& presentation = *state_->presentation;
     const bool own = answer.outcome == Outcome::fresh && state_->replied;

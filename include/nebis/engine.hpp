@@ -31,6 +31,7 @@ class OperationState;
 }  // namespace runtime
 
 struct ArgNames;
+class Configuration;
 
 /// A cheap handle to a registered operation: a policy merged with the configuration. Valid as long as its engine.
 class Operation {
@@ -102,6 +103,8 @@ public:
     static Result<Engine> open(const std::string& file, OpenOptions options = {});
     /// Opens an engine from a configuration file with the given drivers.
     static Result<Engine> open(const std::string& file, Drivers drivers, OpenOptions options = {});
+    /// Opens an engine from a loaded configuration; see configuration.hpp.
+    static Result<Engine> open(const Configuration& configuration, Drivers drivers, OpenOptions options = {});
     /// Creates an engine from parts.
     static Result<Engine> make(Parts parts);
 
@@ -115,6 +118,11 @@ public:
     /// **Errors**: as above, and `misconfigured` if the mode or database differs from the handler's, or the key
     /// expression names an unknown variable.
     Result<Operation> operation(const Policy& policy, const Handler& handler) const;
+
+    /// Registers these operations with the settings that `configuration` gives them, replacing those of the same names.
+    /// Earlier handles keep their settings. Stores, locks and limits stay as they were opened.
+    /// **Errors**: those of `operation`; no operation is replaced then.
+    Result<std::vector<Operation>> reload(const Configuration& configuration, std::span<const Policy> policies) const;
 
     /// Runs the handler, or answers from the key's record. Blocks for this call's own attempt and, if the policy says
     /// so, for another one.
@@ -148,6 +156,8 @@ public:
     /// sure that a later attempt's record is not settled by mistake.
     Result<bool> settle(const Operation& operation, const Request& request, const Resolution& resolution,
                         std::string_view reason, std::optional<std::uint64_t> seen_version = {}) const;
+    /// Returns the primary key of a request's record; empty if the request has no key and needs none. Does no I/O.
+    Result<std::string> trace_id(const Operation& operation, const Request& request) const;
     /// Returns the current record of a request, if there is one.
     Result<std::optional<Record>> inspect(const Operation& operation, const Request& request) const;
     /// Deletes a record, whatever its status, so that its key can run again. Returns false if there is no record or its

@@ -75,6 +75,11 @@ class OutcomeResolver {
 public:
     virtual ~OutcomeResolver() = default;
     virtual Resolution resolve(const Record& record, Deadline deadline) = 0;
+    /// Called instead of `resolve` when a duplicate causes the question. `key` is the duplicate's idempotency key.
+    virtual Resolution resolve_for(const Record& record, const Request& /*duplicate*/, std::string_view /*key*/,
+                                   Deadline deadline) {
+        return resolve(record, deadline);
+    }
 };
 
 /// Removes secrets from a body before it is stored.
@@ -181,10 +186,21 @@ struct DriverSettings {
     std::map<std::string, std::string> values;
 };
 
-/// Declares one setting of a driver, so that the loader can check it and the reference page can list it. A driver that
-/// declares no keys accepts any key with a scalar value.
+/// Declares one setting of a driver or an adapter, so that the loader can check it and the reference page can list it.
+/// A driver that declares no keys accepts any key with a scalar value.
+///
+/// An adapter's key may be dotted and may contain one `<name>` that the user chooses: "routes.<name>.paths".
 struct DriverKey {
-    enum class Kind : std::uint8_t { text, flag, integer, choice, secret };
+    enum class Kind : std::uint8_t {
+        text,
+        flag,
+        integer,
+        choice,
+        secret,
+        bytes,      ///< an integer that may be written as "64KiB"
+        list,       ///< only for adapters; `max` limits the number of items
+        operation,  ///< only for adapters: the keys of the operation `<name>` may be written in this section
+    };
     std::string name;  ///< in kebab-case, with the unit: "busy-timeout-millis"
     Kind kind = Kind::text;
     std::string fallback;  ///< the default, as shown on the reference page
@@ -224,6 +240,8 @@ struct Drivers {
         shard_tables;
     std::map<std::string, std::vector<DriverKey>, std::less<>> store_keys;  ///< by driver name
     std::map<std::string, std::vector<DriverKey>, std::less<>> gate_keys;
+    /// By section, such as "gateway". `Configuration` returns their values; see configuration.hpp.
+    std::map<std::string, std::vector<DriverKey>, std::less<>> adapter_keys;
 };
 
 }  // namespace nebis

@@ -201,6 +201,9 @@ struct Policy {
     /// The header that identifies the caller when the request has no principal, such as "Authorization".
     Choice<std::string> scope_header = {};
     Choice<CorrectedRequests> corrected_requests = {};
+    /// Describes how an adapter finds the principal, such as "jwt". It is part of the key rule that the store records,
+    /// because another method gives old requests new keys.
+    std::string caller_rule = {};
 };
 
 }  // namespace nebis

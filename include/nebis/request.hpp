@@ -40,6 +40,9 @@ struct Request {
     std::string previous_body = {};
     /// Set by the function wrapper: an argument is a derived object whose own members are missing from `body`.
     bool partial_arguments = false;
+    /// A digest of the caller's credential, or empty. Its first 16 bytes replace the last 16 of the request hash, so
+    /// the same key with another credential is a mismatch. It is never part of the key. `compare: key` ignores it.
+    std::string binding = {};
 
     /// Returns the route parameter of that name; empty if the route has none.
     std::string_view parameter(std::string_view name) const noexcept {

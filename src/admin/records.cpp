@@ -131,6 +131,13 @@ Result<bool> remove(Core& core, const Target& target, std::string_view reason,
 
 }  // namespace
 
+Result<std::string> Engine::trace_id(const Operation& operation, const Request& request) const {
+    if (core_->inherited()) return base::forked_error();
+    auto identity = identify::Identification(operation.state()->identifier, request).key();
+    if (!identity) return std::move(identity).error();
+    return std::move(identity->trace_id);
+}
+
 Result<std::optional<Record>> Engine::inspect(const Operation& operation, const Request& request) const {
     auto target = target_of(*core_, operation, request);
     if (!target) return std::move(target).error();

@@ -46,6 +46,7 @@ struct OperationSettings {
     Compare compare = Compare::request;
     std::vector<std::string> hash_headers;
     std::string scope_header;  ///< identifies the caller of a request without a principal; empty: none
+    std::string caller_rule;   ///< see `Policy::caller_rule`
     CorrectedRequests corrected_requests = CorrectedRequests::automatic;
     bool raw_bodies = false;  ///< bodies are hashed byte for byte
     Scope scope = Scope::caller;

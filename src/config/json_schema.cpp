@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "config/input/sources.hpp"
+#include "config/declared_keys.hpp"
 #include "config/key_names.hpp"
 #include "config/reference_page.hpp"
 #include "telemetry/messages.hpp"
@@ -62,7 +62,11 @@ json::value of_row(const Row& row, Settings& defaults) {
             out["maxItems"] = row.max;
             break;
     }
-    if (row.path.find('<') == std::string_view::npos && row.unset.empty()) {
+    if (row.adapter && row.kind == Kind::list) {  // one item may be written without brackets
+        out["type"] = json::array{"array", "string", "integer"};
+        out["items"] = json::object{{"type", or_text("integer")}};
+    }
+    if (!row.adapter && row.path.find('<') == std::string_view::npos && row.unset.empty()) {
         const auto value = value_of(row, {defaults, defaults.defaults, {}});
         if (row.kind == Kind::flag) {
             out["default"] = value.items[0] == "true";
@@ -82,11 +86,14 @@ json::value of_driver_key(const DriverKey& key) {
     switch (key.kind) {
         case DriverKey::Kind::flag: out["type"] = or_text("boolean"); break;
         case DriverKey::Kind::integer:
+        case DriverKey::Kind::bytes:
             out["type"] = or_text("integer");
             out["minimum"] = key.min;
             out["maximum"] = key.max;
             break;
         case DriverKey::Kind::choice: out["enum"] = json::array(key.choices.begin(), key.choices.end()); break;
+        case DriverKey::Kind::list:
+        case DriverKey::Kind::operation:
         case DriverKey::Kind::text:
         case DriverKey::Kind::secret: out["type"] = "string"; break;
     }
@@ -173,7 +180,7 @@ std::string json_schema(const Drivers& drivers) {
     json::object root{{"$schema", "https://json-schema.org/draft/2020-12/schema"}, {"title", "Nebis configuration"}};
     root["type"] = json::array{"object", "null"};
     root["properties"] = json::object{{"nebis", root_section(false)}, {"forgeadmin", root_section(true)}};
-    root["$defs"] = json::object{{"settings", Maker(drivers).of_slot(slots(), "")}};
+    root["$defs"] = json::object{{"settings", Maker(drivers).of_slot(KeyTree(&drivers).root(), "")}};
     std::string out;
     print(out, root, 0);
     return out + "\n";

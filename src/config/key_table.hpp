@@ -57,6 +57,7 @@ struct Row {
     std::string_view about{};
     std::string_view too_low{};
     std::string_view too_high{};
+    bool adapter = false;  ///< declared by an adapter; its value is kept in `Settings::adapter_values`
 };
 
 /// Every row, in the order of the reference page.

@@ -2,6 +2,7 @@
 #include "config/load.hpp"
 
 #include "config/cross_checks.hpp"
+#include "config/declared_keys.hpp"
 #include "config/input/connections.hpp"
 #include "config/input/sources.hpp"
 #include "config/input/value_spellings.hpp"
@@ -99,7 +100,8 @@ public:
 
     Result<Settings> run(std::string_view text, bool others_can_read) {
         std::vector<Diagnostic> warnings;
-        SourceMerger writer(faults_, warnings, options_.environment);
+        settings_.keys = std::make_shared<const KeyTree>(options_.drivers);
+        SourceMerger writer(settings_.keys->root(), faults_, warnings, options_.environment);
         const auto root = read_yaml(text, name_, faults_);
         // A file that is no YAML says nothing about which keys are missing or wrong.
         if (!faults_.empty() && root.kind == Node::Kind::nothing) return to_error(faults_);
@@ -148,7 +150,17 @@ private:
         if (written.expanded) expanded_.insert(path);
         if (!written.row) return put_driver_key(path, written);
         std::optional<Complaint> complaint;
-        if (written.path[0] == "operations") {
+        if (written.row->adapter) {
+            OperationSettings scratch;
+            complaint = assign(*written.row, {settings_, scratch, {}}, written.value);
+            settings_.adapter_values.insert_or_assign(path, written.value);
+            if (const auto name = name_in(written); !name.empty())
+                settings_.adapter_names[path.substr(0, written.row->path.find(".<name>"))].emplace(name);
+        } else if (written.path[0] == "operations") {
+            if (!written.section.empty()) {
+                settings_.adapter_names[written.section].insert(written.path[1]);
+                settings_.adapter_operations.insert(written.path[1]);
+            }
             OperationSettings scratch;
             complaint = assign(*written.row, {settings_, scratch, {}}, written.value);
             const auto key = dotted({written.path.begin() + 2, written.path.end()});
@@ -156,7 +168,12 @@ private:
         } else {
             complaint = assign(*written.row, {settings_, settings_.defaults, name_in(written)}, written.value);
         }
-        if (!complaint) return warn_about_exception_names(path, written);
+        if (!complaint) {
+            const Row& row = *written.row;
+            settings_.shown.insert_or_assign(
+                path, ShownValue{yaml_text(row, written.value), written.value, row.operation || row.adapter});
+            return warn_about_exception_names(path, written);
+        }
         if (written.expanded) complaint = without_value(*complaint, written.value);
         auto at = written.at;
         if (at.line > 0 && complaint->offset > 0) at.column += complaint->offset + (written.quoted ? 1 : 0);
@@ -214,6 +231,9 @@ private:
                        : written.path[0] == "locks" ? settings_.locks[written.path[1]]
                                                     : settings_.data_sources[written.path[1]];
         source.values.insert_or_assign(written.path.back(), written.value.items[0]);
+        // Masked until the driver's declaration shows that the key is no secret.
+        settings_.shown.insert_or_assign(path,
+                                         ShownValue{yaml_text({.path = {}, .kind = Kind::secret}, {}), written.value});
     }
 
     void finish_data_sources() {
@@ -313,36 +333,12 @@ private:
 
     // A driver's key is checked as a row of the table would be.
     void check_driver_value(const std::string& path, const DriverKey& key, std::string& value) {
-        Row row{.path = key.name};
-        row.min = key.min;
-        row.max = key.max;
-        for (const auto& choice : key.choices) row.choices.push_back(choice);
-        switch (key.kind) {
-            case DriverKey::Kind::flag:
-                row.kind = Kind::flag;
-                row.field = [](Target& t) -> Field { return &t.operation.enabled; };
-                break;
-            case DriverKey::Kind::integer:
-                row.kind = Kind::count;
-                row.field = [](Target& t) -> Field { return &t.operation.max_request_bytes; };
-                break;
-            case DriverKey::Kind::choice:
-                row.kind = Kind::choice;
-                row.field = [](Target& t) -> Field { return reinterpret_cast<unsigned char*>(&t.operation.scope); };
-                break;
-            case DriverKey::Kind::secret:
-                row.kind = Kind::secret;
-                row.field = [](Target& t) -> Field { return &t.operation.table; };
-                break;
-            case DriverKey::Kind::text:
-                row.kind = Kind::text;
-                row.field = [](Target& t) -> Field { return &t.operation.table; };
-                break;
-        }
+        const Row row = row_of(key);
         OperationSettings scratch;
         value = standard_spelling(row, value);
         if (auto complaint = assign(row, {settings_, scratch, {}}, value))
             blame(place(path), path, expanded_.contains(path) ? without_value(*complaint, value) : *complaint);
+        settings_.shown[path].yaml = yaml_text(row, value);
     }
 
     void caution_about_own_rows() {

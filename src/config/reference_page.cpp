@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/reference_page.hpp"
 
+#include "config/declared_keys.hpp"
 #include "config/key_names.hpp"
-#include "config/key_table.hpp"
 #include "config/load.hpp"
 #include "telemetry/messages.hpp"
 #include "telemetry/metrics.hpp"
@@ -159,19 +159,6 @@ void row_text(std::string& out, const Row& row, Settings& defaults) {
     out += "- `" + environment_name(row.path) + "`\n\n";
 }
 
-std::string driver_type(const DriverKey& key) {
-    switch (key.kind) {
-        case DriverKey::Kind::flag: return "true or false";
-        case DriverKey::Kind::integer: return "number, " + std::to_string(key.min) + " to " + std::to_string(key.max);
-        case DriverKey::Kind::secret: return "text, secret";
-        case DriverKey::Kind::text: return "text";
-        case DriverKey::Kind::choice: break;
-    }
-    std::string text;
-    for (const auto& choice : key.choices) text += (text.empty() ? "" : ", ") + choice;
-    return text;
-}
-
 void driver_keys(std::string& out, std::string_view section,
                  const std::map<std::string, std::vector<DriverKey>, std::less<>>& drivers) {
     for (const auto& [driver, keys] : drivers) {
@@ -183,7 +170,19 @@ void driver_keys(std::string& out, std::string_view section,
             const auto fallback = key.required           ? std::string("required")
                                   : key.fallback.empty() ? std::string("none")
                                                          : "`" + key.fallback + "`";
-            out += "| `" + key.name + "` | " + driver_type(key) + " | " + fallback + " | " + key.about + " |\n";
+            out += "| `" + key.name + "` | " + type_text(row_of(key)) + " | " + fallback + " | " + key.about + " |\n";
+        }
+        out += "\n";
+    }
+}
+
+void adapter_keys(std::string& out, const Drivers& drivers) {
+    for (const auto& [section, keys] : drivers.adapter_keys) {
+        out += "## Keys under `" + section + "`\n\n| key | type | default | description |\n| --- | --- | --- | --- |\n";
+        for (const auto& key : keys) {
+            const auto type = key.kind == DriverKey::Kind::operation ? "section" : type_text(row_of(key));
+            out += "| `" + key.name + "` | " + type + " | " +
+                   (key.fallback.empty() ? "none" : "`" + key.fallback + "`") + " | " + key.about + " |\n";
         }
         out += "\n";
     }
@@ -224,6 +223,7 @@ std::string reference_page(const Drivers& drivers) {
             driver_keys(out, "datasources.<name>", drivers.store_keys);
         if (row.path == "lock.session-wait-millis") driver_keys(out, "lock", drivers.gate_keys);
     }
+    adapter_keys(out, drivers);
     profiles(out);
     messages(out);
     return out;

@@ -129,6 +129,7 @@ private:
         }
         if (policy_.key != KeyRule()) op_.key = policy_.key;
         op_.key_generator = policy_.key_generator;
+        op_.caller_rule = policy_.caller_rule;
         take(op_.response_producer, policy_.response_producer);
         take(op_.exception_classifier, policy_.exception_classifier);
         take(op_.outcome_resolver, policy_.outcome_resolver);

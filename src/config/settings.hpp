@@ -51,6 +51,18 @@ struct TableName {
 /// Those that hold an operation's records, in the order of their shares.
 std::vector<TableName> record_tables_of(const OperationSettings& operation);
 
+/// A written value as `nebis config show` prints it.
+struct ShownValue {
+    std::string yaml;  ///< masked if the value is secret
+    Value value = {};
+    bool reloadable = false;  ///< it belongs to an operation or an adapter
+    friend bool operator==(const ShownValue& a, const ShownValue& b) {
+        return a.yaml == b.yaml && (a.value.items.empty() || b.value.items.empty() || a.value == b.value);
+    }
+};
+
+class KeyTree;
+
 struct Settings {
     std::string instance;                            ///< empty: the engine makes one
     std::map<std::string, DataSource> data_sources;  ///< never empty after loading
@@ -72,6 +84,12 @@ struct Settings {
     OperationSettings defaults;  ///< built-in < profile < what the configuration says for all operations
     std::map<std::string, Overrides, std::less<>> operations;  ///< `operations.<name>.*`
 
+    std::shared_ptr<const KeyTree> keys;                                      ///< set by the loader
+    Overrides adapter_values;                                                 ///< by dotted path
+    std::map<std::string, std::set<std::string>, std::less<>> adapter_names;  ///< by section, such as "gateway.routes"
+    std::set<std::string> adapter_operations;  ///< operations whose keys are written in a section of an adapter
+
+    std::map<std::string, ShownValue, std::less<>> shown;
     std::map<std::string, Location, std::less<>> where;  ///< by dotted path: each value that was written
     std::vector<std::string> warnings;                   ///< "file:line:column: …"
 };

@@ -62,6 +62,13 @@ std::string_view word(Scope scope) noexcept {
     return "";
 }
 
+RequestHash with_binding(RequestHash hash, const Request& request) noexcept {
+    constexpr std::size_t half = 16;
+    if (!request.binding.empty())
+        std::memcpy(hash.digest.data() + half, request.binding.data(), std::min(request.binding.size(), half));
+    return hash;
+}
+
 /// The rule with its defaults written out.
 KeyRule completed(const KeyRule& rule) {
     if (!rule.text().empty()) return rule;
@@ -336,7 +343,7 @@ Result<RequestHash> Identification::hash() {
     if (scheme() == no_scheme) return RequestHash{};
     auto made = canonical(scheme());
     if (!made) return std::move(made).error();
-    return made->hash;
+    return with_binding(made->hash, request_);
 }
 
 base::Digest Identification::verbatim() const { return verbatim_digest(request_, body_.kind(), state_.hash_options); }
@@ -362,7 +369,7 @@ Result<RequestHash> Identifier::hash(const Request& request, std::uint8_t scheme
     if (scheme == no_scheme) return RequestHash{};
     auto made = Identification(*this, request).canonical(scheme);
     if (!made) return std::move(made).error();
-    return made->hash;
+    return with_binding(made->hash, request);
 }
 
 // ---- about the rule
@@ -390,6 +397,7 @@ std::string rule_digest(const IdentifyRules& rules) {
     for (std::string& header : headers) std::ranges::transform(header, header.begin(), base::lower);
     std::ranges::sort(headers);
     for (const std::string& header : headers) base::append_framed(framed, header);
+    if (!rules.caller_rule.empty()) base::append_framed(framed, "caller " + rules.caller_rule);
     return base::to_hex(base::sha256(framed));
 }
 

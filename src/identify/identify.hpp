@@ -49,6 +49,7 @@ struct IdentifyRules {
     Compare compare = Compare::request;
     std::vector<std::string> hash_headers = {};
     std::string scope_header = {};  ///< identifies the caller of a request without a principal
+    std::string caller_rule = {};
 
     std::uint8_t key_scheme = current_scheme;    ///< of keys that are made of the request's content
     std::optional<PreviousRules> previous = {};  ///< empty: the operation has no records of an older release

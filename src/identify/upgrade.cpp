@@ -102,6 +102,7 @@ Result<RequestHash> Identifier::hash_like(const Request& request, const RequestH
                      {}, "give all instances the same request-hash-scheme and default-noise")
             .with_code("scheme-unknown");
     auto own = hash(request, stored.scheme);
+    if (!request.binding.empty()) return own;  // release 0.1.0 had no bindings
     if (!own || *own == stored || stored.scheme == no_scheme) return own;
     if (state_->rules.compare == Compare::key) return stored;
 

@@ -62,9 +62,11 @@ void SourceMerger::read_file(const Node& root) {
 void SourceMerger::read_below_root(const Node& key, const Node& value) {
     const auto name = first_part(key.text);
     std::vector<std::string> path;
-    if (key.text == "idempotent") return walk(value, slots(), path);
-    if (name == "idempotent") return member(remaining_key(key), value, slots(), path);
+    if (key.text == "idempotent") return walk(value, root_, path);
+    if (name == "idempotent") return member(remaining_key(key), value, root_, path);
     const std::string unknown = "unknown key '" + key.text.substr(0, 80) + "'";
+    if (root_.children.contains(name) && !slots().children.contains(name))
+        return blame(key.at, unknown, "it belongs under idempotent:");
     if (!original_root_) return blame(key.at, unknown, "the only key under nebis: is 'idempotent'");
     // Other components of ForgeAdmin have their settings beside `idempotent`.
     if (resembles(name, "idempotent")) return blame(key.at, unknown, "did you mean 'idempotent'?");

@@ -30,12 +30,6 @@ Slot& child(Slot& slot, std::string_view part) {
     return *place;
 }
 
-void plant(Slot& root, std::string_view path, const Row& row) {
-    Slot* slot = &root;
-    for (const auto& part : split(path, ".")) slot = &child(*slot, part);
-    slot->row = &row;
-}
-
 std::string shown(std::string_view text) { return "'" + std::string(text.substr(0, 80)) + "'"; }
 
 // A row that stands elsewhere under the same last part.
@@ -78,6 +72,7 @@ bool is_plain(const Row* row) {
 
 // A text that some reader takes for a number, flag or date.
 bool means_another_type(const Node& scalar, const Row* row) {
+    if (row && row->adapter && row->kind == Kind::list) return false;  // such as a list of statuses
     if (scalar.quoted || is_plain(row) || !reads_as_other_type(scalar.text)) return false;
     if (row)
         return row->kind != Kind::choice ||
@@ -105,6 +100,31 @@ bool split_dotted(const Slot& slot, std::string_view rest, bool leaf, std::vecto
     }
 }
 
+/// The rows of the table, then those of the adapters.
+std::vector<const Row*> rows_below(const Slot& root) {
+    std::vector<const Row*> rows;
+    for (const Row& row : table()) rows.push_back(&row);
+    for (std::vector<const Slot*> open{&root}; !open.empty();) {
+        const Slot* slot = open.back();
+        open.pop_back();
+        if (slot->row && slot->row->adapter) rows.push_back(slot->row);
+        if (slot->named) open.push_back(slot->named.get());
+        for (const auto& [name, below] : slot->children) open.push_back(below.get());
+    }
+    return rows;
+}
+
+/// Moves an operation's key from a section of an adapter to `operations.<name>`.
+void move_to_operation(Written& written) {
+    if (!written.row || !written.row->operation || written.path[0] == "operations") return;
+    const auto own_parts = std::ranges::count(written.row->path, '.') + 1;
+    if (std::ssize(written.path) == own_parts) return;
+    const auto name = written.path.end() - own_parts - 1;
+    written.section = dotted({written.path.begin(), name});
+    written.path.erase(written.path.begin() + 1, name);
+    written.path[0] = "operations";
+}
+
 bool is_java_class(std::string_view name) {
     return name.find('.') != std::string_view::npos && name.find(':') == std::string_view::npos;
 }
@@ -123,19 +143,29 @@ std::vector<std::string_view> Slot::names() const {
     return out;
 }
 
+void plant(Slot& root, std::string_view path, const Row& row) {
+    Slot* slot = &root;
+    for (const auto& part : split(path, ".")) slot = &child(*slot, part);
+    slot->row = &row;
+}
+
+void plant_table(Slot& root) {
+    for (const auto& row : table()) {
+        plant(root, row.path, row);
+        if (row.operation) plant(root, "operations.<name>." + std::string(row.path), row);
+    }
+    root.children["datasources"]->named->driver = true;
+    root.children["lock"]->driver = true;
+    root.children["locks"]->named->driver = true;
+}
+
 const Slot& slots() {
-    static const std::unique_ptr<Slot> root = [] {
-        auto made = std::make_unique<Slot>();
-        for (const auto& row : table()) {
-            plant(*made, row.path, row);
-            if (row.operation) plant(*made, "operations.<name>." + std::string(row.path), row);
-        }
-        made->children["datasources"]->named->driver = true;
-        made->children["lock"]->driver = true;
-        made->children["locks"]->named->driver = true;
+    static const Slot root = [] {
+        Slot made;
+        plant_table(made);
         return made;
     }();
-    return *root;
+    return root;
 }
 
 // ---- the file
@@ -262,7 +292,8 @@ void SourceMerger::leaf(const Node& node, const Row* row, const std::vector<std:
 void SourceMerger::unknown(const Node& key, const Slot& slot, const std::vector<std::string>& path) {
     const auto names = slot.names();
     std::string hint;
-    if (const auto elsewhere = same_key_elsewhere(key.text)) {
+    if (const auto elsewhere = same_key_elsewhere(key.text);
+        elsewhere && (path.empty() || slots().children.contains(path[0]))) {
         hint = "did you mean '" + std::string(*elsewhere) + "'";
     } else if (const auto near = nearest(key.text, names)) {
         hint = "did you mean '" + std::string(*near) + "'?";
@@ -325,7 +356,7 @@ void SourceMerger::read_environment(const std::map<std::string, std::string>& en
     for (const auto& [variable, value] : environment) {
         if (!variable.starts_with("NEBIS__")) continue;
         const Location at{.source = "environment variable " + variable.substr(0, 200)};
-        const Slot* slot = &slots();
+        const Slot* slot = &root_;
         std::vector<std::string> path;
         bool understood = variable.starts_with(environment_prefix) && variable.size() > environment_prefix.size();
         bool ambiguous = false;
@@ -358,7 +389,7 @@ void SourceMerger::read_environment(const std::map<std::string, std::string>& en
             blame(at, "this name matches several configured names", "write the name in its exact case");
         } else if (!understood || (slot && !slot->row && (!slot->children.empty() || slot->named))) {
             std::vector<std::string> names;
-            for (const auto& row : table()) names.push_back(environment_name(row.path));
+            for (const Row* row : rows_below(root_)) names.push_back(environment_name(row->path));
             const std::vector<std::string_view> views(names.begin(), names.end());
             const auto near = nearest(variable, views);
             blame(
@@ -382,9 +413,9 @@ void SourceMerger::read_sets(const std::vector<std::string>& sets) {
         for (const std::string_view root : {"nebis.idempotent.", "forgeadmin.idempotent."})
             if (name.starts_with(root)) name.remove_prefix(root.size());
         std::vector<std::string> path;
-        if (!split_dotted(slots(), name, true, path)) {
+        if (!split_dotted(root_, name, true, path)) {
             std::vector<std::string_view> names;
-            for (const auto& known : table()) names.push_back(known.path);
+            for (const Row* row : rows_below(root_)) names.push_back(row->path);
             const auto near = nearest(name, names);
             blame(at, "no setting has this name",
                   near ? "did you mean '" + std::string(*near) + "'?"
@@ -393,7 +424,7 @@ void SourceMerger::read_sets(const std::vector<std::string>& sets) {
         }
         bool good = true;
         std::vector<std::string> before;
-        const Slot* slot = &slots();
+        const Slot* slot = &root_;
         for (const auto& part : path) {
             const auto found = slot->children.find(part);
             if (found == slot->children.end() && slot->named) good = good && good_name(before, part, at);
@@ -412,6 +443,9 @@ void SourceMerger::text(const Row* row, std::vector<std::string> path, const std
 }
 
 void SourceMerger::add(Written written) {
+    move_to_operation(written);
+    if (written.row && written.row->adapter && written.row->kind == Kind::list && !written.value.list)
+        written.value = list_of(written.value.items[0]);
     auto path = dotted(written.path);
     if (written.row && !written.value.list)
         written.value.items[0] = standard_spelling(*written.row, written.value.items[0]);

@@ -28,6 +28,8 @@ struct Slot {
 
 /// The tree below nebis.idempotent.
 const Slot& slots();
+void plant(Slot& root, std::string_view path, const Row& row);
+void plant_table(Slot& root);
 
 enum class Source : std::uint8_t { file, environment, flag };
 
@@ -38,8 +40,9 @@ struct Written {
     Value value;
     Location at;
     Source source = Source::file;
-    bool quoted = false;    ///< the text begins one column behind `at`
-    bool expanded = false;  ///< a part of the value came from a `${NAME}`: messages must not quote it
+    bool quoted = false;       ///< the text begins one column behind `at`
+    bool expanded = false;     ///< a part of the value came from a `${NAME}`: messages must not quote it
+    std::string section = {};  ///< the adapter's section, such as "gateway.routes", if an operation's key stood there
 };
 
 /// Collects what was written. A higher source replaces what a lower one said; two spellings of one value in the same
@@ -47,9 +50,9 @@ struct Written {
 class SourceMerger {
 public:
     /// `variables`: where placeholders are looked up before the environment of the process.
-    SourceMerger(std::vector<Diagnostic>& faults, std::vector<Diagnostic>& warnings,
+    SourceMerger(const Slot& root, std::vector<Diagnostic>& faults, std::vector<Diagnostic>& warnings,
                  const std::map<std::string, std::string>& variables)
-        : faults_(faults), warnings_(warnings), variables_(variables) {}
+        : root_(root), faults_(faults), warnings_(warnings), variables_(variables) {}
 
     void read_file(const Node& root);
     void read_environment(const std::map<std::string, std::string>& environment);
@@ -74,6 +77,7 @@ private:
         faults_.push_back({std::move(at), std::move(what), std::move(hint)});
     }
 
+    const Slot& root_;
     std::vector<Diagnostic>& faults_;
     std::vector<Diagnostic>& warnings_;
     const std::map<std::string, std::string>& variables_;

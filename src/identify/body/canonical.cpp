@@ -474,6 +474,10 @@ base::Digest verbatim_digest(const Request& request, BodyKind kind, const HashOp
         sink.framed(header.name);
         sink.framed(header.value);
     }
+    if (!request.binding.empty()) {
+        sink.byte('c');
+        sink.framed(request.binding);
+    }
     sink.byte('b');
     sink.framed(request.body);
     return sink.finish();

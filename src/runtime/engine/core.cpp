@@ -109,6 +109,11 @@ Result<std::shared_ptr<OperationState>> Core::operation(Policy policy, const Han
     return components_->operations.add(std::move(policy), handler);
 }
 
+Result<OperationRegistry::States> Core::reload(const config::Settings& settings, std::span<const Policy> policies) {
+    if (inherited()) return base::forked_error();
+    return components_->operations.replace(settings, policies);
+}
+
 std::vector<std::string> Core::warnings() const {
     if (inherited()) return {base::forked_error().text()};
     std::vector<std::string> all = context()->settings.warnings;

@@ -30,6 +30,8 @@ public:
 
     /// See `OperationRegistry::add`.
     Result<std::shared_ptr<OperationState>> operation(Policy policy, const HandlerInfo* handler = nullptr);
+    /// See `OperationRegistry::replace`.
+    Result<OperationRegistry::States> reload(const config::Settings& settings, std::span<const Policy> policies);
     std::vector<std::string> warnings() const;
     /// In the Prometheus text format.
     std::string metrics() const;

@@ -2,6 +2,7 @@
 #include "nebis/engine.hpp"
 
 #include "config/load.hpp"
+#include "nebis/configuration.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/engine/core.hpp"
 
@@ -27,6 +28,16 @@ const std::vector<std::string>& Operation::warnings() const noexcept { return st
 
 // ---- open
 
+namespace {
+
+Result<Engine> open_with(config::Settings settings, Drivers drivers, OpenOptions options) {
+    auto core = Core::make({.drivers = std::move(drivers), .options = std::move(options)}, std::move(settings));
+    if (!core) return std::move(core).error();
+    return Engine(*std::move(core));
+}
+
+}  // namespace
+
 Result<Engine> Engine::make(Parts parts) {
     auto core = Core::make(std::move(parts));
     if (!core) return std::move(core).error();
@@ -36,12 +47,18 @@ Result<Engine> Engine::make(Parts parts) {
 Result<Engine> Engine::open(const std::string& file, Drivers drivers, OpenOptions options) {
     auto settings = config::load(file, config::load_options(options, &drivers));
     if (!settings) return std::move(settings).error();
-    Parts parts;
-    parts.drivers = std::move(drivers);
-    parts.options = std::move(options);
-    auto core = Core::make(std::move(parts), *std::move(settings));
-    if (!core) return std::move(core).error();
-    return Engine(*std::move(core));
+    return open_with(*std::move(settings), std::move(drivers), std::move(options));
+}
+
+Result<Engine> Engine::open(const Configuration& configuration, Drivers drivers, OpenOptions options) {
+    return open_with(configuration.settings(), std::move(drivers), std::move(options));
+}
+
+Result<std::vector<Operation>> Engine::reload(const Configuration& configuration,
+                                              std::span<const Policy> policies) const {
+    auto states = core_->reload(configuration.settings(), policies);
+    if (!states) return std::move(states).error();
+    return std::vector<Operation>(states->begin(), states->end());
 }
 
 Result<Operation> Engine::operation(const Policy& policy) const {

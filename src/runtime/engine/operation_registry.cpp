@@ -16,6 +16,20 @@ identify::DefaultNoise default_noise_of(const config::OperationSettings& setting
     return settings.default_noise ? identify::DefaultNoise::all : identify::DefaultNoise::none;
 }
 
+bool same_settings(config::OperationSettings one, config::OperationSettings other) {
+    config::Settings unused;
+    return one.caller_rule == other.caller_rule && one.key == other.key && one.key_generator == other.key_generator &&
+           one.default_noise_chosen == other.default_noise_chosen &&
+           one.response_producer.object == other.response_producer.object &&
+           one.exception_classifier.object == other.exception_classifier.object &&
+           one.outcome_resolver.object == other.outcome_resolver.object &&
+           one.transaction_hooks.object == other.transaction_hooks.object &&
+           one.redactor.object == other.redactor.object &&
+           std::ranges::all_of(config::table(), [&](const config::Row& row) {
+               return !row.operation || value_of(row, {unused, one, {}}) == value_of(row, {unused, other, {}});
+           });
+}
+
 }  // namespace
 
 Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, const HandlerInfo* handler) {
@@ -35,11 +49,38 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, co
             return *std::move(error);
         return known;
     }
-    auto built = build(policy, handler);
+    auto built = build(context_.settings, policy, handler);
     if (!built) return built;
     const std::lock_guard lock(mutex_);
     operations_.emplace(policy.operation, *built);
     return built;
+}
+
+Result<OperationRegistry::States> OperationRegistry::replace(const config::Settings& global,
+                                                             std::span<const Policy> policies) {
+    const std::lock_guard one_at_a_time(adding_);
+    // Building an operation may record its key rule in the store, so all settings are checked first.
+    States states;
+    for (const Policy& policy : policies) {
+        auto settings = config::resolve(global, policy);
+        if (!settings) return std::move(settings).error();
+        if (auto found = find_extensions(global, *settings, drivers_); !found) return std::move(found).error();
+        if (auto identifier = make_identifier(*settings); !identifier)
+            return std::move(identifier).error();
+        else if (auto error = check_key_names(global, policy, *identifier, nullptr))
+            return *std::move(error);
+        auto known = find(policy.operation);
+        states.push_back(known && same_settings(known->settings, *settings) ? known : nullptr);
+    }
+    for (std::size_t i = 0; i < policies.size(); ++i) {
+        if (states[i]) continue;
+        auto built = build(global, policies[i], nullptr);
+        if (!built) return std::move(built).error();
+        states[i] = *std::move(built);
+    }
+    const std::lock_guard lock(mutex_);
+    for (const auto& state : states) operations_.insert_or_assign(*state->name, state);
+    return states;
 }
 
 std::shared_ptr<OperationState> OperationRegistry::find(std::string_view name) const {
@@ -65,10 +106,11 @@ void OperationRegistry::append_warnings(std::vector<std::string>& warnings) cons
         if (!operations_.contains(section)) warnings.push_back(warning);
 }
 
-Result<std::shared_ptr<OperationState>> OperationRegistry::build(const Policy& policy, const HandlerInfo* handler) {
-    auto settings = config::resolve(context_.settings, policy);
+Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::Settings& global, const Policy& policy,
+                                                                 const HandlerInfo* handler) {
+    auto settings = config::resolve(global, policy);
     if (!settings) return std::move(settings).error();
-    if (auto found = find_extensions(context_.settings, *settings, drivers_); !found) return std::move(found).error();
+    if (auto found = find_extensions(global, *settings, drivers_); !found) return std::move(found).error();
     auto gate = backends_.gate(settings->lock_name);
     if (!gate) return std::move(gate).error();
     if (settings->fail_open && *gate && (*gate)->gate()->traits().keeps_others_out)
@@ -81,14 +123,13 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const Policy& p
     if (!identifier) return std::move(identifier).error();
     // Checked before the rule is recorded in the store, so that a mistyped rule is never recorded.
     if (handler)
-        if (auto error = check_key_names(context_.settings, policy, *identifier, handler->arguments))
-            return *std::move(error);
+        if (auto error = check_key_names(global, policy, *identifier, handler->arguments)) return *std::move(error);
     auto redact = identify::NoiseFilter::make(settings->redact);
     if (!redact) return std::move(redact).error();
     auto shards = backends_.shards(*settings, gate->get());
     if (!shards) return std::move(shards).error();
     if (handler)
-        if (auto error = check_runner(context_.settings, *settings, *shards, handler->runner)) return *std::move(error);
+        if (auto error = check_runner(global, *settings, *shards, handler->runner)) return *std::move(error);
     auto split = check_shards(context_, *settings, *shards);
     if (!split) return std::move(split).error();
     std::vector<std::string> upgrade_warnings;
@@ -98,7 +139,7 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const Policy& p
     auto state = std::make_shared<OperationState>(*std::move(settings), *std::move(identifier), *std::move(redact),
                                                   *std::move(shards), *split, *gate, metrics);
     state->policy = policy;
-    advise(*state);
+    advise(global, *state);
     for (const std::string& warning : state->warnings)
         log_warning("key rule looks unstable", policy.operation, warning);
     for (std::string& warning : upgrade_warnings) {
@@ -121,6 +162,7 @@ Result<identify::Identifier> OperationRegistry::make_identifier(const config::Op
     rules.hash_headers = settings.hash_headers;
     rules.scope = settings.scope;
     rules.scope_header = settings.scope_header;
+    rules.caller_rule = settings.caller_rule;
     rules.caller_required = settings.caller_required;
     rules.limits.max_bytes = settings.max_request_bytes;
     rules.limits.max_decoded_bytes = settings.max_request_bytes;
@@ -136,15 +178,14 @@ Result<identify::Identifier> OperationRegistry::make_identifier(const config::Op
     return identify::Identifier::make(std::move(rules));
 }
 
-void OperationRegistry::advise(const OperationState& operation) {
-    const config::Settings& global = context_.settings;
+void OperationRegistry::advise(const config::Settings& global, const OperationState& operation) {
     const auto warn = [&](const std::string& section, const std::string& warning) {
         log_warning("configuration", *operation.name, warning);
         const std::lock_guard lock(mutex_);
-        advice_.emplace_back(section, warning);
+        if (std::ranges::count(advice_, std::pair(section, warning)) == 0) advice_.emplace_back(section, warning);
     };
     for (const auto& [section, overrides] : global.operations)
-        if (!find(section))
+        if (!find(section) && !global.adapter_operations.contains(section))
             if (auto warning = check_section_name(global, section, *operation.name)) warn(section, *warning);
     const Policy& policy = operation.policy;
     for (const auto* list : {&policy.retryable_exceptions, &policy.final_exceptions, &policy.unknown_exceptions})

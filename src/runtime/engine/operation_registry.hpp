@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,7 @@ namespace nebis::runtime {
 class OperationRegistry {
 public:
     using Operations = std::map<std::string, std::shared_ptr<OperationState>, std::less<>>;
+    using States = std::vector<std::shared_ptr<OperationState>>;
 
     /// `drivers` is used only by `add`.
     OperationRegistry(EngineContext& context, const Drivers& drivers, Backends& backends, std::mutex& mutex)
@@ -26,6 +28,8 @@ public:
     /// Registers an operation, or returns the one of that name if its key rule is the same. `handler` is null if the
     /// handler is not known yet.
     Result<std::shared_ptr<OperationState>> add(Policy policy, const HandlerInfo* handler);
+    /// Registers all these operations under the settings `global`, or none. One that has not changed keeps its state.
+    Result<States> replace(const config::Settings& global, std::span<const Policy> policies);
     /// Null if there is no such operation.
     std::shared_ptr<OperationState> find(std::string_view name) const;
     /// The longest lease of the operations that use `store`; the default lease if none does.
@@ -35,9 +39,10 @@ public:
     void append_warnings(std::vector<std::string>& warnings) const;
 
 private:
-    Result<std::shared_ptr<OperationState>> build(const Policy& policy, const HandlerInfo* handler);
+    Result<std::shared_ptr<OperationState>> build(const config::Settings& global, const Policy& policy,
+                                                  const HandlerInfo* handler);
     Result<identify::Identifier> make_identifier(const config::OperationSettings& settings) const;
-    void advise(const OperationState& operation);
+    void advise(const config::Settings& global, const OperationState& operation);
     void log_warning(std::string_view message, std::string_view operation, std::string_view detail) const;
 
     EngineContext& context_;

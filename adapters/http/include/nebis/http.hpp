@@ -78,6 +78,10 @@ public:
     /// Returns the handler to pass to the engine. Throws `misconfigured` for `Handler::later`, which is not supported.
     Handler wrap(std::shared_ptr<const Handler> handler) const;
 
+    /// For an asynchronous handler: returns the part of its response that may be stored. Throws `NotExecuted` or
+    /// `OutcomeUnknown` if the status says so; pass that exception to `Completion::fail`.
+    Response keep(Response reply) const;
+
     /// Returns the HTTP response. The server must add Content-Length, Connection and Date.
     Response respond(Answer answer) const;
 

@@ -187,9 +187,10 @@ std::optional<Error> HandlerRunner::end_hooked(bool commit) {
 
 Resolution::Kind HandlerRunner::resolve(const Record& record, Deadline deadline) {
     const config::OperationSettings& settings = ctx_.settings();
-    Resolution resolution = settings.outcome_resolver.object
-                                ? settings.outcome_resolver.object->resolve(record, deadline)
-                                : ask_coordinator(*settings.transaction_hooks.object, record);
+    OutcomeResolver* const resolver = settings.outcome_resolver.object.get();
+    Resolution resolution = !resolver      ? ask_coordinator(*settings.transaction_hooks.object, record)
+                            : ctx_.request ? resolver->resolve_for(record, *ctx_.request, ctx_.execution.key, deadline)
+                                           : resolver->resolve(record, deadline);
     result_.set_response(std::move(resolution.response));
     return resolution.kind;
 }

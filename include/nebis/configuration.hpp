@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/engine.hpp"
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace nebis {
+
+namespace config {
+struct Settings;
+}
+
+/// A configuration that has been read and checked. Loading it opens no store. Paths are dotted and start below
+/// `nebis.idempotent`; they include the keys that adapters declare in `Drivers::adapter_keys`.
+///
+/// **Threads**: safe. It is a cheap handle to immutable data.
+class Configuration {
+public:
+    /// Reads `file`, the environment and `options.sets`. An empty name means that there is no file.
+    /// **Errors**: `misconfigured`, with the file, line and column of each invalid setting.
+    static Result<Configuration> load(const std::string& file, const Drivers& drivers, const OpenOptions& options = {});
+    /// Returns the JSON Schema of a configuration file for these drivers and adapters.
+    static std::string schema(const Drivers& drivers);
+
+    /// True if the setting was written in the file, the environment or `sets`.
+    bool has(std::string_view path) const;
+    /// Returns a setting or its default, with numbers in their base unit. Empty if it has neither.
+    std::string text(std::string_view path) const;
+    /// The same for a list of an adapter.
+    std::vector<std::string> list(std::string_view path) const;
+    /// Returns the names under a section of an adapter, such as "gateway.routes".
+    std::vector<std::string> names(std::string_view section) const;
+    /// Returns the value that `key` has for an operation, after the policy and the configuration are merged.
+    /// **Errors**: `misconfigured` if they contradict each other.
+    Result<std::string> operation_text(const Policy& policy, std::string_view key) const;
+
+    /// Returns a `misconfigured` error that names the place where `path`, or a key below it, was written.
+    Error error_at(std::string_view path, std::string_view message, std::string hint = {}) const;
+    const std::vector<std::string>& warnings() const noexcept;
+    /// Returns the effective settings as YAML, with secrets masked.
+    std::string yaml() const;
+    /// Returns the settings that differ from `running` and that `Engine::reload` does not apply.
+    std::vector<std::string> needs_restart(const Configuration& running) const;
+
+    const config::Settings& settings() const noexcept { return *settings_; }  ///< internal
+
+private:
+    explicit Configuration(std::shared_ptr<const config::Settings> settings) : settings_(std::move(settings)) {}
+
+    std::shared_ptr<const config::Settings> settings_;
+};
+
+}  // namespace nebis
