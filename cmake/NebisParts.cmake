@@ -78,6 +78,7 @@ endforeach()
 # ---- what else is built
 option(NEBIS_BUILD_APPS "Build the program nebis" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_BUILD_CONFORMANCE "Build the conformance suites for drivers" ${PROJECT_IS_TOP_LEVEL})
+cmake_dependent_option(NEBIS_BUILD_GATEWAY "Build `nebis gateway` and `nebis conformance`" ON NEBIS_BUILD_APPS OFF)
 # These use every driver.
 set(_nebis_all "NOT NEBIS_LEFT_OUT")
 cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all}" OFF)
@@ -119,6 +120,13 @@ if(NEBIS_BUILD_APPS OR NEBIS_BUILD_TESTS OR NEBIS_BUILD_EXAMPLES OR NEBIS_BUILD_
     find_package(CLI11 CONFIG)
     nebis_needs_(libcli11-dev FOUND CLI11_FOUND UNLESS NEBIS_BUILD_APPS NEBIS_BUILD_TESTS NEBIS_BUILD_EXAMPLES
                                                        NEBIS_BUILD_PROOF NEBIS_BUILD_BENCH)
+endif()
+
+if(NEBIS_BUILD_GATEWAY)
+    find_package(CURL)
+    nebis_needs_(libcurl4-openssl-dev FOUND CURL_FOUND UNLESS NEBIS_BUILD_GATEWAY)
+    find_library(NEBIS_LIBEVENT event_core)
+    nebis_needs_(libevent-dev FOUND NEBIS_LIBEVENT UNLESS NEBIS_BUILD_GATEWAY)
 endif()
 
 if(NEBIS_MISSING)

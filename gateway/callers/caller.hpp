@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/request.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+/// Who is calling. The check runs before any record is read.
+namespace nebis::gateway {
+
+/// The keys under `gateway.callers.<name>`. Unset ones are empty.
+struct CallerSettings {
+    std::string type;
+    std::string header, cookie, tenant_header;
+    std::string issuer, audience, key_file, jwks_url, subject_claim, tenant_claim;
+    std::vector<std::string> algorithms;
+    std::string url, ca_file;
+    std::chrono::milliseconds timeout{3000};
+    std::string credential_secret;  ///< `gateway.credential-secret`
+};
+
+/// What a check knows besides the request.
+struct Origin {
+    std::string peer;      ///< the client's address, without the port
+    bool trusted = false;  ///< the peer is one of `trusted-proxies`
+    bool tls = false;
+    std::string target;  ///< path and query as they were sent
+};
+
+struct Identity {
+    std::string principal;  ///< never empty
+    std::string tenant = {};
+    std::string binding = {};          ///< for `Request::binding`; only `credential-bound` sets it
+    std::string shown = {};            ///< the verified name for `headers.caller`; empty if there is none
+    std::vector<Header> headers = {};  ///< `forward-auth`: the identity headers of its response, for the service
+};
+
+/// **Errors** of both checks have a code: "unauthenticated" (401), "forbidden" (403) or "unavailable" (503). `message`
+/// is shown to the client and `detail` is logged. Neither contains a credential.
+/// **Threads**: safe.
+class Caller {
+public:
+    virtual ~Caller() = default;
+    /// Never blocks. Returns nothing if the answer needs I/O; call `identify_blocking` on a worker thread then.
+    virtual std::optional<Result<Identity>> identify(const Request& request, const Origin& origin) const = 0;
+    virtual Result<Identity> identify_blocking(const Request& request, const Origin& origin) const {
+        return *identify(request, origin);
+    }
+    /// For `Policy::caller_rule`: changes whenever the same client would get another principal or tenant.
+    virtual std::string rule() const = 0;
+    /// The headers that carry a verified identity. Clients' copies of them must not reach the service.
+    virtual std::vector<std::string> identity_headers() const { return {}; }
+};
+
+/// Reads key files, but makes no request.
+/// **Errors**: `misconfigured`, whose code is the name of the offending key, such as "issuer". A key that the type does
+/// not use is an error too.
+Result<std::shared_ptr<const Caller>> make_caller(const CallerSettings& settings);
+
+}  // namespace nebis::gateway

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/configuration.hpp"
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+/// The reverse proxy behind `nebis gateway`. It is part of that program and is not installed as a library.
+namespace nebis::gateway {
+
+/// Declares the keys under `gateway`.
+void add_to(Drivers& drivers);
+
+/// Checks the routes, callers, upstreams and certificates without opening a store or a port.
+Result<void> check(const Configuration& configuration, const Drivers& drivers);
+
+/// **Threads**: use it from one thread. The process must ignore SIGPIPE.
+class Gateway {
+public:
+    /// Starts serving. `engine` must have been opened from `configuration`.
+    static Result<std::unique_ptr<Gateway>> start(const Configuration& configuration, Engine engine);
+    ~Gateway();
+
+    /// The bound addresses, as URLs. `admin_url` is empty without an admin listener.
+    std::string url() const;
+    std::string admin_url() const;
+
+    /// Applies a configuration to the requests that start from now on. On an error, or if `configuration` is one, it is
+    /// logged and the old configuration stays.
+    void reload(const Result<Configuration>& configuration);
+
+    /// Makes `/healthz` return 503, and returns how long the caller should wait before `stop_accepting`.
+    std::chrono::milliseconds announce_stop();
+    /// Closes the port and the idle connections, and returns how long the caller should wait for `drained`.
+    std::chrono::milliseconds stop_accepting();
+    bool drained() const noexcept;
+
+private:
+    struct State;
+    explicit Gateway(std::unique_ptr<State> state);
+
+    std::unique_ptr<State> state_;
+};
+
+}  // namespace nebis::gateway

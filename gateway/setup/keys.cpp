@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+// The keys under `gateway` in the configuration.
+#include "nebis/gateway.hpp"
+
+#include <utility>
+
+namespace nebis::gateway {
+namespace {
+
+using Kind = DriverKey::Kind;
+
+constexpr std::int64_t hour_millis = 3'600'000;
+
+DriverKey key(Kind kind, std::string name, std::string fallback, std::string about, std::int64_t min = 0,
+              std::int64_t max = 0) {
+    return {std::move(name), kind, std::move(fallback), min, max, {}, std::move(about)};
+}
+DriverKey text_key(std::string name, std::string fallback, std::string about) {
+    return key(Kind::text, std::move(name), std::move(fallback), std::move(about), 1, 4096);
+}
+DriverKey list_key(std::string name, std::string fallback, std::string about) {
+    return key(Kind::list, std::move(name), std::move(fallback), std::move(about), 0, 256);
+}
+DriverKey millis_key(std::string name, std::string fallback, std::string about, std::int64_t min = 1,
+                     std::int64_t max = hour_millis) {
+    return key(Kind::integer, std::move(name), std::move(fallback), std::move(about), min, max);
+}
+DriverKey choice_key(std::string name, std::string fallback, std::vector<std::string> choices, std::string about) {
+    return {std::move(name), Kind::choice, std::move(fallback), 0, 0, std::move(choices), std::move(about)};
+}
+
+std::vector<DriverKey> listener_keys() {
+    return {
+        text_key(
+            "listen", "127.0.0.1:8080",
+            "The address for clients: `host:port`, `[v6]:port` or `:port`. Port 0 picks a free port. Needs a restart."),
+        text_key("admin", "",
+                 "The address of `/healthz`, `/livez` and `/metrics`. It has no login, so keep it private. Needs a "
+                 "restart."),
+        key(Kind::integer, "threads", "2", "The number of I/O threads. Needs a restart.", 1, 256),
+        text_key("tls.cert-file", "",
+                 "PEM file with the certificate chain. If it is set, `listen` accepts only TLS 1.2 and later."),
+        text_key("tls.key-file", "",
+                 "PEM file with the private key. If not set, the key is read from `tls.cert-file`."),
+        text_key("access-log", "stdout",
+                 "Where to write one JSON line for each request: `stdout`, `none` or a file. SIGHUP reopens the file."),
+        list_key("trusted-proxies", "",
+                 "Addresses and networks, such as `10.0.0.0/8`, whose forwarding headers and `trusted-header` "
+                 "identities are believed."),
+        list_key(
+            "upgrades", "websocket",
+            "The protocols to which an unprotected request may upgrade. `Upgrade` headers for others are removed."),
+        key(Kind::secret, "credential-secret", "",
+            "The HMAC key for the stored digests of credentials. Set it if credentials can be guessed, as passwords "
+            "can. It must be the same on all instances.",
+            16, 4096),
+        text_key("headers.key", "Idempotency-Key",
+                 "The header that carries the key to the service. Rename it if a Go proxy such as Caddy or Traefik "
+                 "stands behind the gateway, because those resend requests with `Idempotency-Key`."),
+        text_key("headers.fencing-token", "Idempotency-Fencing-Token",
+                 "The header that carries the attempt's fencing token to the service."),
+        text_key("headers.caller", "Idempotency-Caller", "The header that carries the verified caller to the service."),
+        text_key("headers.tenant", "Idempotency-Tenant", "The header that carries the verified tenant to the service."),
+        key(Kind::integer, "max-connections", "10000", "Further clients get 503.", 1, 1'000'000),
+        key(Kind::bytes, "max-header-bytes", "65536",
+            "The limit for the request line and headers together. Above it: 431.", 1024, 1 << 20),
+        key(Kind::bytes, "max-upload-bytes", "0",
+            "The limit for the body of an unprotected request, or 0 for none. Above it: 413. Protected requests have "
+            "`max-request-bytes`.",
+            0, std::int64_t{1} << 50),
+        key(Kind::bytes, "max-buffered-bytes", "536870912",
+            "The limit for the bodies of all protected requests in memory. Above it: 503.", 1024,
+            std::int64_t{1} << 40),
+        millis_key("header-timeout-millis", "30000",
+                   "The time for the TLS handshake and a request's headers. Then: 408."),
+        millis_key("client-timeout-millis", "60000",
+                   "The longest pause while a client sends a body (then: 408) or reads a response. A protected body "
+                   "must also arrive at 1 KiB a second on average."),
+        millis_key("idle-timeout-millis", "75000", "How long a client's connection stays open between requests."),
+        millis_key("stream-timeout-millis", "3600000",
+                   "The longest silence in an event stream or an upgraded connection.", 1, 168 * hour_millis),
+        millis_key("drain-notice-millis", "0",
+                   "After SIGTERM, how long to keep accepting connections while `/healthz` returns 503.", 0),
+        millis_key("drain-timeout-millis", "30000",
+                   "After that, how long to wait for running requests. Protected ones that are cut off become UNKNOWN.",
+                   0),
+    };
+}
+
+std::vector<DriverKey> upstream_keys() {
+    return {
+        list_key("upstream", "",
+                 "Short for `upstreams.default.urls`. This upstream gets the requests that match no route."),
+        list_key("upstreams.<name>.urls", "",
+                 "The service's addresses, as `http://host:port` or `https://host:port`. They are used in turn; one "
+                 "that refuses connections is skipped."),
+        text_key("upstreams.<name>.host-header", "", "The `Host` to send. If not set, the client's is passed on."),
+        text_key("upstreams.<name>.ca-file", "",
+                 "PEM file with the trusted CA certificates. If not set, the system's are used. The certificate and "
+                 "its name are always verified."),
+        text_key("upstreams.<name>.server-name", "",
+                 "The name to send (SNI) and to verify. If not set, the URL's host is used."),
+        text_key("upstreams.<name>.cert-file", "", "PEM file with a client certificate."),
+        text_key("upstreams.<name>.key-file", "", "PEM file with the private key of the client certificate."),
+        millis_key("upstreams.<name>.connect-timeout-millis", "3000",
+                   "The time to connect to one address, including TLS."),
+        millis_key("upstreams.<name>.timeout-millis", "60000",
+                   "How long the service may stay silent before or within a response. Then: 504, and a protected "
+                   "request becomes UNKNOWN."),
+        millis_key("upstreams.<name>.idle-millis", "1000",
+                   "A connection is reused only if it has been idle for less than this. Keep it below the service's "
+                   "keep-alive timeout. 0 opens a connection for each request.",
+                   0),
+        key(Kind::flag, "upstreams.<name>.reuse-for-protected", "true",
+            "`false` opens a new connection for each protected request."),
+    };
+}
+
+std::vector<DriverKey> caller_keys() {
+    return {
+        choice_key("callers.<name>.type", "",
+                   {"credential-bound", "jwt", "forward-auth", "trusted-header", "api-key", "public"},
+                   "How the caller is identified. It may be omitted if `<name>` is one of these words."),
+        text_key("callers.<name>.header", "",
+                 "The header with the credential, token or identity. Defaults: `Authorization` for `jwt`, `X-Api-Key` "
+                 "for `api-key`, `X-Forwarded-User` for `trusted-header` and for the response of `forward-auth`."),
+        text_key("callers.<name>.cookie", "",
+                 "The cookie with the credential or token, for `credential-bound` and `jwt`."),
+        text_key("callers.<name>.tenant-header", "",
+                 "The header with the tenant, for `trusted-header` and `forward-auth`."),
+        text_key("callers.<name>.issuer", "", "`jwt`: the required `iss`."),
+        text_key("callers.<name>.audience", "", "`jwt`: the required `aud`."),
+        list_key("callers.<name>.algorithms", "",
+                 "`jwt`: the accepted algorithms, such as `RS256`. If not set: all asymmetric ones that fit the key. "
+                 "`HS256`, `HS384` and `HS512` must be listed."),
+        text_key("callers.<name>.key-file", "",
+                 "`jwt`: a file with PEM public keys or certificates, a JWK set, or an HMAC secret."),
+        text_key("callers.<name>.jwks-url", "",
+                 "`jwt`: the address of the JWK set. It must use HTTPS unless it is on loopback."),
+        text_key("callers.<name>.subject-claim", "sub", "`jwt`: the claim that names the caller."),
+        text_key("callers.<name>.tenant-claim", "", "`jwt`: the claim that names the tenant."),
+        text_key("callers.<name>.url", "", "`forward-auth`: the address that is asked before each protected request."),
+        text_key("callers.<name>.ca-file", "",
+                 "PEM file with the CA certificates for `jwks-url` and `url`. If not set, the system's are used."),
+        millis_key("callers.<name>.timeout-millis", "3000",
+                   "The time limit for a request to `jwks-url` or `url`. Then: 503.", 1, 60'000),
+    };
+}
+
+std::vector<DriverKey> route_keys() {
+    return {
+        key(Kind::operation, "routes.<name>", "",
+            "A route is an operation of the same name, and takes every key that is marked *operation*. Without routes, "
+            "POST and PATCH requests with `Idempotency-Key` are protected, with the caller `credential-bound`."),
+        list_key("routes.<name>.paths", "/**",
+                 "Path patterns. `{id}` or `*` matches one segment, and a final `**` matches the rest. Letter case is "
+                 "ignored."),
+        list_key("routes.<name>.methods", "",
+                 "If not set: POST and PATCH for a protected route, and all methods otherwise."),
+        list_key("routes.<name>.hosts", "",
+                 "Host names, or patterns such as `*.example.com`. Each listed host has its own keys. If not set, "
+                 "`Host` is ignored."),
+        text_key("routes.<name>.upstream", "default", "A name under `upstreams`."),
+        key(Kind::flag, "routes.<name>.protect", "true", "`false` only forwards the requests."),
+        text_key("routes.<name>.caller", "",
+                 "Required for a protected route: a name under `callers`, or `credential-bound`, `api-key`, "
+                 "`trusted-header` or `public`."),
+        choice_key("routes.<name>.wire-profile", "standard", {"standard", "ietf", "stripe"},
+                   "`ietf` accepts only quoted keys. `stripe` uses Stripe's statuses, headers and error bodies, and "
+                   "makes the key optional."),
+        list_key("routes.<name>.keep-statuses", "",
+                 "Statuses, or classes such as `5xx`, that are stored and replayed. By default, all that the next two "
+                 "keys do not cover."),
+        list_key("routes.<name>.release-statuses", "",
+                 "Statuses that mean \"nothing happened\", so that the key may run again. Added to 401, 407, 408, 425, "
+                 "429, and 503 with `Retry-After`."),
+        list_key("routes.<name>.unknown-statuses", "",
+                 "Statuses that leave the outcome unknown. Added to 502, 504, and 503 without `Retry-After`."),
+        key(Kind::integer, "routes.<name>.enforce-percent", "100",
+            "The share of keys that is protected. The others pass through. A key always gets the same decision.", 0,
+            100),
+        millis_key("routes.<name>.timeout-millis", "", "Replaces the upstream's `timeout-millis` for this route."),
+        text_key(
+            "routes.<name>.token-path", "",
+            "A path at which GET or POST issues a one-time token for this route. The route's key is then that token."),
+        text_key("routes.<name>.resolver-url", "",
+                 "The address that is asked whether a request with an unknown outcome happened. It implies "
+                 "`on-unknown: ask`."),
+    };
+}
+
+}  // namespace
+
+void add_to(Drivers& drivers) {
+    auto& keys = drivers.adapter_keys["gateway"] = listener_keys();
+    for (const auto& more : {upstream_keys(), caller_keys(), route_keys()})
+        keys.insert(keys.end(), more.begin(), more.end());
+}
+
+}  // namespace nebis::gateway
