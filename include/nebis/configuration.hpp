@@ -37,6 +37,8 @@ public:
     /// Returns the value that `key` has for an operation, after the policy and the configuration are merged.
     /// **Errors**: `misconfigured` if they contradict each other.
     Result<std::string> operation_text(const Policy& policy, std::string_view key) const;
+    /// Checks an operation that takes requests as `Engine::operation` does, except for what needs a store.
+    Result<void> check(const Policy& policy, const Drivers& drivers) const;
 
     /// Returns a `misconfigured` error that names the place where `path`, or a key below it, was written.
     Error error_at(std::string_view path, std::string_view message, std::string hint = {}) const;

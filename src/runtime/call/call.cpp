@@ -98,8 +98,9 @@ void Call::start(const std::shared_ptr<EngineContext>& engine, const std::shared
         answer = std::move(admission.answer);
         if (!answer) {
             call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), engine, operation);
-            call->ctx_.request = &call->own_request_.emplace(std::move(request));
-            call->runner_.set_handler(&call->own_handler_.emplace(std::move(handler)));
+            auto& arguments = call->owned_.emplace<std::pair<Request, Handler>>(std::move(request), std::move(handler));
+            call->ctx_.request = &arguments.first;
+            call->runner_.set_handler(&arguments.second);
             call->adopt(std::move(admission));
             call->options_ = std::move(options);
             if (call->options_.caller_gone.stop_possible()) {
@@ -215,8 +216,7 @@ Call::Next Call::step(Event& event) {
     if (ctx_.engine->inherited()) {
         // The handler called fork() and returned in the child. The attempt and its record belong to the parent.
         base::never_destroy(shared_from_this());
-        answer_ = forked_answer();
-        answer_->handler_ran = true;
+        if (!options_.executor) owned_.emplace<Answer>(forked_answer()).handler_ran = true;
         return std::nullopt;
     }
     try {
@@ -348,15 +348,15 @@ void Call::deliver(Answer answer) {
     log_answer(ctx_, result_, answers_, answer);
     if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));
     load_spilled_response(*ctx_.engine, answer);
-    answer_ = std::move(answer);
+    owned_.emplace<Answer>(std::move(answer));
     caller_returned_ = true;  // the remaining steps must not block or use the caller's arguments
     ctx_.request = nullptr;
     runner_.set_handler(nullptr);
 }
 
 Answer Call::take_answer() {
-    Answer answer = *std::move(answer_);
-    answer_.reset();
+    Answer answer = std::move(*std::get_if<Answer>(&owned_));
+    owned_ = std::monostate();
     return answer;
 }
 

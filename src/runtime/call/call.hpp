@@ -18,6 +18,7 @@
 #include <memory>
 #include <optional>
 #include <stop_token>
+#include <variant>
 #include <vector>
 
 namespace nebis::runtime {
@@ -178,8 +179,8 @@ private:
 
     CallContext ctx_;
     CallOptions options_;
-    std::optional<Request> own_request_;  ///< a non-blocking call owns its arguments
-    std::optional<Handler> own_handler_;
+    /// A non-blocking call owns its arguments. A blocking call keeps its answer until the caller takes it.
+    std::variant<std::monostate, std::pair<Request, Handler>, Answer> owned_;
 
     protocol::RequestMachine machine_;
     UnprotectedMachine unprotected_{ctx_};
@@ -209,7 +210,6 @@ private:
 
     std::shared_ptr<const FlightResult> flight_result_;  ///< written by the leader before it closes the wait
     HandlerExit completion_;                             ///< written by `completed` before it closes the wait
-    std::optional<Answer> answer_;                       ///< of a blocking call
     std::optional<std::stop_callback<std::function<void()>>> on_caller_gone_;
 };
 

@@ -30,6 +30,11 @@ std::string default_instance_name(bool stable) {
 
 }  // namespace
 
+Result<std::shared_ptr<const TokenService>> token_service(const config::Settings& settings) {
+    if (settings.token.keys.empty()) return std::shared_ptr<const TokenService>();
+    return TokenService::make(config::token_keys(settings.token), {.lifetime = settings.token.lifetime});
+}
+
 // ---- open
 
 Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts) {
@@ -77,11 +82,9 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
 
     if (auto folder = core->context()->answer_files.verify(); !folder) return std::move(folder).error();
     const config::Settings& loaded = core->context()->settings;
-    if (!loaded.token.keys.empty()) {
-        auto tokens = TokenService::make(config::token_keys(loaded.token), {.lifetime = loaded.token.lifetime});
-        if (!tokens) return std::move(tokens).error();
-        core->context()->tokens = *std::move(tokens);
-    }
+    auto tokens = token_service(loaded);
+    if (!tokens) return std::move(tokens).error();
+    core->context()->tokens = *std::move(tokens);
     if (auto gate = core->components_->backends.gate({}); !gate) return std::move(gate).error();
     // Open the default table now, so that a missing schema fails start-up and not the first request.
     auto first = core->components_->backends.table(loaded.defaults.data_source, loaded.defaults.table);

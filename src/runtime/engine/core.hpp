@@ -14,6 +14,9 @@
 
 namespace nebis::runtime {
 
+/// Null if no token keys are set.
+Result<std::shared_ptr<const TokenService>> token_service(const config::Settings& settings);
+
 /// The object behind an Engine's handles. It starts the engine; its destructor drains and stops it. Calls that are
 /// still in progress keep the context alive.
 class Core {

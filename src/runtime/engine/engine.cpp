@@ -61,6 +61,14 @@ Result<std::vector<Operation>> Engine::reload(const Configuration& configuration
     return std::vector<Operation>(states->begin(), states->end());
 }
 
+Result<void> Configuration::check(const Policy& policy, const Drivers& drivers) const {
+    auto tokens = runtime::token_service(settings());
+    if (!tokens) return std::move(tokens).error();
+    auto checked = runtime::check_operation(settings(), policy, drivers, *std::move(tokens));
+    if (!checked) return std::move(checked).error();
+    return {};
+}
+
 Result<Operation> Engine::operation(const Policy& policy) const {
     auto state = core_->operation(policy);
     if (!state) return std::move(state).error();

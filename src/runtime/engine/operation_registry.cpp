@@ -30,7 +30,47 @@ bool same_settings(config::OperationSettings one, config::OperationSettings othe
            });
 }
 
+Result<identify::Identifier> make_identifier(const config::Settings& global, const config::OperationSettings& settings,
+                                             const Drivers& drivers, std::shared_ptr<const TokenService> tokens) {
+    identify::IdentifyRules rules;
+    rules.operation = settings.operation;
+    rules.key = settings.key;
+    rules.key_required = settings.key_required;
+    rules.strict_key_header = settings.strict_key_header;
+    rules.noise = settings.noise;
+    rules.default_noise = default_noise_of(settings);
+    rules.check_previous_keys = settings.check_previous_keys;
+    rules.compare = settings.compare;
+    rules.hash_headers = settings.hash_headers;
+    rules.scope = settings.scope;
+    rules.scope_header = settings.scope_header;
+    rules.caller_rule = settings.caller_rule;
+    rules.caller_required = settings.caller_required;
+    rules.limits.max_bytes = settings.max_request_bytes;
+    rules.limits.max_decoded_bytes = settings.max_request_bytes;
+    rules.limits.raw_bodies = settings.raw_bodies;
+    if (const auto scheme = global.request_hash_scheme) rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
+    rules.tokens = std::move(tokens);
+    rules.retention = settings.retention;
+    if (settings.key_generator) rules.key = generator("in code");
+    auto named = find_generator(global, settings, drivers);
+    if (!named) return std::move(named).error();
+    rules.generator = *std::move(named);
+    return identify::Identifier::make(std::move(rules));
+}
+
 }  // namespace
+
+Result<config::OperationSettings> check_operation(const config::Settings& global, const Policy& policy,
+                                                  const Drivers& drivers, std::shared_ptr<const TokenService> tokens) {
+    auto settings = config::resolve(global, policy);
+    if (!settings) return settings;
+    if (auto found = find_extensions(global, *settings, drivers); !found) return std::move(found).error();
+    auto identifier = make_identifier(global, *settings, drivers, std::move(tokens));
+    if (!identifier) return std::move(identifier).error();
+    if (auto error = check_key_names(global, policy, *identifier, nullptr)) return *std::move(error);
+    return settings;
+}
 
 Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, const HandlerInfo* handler) {
     if (handler && handler->runner && !policy.mode)
@@ -62,13 +102,8 @@ Result<OperationRegistry::States> OperationRegistry::replace(const config::Setti
     // Building an operation may record its key rule in the store, so all settings are checked first.
     States states;
     for (const Policy& policy : policies) {
-        auto settings = config::resolve(global, policy);
+        auto settings = check_operation(global, policy, drivers_, context_.tokens);
         if (!settings) return std::move(settings).error();
-        if (auto found = find_extensions(global, *settings, drivers_); !found) return std::move(found).error();
-        if (auto identifier = make_identifier(*settings); !identifier)
-            return std::move(identifier).error();
-        else if (auto error = check_key_names(global, policy, *identifier, nullptr))
-            return *std::move(error);
         auto known = find(policy.operation);
         states.push_back(known && same_settings(known->settings, *settings) ? known : nullptr);
     }
@@ -119,7 +154,7 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
                          "': fail-open must be false with this lock driver, because other systems rely on the lock",
                      "lock driver '" + std::string((*gate)->gate()->name()) + "'", "set fail-open: false")
             .with_code("fail-open-beside-others");
-    auto identifier = make_identifier(*settings);
+    auto identifier = make_identifier(context_.settings, *settings, drivers_, context_.tokens);
     if (!identifier) return std::move(identifier).error();
     // Checked before the rule is recorded in the store, so that a mistyped rule is never recorded.
     if (handler)
@@ -147,35 +182,6 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
         state->warnings.push_back(std::move(warning));
     }
     return state;
-}
-
-Result<identify::Identifier> OperationRegistry::make_identifier(const config::OperationSettings& settings) const {
-    identify::IdentifyRules rules;
-    rules.operation = settings.operation;
-    rules.key = settings.key;
-    rules.key_required = settings.key_required;
-    rules.strict_key_header = settings.strict_key_header;
-    rules.noise = settings.noise;
-    rules.default_noise = default_noise_of(settings);
-    rules.check_previous_keys = settings.check_previous_keys;
-    rules.compare = settings.compare;
-    rules.hash_headers = settings.hash_headers;
-    rules.scope = settings.scope;
-    rules.scope_header = settings.scope_header;
-    rules.caller_rule = settings.caller_rule;
-    rules.caller_required = settings.caller_required;
-    rules.limits.max_bytes = settings.max_request_bytes;
-    rules.limits.max_decoded_bytes = settings.max_request_bytes;
-    rules.limits.raw_bodies = settings.raw_bodies;
-    if (const auto scheme = context_.settings.request_hash_scheme)
-        rules.hash_scheme = static_cast<std::uint8_t>(*scheme);
-    rules.tokens = context_.tokens;
-    rules.retention = settings.retention;
-    if (settings.key_generator) rules.key = generator("in code");
-    auto named = find_generator(context_.settings, settings, drivers_);
-    if (!named) return std::move(named).error();
-    rules.generator = *std::move(named);
-    return identify::Identifier::make(std::move(rules));
 }
 
 void OperationRegistry::advise(const config::Settings& global, const OperationState& operation) {

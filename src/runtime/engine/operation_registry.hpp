@@ -15,6 +15,10 @@
 
 namespace nebis::runtime {
 
+/// Resolves the settings of an operation that takes requests, and checks all that needs no store.
+Result<config::OperationSettings> check_operation(const config::Settings& global, const Policy& policy,
+                                                  const Drivers& drivers, std::shared_ptr<const TokenService> tokens);
+
 /// The registered operations of an engine. **Threads**: safe; hold the mutex for `all` and `append_warnings`.
 class OperationRegistry {
 public:
@@ -41,7 +45,6 @@ public:
 private:
     Result<std::shared_ptr<OperationState>> build(const config::Settings& global, const Policy& policy,
                                                   const HandlerInfo* handler);
-    Result<identify::Identifier> make_identifier(const config::OperationSettings& settings) const;
     void advise(const config::Settings& global, const OperationState& operation);
     void log_warning(std::string_view message, std::string_view operation, std::string_view detail) const;
 
