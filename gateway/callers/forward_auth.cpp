@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// The caller type forward-auth: an authentication service is asked about each request.
+#include "base/ascii.hpp"
+#include "callers/fetch.hpp"
+#include "callers/fields.hpp"
+#include "callers/identity_headers.hpp"
+#include "callers/types.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace nebis::gateway::callers {
+namespace {
+
+/// Authentication services decide by these, so a client must not be able to set them.
+constexpr std::array<std::string_view, 5> request_descriptions{"X-Forwarded-Method", "X-Forwarded-Uri",
+                                                               "X-Original-Method", "X-Original-Uri", "X-Original-Url"};
+
+bool is_forwarding_header(std::string_view name) {
+    constexpr std::string_view prefix = "X-Forwarded-";
+    return is_spelling_of(name.substr(0, prefix.size()), prefix) || is_spelling_of(name, "Forwarded") ||
+           is_spelling_of(name, "X-Real-IP");
+}
+
+class ForwardAuthCaller final : public Caller {
+public:
+    explicit ForwardAuthCaller(const CallerSettings& settings)
+        : url_(settings.url), ca_file_(settings.ca_file), timeout_(settings.timeout), headers_(settings) {}
+
+    std::optional<Result<Identity>> identify(const Request&, const Origin&) const override { return std::nullopt; }
+
+    Result<Identity> identify_blocking(const Request& request, const Origin& origin) const override {
+        const auto response =
+            fetch({url_, ca_file_, question_headers(request, origin)}, std::chrono::steady_clock::now() + timeout_);
+        if (!response) return check_unavailable("forward-auth: " + response.error().message());
+        const int status = response->status;
+        const auto detail = "forward-auth returned " + std::to_string(status);
+        if (status == 403)
+            return Error(ErrorKind::rejected_input, "the caller may not make this request", detail)
+                .with_code("forbidden");
+        if (status == 401 || (status / 100 == 3 && status != 304))
+            return unauthenticated("the credentials are missing or were not accepted", detail);
+        if (status / 100 != 2) return check_unavailable(detail);
+        auto identity = headers_.read(response->headers);
+        if (identity) return identity;
+        return check_unavailable(detail + ", but in its response " + identity.error().message() +
+                                 "; set the caller's `header` and `tenant-header` to the names that the service uses");
+    }
+
+    std::string rule() const override { return "forward-auth" + headers_.rule(); }
+    std::vector<std::string> identity_headers() const override { return headers_.names(); }
+
+private:
+    std::vector<Header> question_headers(const Request& request, const Origin& origin) const {
+        std::vector<std::string_view> removed{"Host", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto"};
+        removed.insert(removed.end(), request_descriptions.begin(), request_descriptions.end());
+        removed.insert(removed.end(), headers_.names().begin(), headers_.names().end());
+        for (auto names : header_values(request.headers, "Connection"))
+            while (!names.empty()) removed.push_back(base::trim(base::next_piece(names, ',')));
+
+        std::vector<Header> out;
+        for (const auto& header : request.headers) {
+            if (is_hop_or_framing(header.name) || (!origin.trusted && is_forwarding_header(header.name))) continue;
+            if (std::ranges::none_of(removed, [&](auto name) { return is_spelling_of(header.name, name); }))
+                out.push_back(header);
+        }
+
+        const auto from_proxy = [&](std::string_view name) {
+            std::string list;
+            if (origin.trusted)
+                for (const auto value : header_values(request.headers, name))
+                    list.append(list.empty() ? "" : ", ").append(value);
+            return list;
+        };
+        const auto hosts = header_values(request.headers, "Host");
+        const auto host = from_proxy("X-Forwarded-Host");
+        const auto chain = from_proxy("X-Forwarded-For");
+        out.push_back({"X-Forwarded-Method", request.method});
+        out.push_back({"X-Forwarded-Uri", origin.target});
+        out.push_back({"X-Forwarded-Host", host.empty() && !hosts.empty() ? std::string(hosts[0]) : host});
+        out.push_back(
+            {"X-Forwarded-Proto", or_default(from_proxy("X-Forwarded-Proto"), origin.tls ? "https" : "http")});
+        out.push_back({"X-Forwarded-For", chain.empty() ? origin.peer : chain + ", " + origin.peer});
+        return out;
+    }
+
+    std::string url_, ca_file_;
+    std::chrono::milliseconds timeout_;
+    IdentityHeaders headers_;
+};
+
+}  // namespace
+
+MadeCaller make_forward_auth(const CallerSettings& settings) {
+    if (settings.url.empty())
+        return bad_setting("url", "a forward-auth caller needs `url`", "set it to the authentication service");
+    if (auto url = inspect_url(settings.url); !url) return std::move(url).error().with_code("url");
+    return new_caller<ForwardAuthCaller>(settings);
+}
+
+}  // namespace nebis::gateway::callers

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
+
+#include <optional>
+#include <string_view>
+#include <utility>
+
+namespace nebis::gateway::callers {
+
+inline boost::json::parse_options json_options() {
+    boost::json::parse_options options;
+    options.max_depth = 64;
+    return options;
+}
+
+/// Returns nothing unless `text` is one JSON object.
+inline std::optional<boost::json::object> parse_object(std::string_view text) {
+    boost::json::error_code error;
+    auto value = boost::json::parse(text, error, {}, json_options());
+    if (error || !value.is_object()) return std::nullopt;
+    return std::move(value.get_object());
+}
+
+/// Returns "" if the member is absent or is not a string.
+inline std::string_view string_member(const boost::json::object& object, std::string_view name) {
+    const auto* value = object.if_contains(name);
+    return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
+}
+
+/// Whether `value` is the string `wanted`, or an array that contains it.
+inline bool is_or_contains(const boost::json::value& value, std::string_view wanted) {
+    const auto matches = [&](const boost::json::value& one) {
+        return one.is_string() && std::string_view(one.get_string()) == wanted;
+    };
+    if (const auto* list = value.if_array())
+        for (const auto& one : *list)
+            if (matches(one)) return true;
+    return matches(value);
+}
+
+}  // namespace nebis::gateway::callers
