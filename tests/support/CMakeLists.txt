@@ -25,10 +25,14 @@ target_include_directories(nebis_test_mariadb PUBLIC "${CMAKE_CURRENT_SOURCE_DIR
 target_include_directories(nebis_test_mariadb SYSTEM PUBLIC "${NEBIS_MARIADB_INCLUDE}")
 target_link_libraries(nebis_test_mariadb PRIVATE nebis_flags PUBLIC nebis_test_servers nebis_store_mysql mariadb)
 
-# Real etcd servers, and an HTTP server that misbehaves.
-add_library(nebis_test_etcd STATIC etcd_server.cpp fake_http.cpp)
+# An HTTP server that sends what a script says.
+add_library(nebis_test_fake_http STATIC fake_http.cpp)
+target_link_libraries(nebis_test_fake_http PRIVATE nebis_flags)
+
+# Real etcd servers.
+add_library(nebis_test_etcd STATIC etcd_server.cpp)
 target_include_directories(nebis_test_etcd PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/.." "${Nebis_SOURCE_DIR}/drivers/locks/etcd")
-target_link_libraries(nebis_test_etcd PRIVATE nebis_flags PUBLIC nebis_test_servers nebis_lock_etcd)
+target_link_libraries(nebis_test_etcd PRIVATE nebis_flags PUBLIC nebis_test_servers nebis_test_fake_http nebis_lock_etcd)
 
 # Real ZooKeeper servers, and one that misbehaves. THREADED: with the client's blocking calls.
 add_library(nebis_test_zookeeper STATIC fake_zookeeper.cpp zookeeper_server.cpp)
