@@ -1,7 +1,10 @@
 # The reverse proxy of `nebis gateway`. It is linked into that program and is not installed as a library.
 add_library(nebis_gateway STATIC
-    demo/shop.cpp
-    setup/keys.cpp
+    gateway.cpp demo/shop.cpp
+    net/address.cpp net/body.cpp net/head.cpp net/loop.cpp net/socket.cpp net/tls.cpp
+    setup/keys.cpp setup/paths.cpp setup/route.cpp setup/router.cpp setup/setup.cpp setup/upstream.cpp
+    proxy/acceptor.cpp proxy/access_log.cpp proxy/attempt.cpp proxy/client.cpp proxy/connect.cpp proxy/forwarding.cpp
+    proxy/metrics.cpp proxy/pool.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
 )
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_gateway PUBLIC Nebis::http

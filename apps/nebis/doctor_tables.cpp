@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "doctor_tables.hpp"
 
+#include "drivers.hpp"
 #include "nebis/checkup.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/starter.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -46,7 +46,7 @@ void print(const Checkup& one) {
 }  // namespace
 
 ExitCode check_tables(const CheckFlags& flags, boost::json::object* json) {
-    const auto all = check_up(flags.config, standard_drivers(), flags.open_options(), flags.data_source, flags.table,
+    const auto all = check_up(flags.config, program_drivers(), flags.open_options(), flags.data_source, flags.table,
                               deadline_in(flags.timeout_seconds));
     if (!all) return report(all.error());
     ExitCode code = ExitCode::done;

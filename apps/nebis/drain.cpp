@@ -2,8 +2,8 @@
 #include "nebis/drain.hpp"
 
 #include "common_flags.hpp"
+#include "drivers.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/starter.hpp"
 #include "subcommands.hpp"
 
 #include <cstdio>
@@ -37,7 +37,7 @@ ExitCode drain(const DrainFlags& flags) {
                      static_cast<long long>(left.longest_millis), left.overdue);
     };
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::hours(1) + how.wait;
-    const auto done = nebis::drain(flags.config, standard_drivers(), flags.open_options(), flags.data_source,
+    const auto done = nebis::drain(flags.config, program_drivers(), flags.open_options(), flags.data_source,
                                    flags.table, how, deadline);
     if (!done) return report(done.error());
     ExitCode code = ExitCode::done;

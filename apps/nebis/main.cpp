@@ -27,10 +27,14 @@ int main(int argc, char** argv) {
     using nebis::app::ExitCode;
     try {
         ExitCode code = ExitCode::done;
-        CLI::App app("Operator tools for services that use Nebis.", "nebis");
+        CLI::App app("The Nebis gateway, and operator tools for services that use Nebis.", "nebis");
         app.set_version_flag("--version", std::string(nebis::version()));
         app.require_subcommand(1);
         app.get_formatter()->column_width(24);
+#ifdef NEBIS_BUILD_GATEWAY
+        nebis::app::add_gateway(app, code);
+#endif
+        nebis::app::add_config(app, code);
         nebis::app::add_doctor(app, code);
         nebis::app::add_drain(app, code);
         nebis::app::add_migrate(app, code);

@@ -2,8 +2,8 @@
 #include "nebis/migrate.hpp"
 
 #include "common_flags.hpp"
+#include "drivers.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/starter.hpp"
 #include "subcommands.hpp"
 
 #include <boost/json.hpp>
@@ -47,7 +47,7 @@ MigrateOptions options_of(const MigrateFlags& flags) {
 template <class What>
 ExitCode for_each_table(const MigrateFlags& flags, What what) {
     const auto tables =
-        record_tables(flags.config, standard_drivers(), flags.open_options(), flags.data_source, flags.table);
+        record_tables(flags.config, program_drivers(), flags.open_options(), flags.data_source, flags.table);
     if (!tables) return report(tables.error());
     ExitCode code = ExitCode::done;
     for (const RecordTable& table : *tables) {

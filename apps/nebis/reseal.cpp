@@ -2,8 +2,8 @@
 #include "nebis/reseal.hpp"
 
 #include "common_flags.hpp"
+#include "drivers.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/starter.hpp"
 #include "subcommands.hpp"
 
 #include <cstdio>
@@ -31,7 +31,7 @@ struct ResealFlags : TableFlags {
 ExitCode reseal(const ResealFlags& flags) {
     ResealOptions how;
     how.batch = flags.batch;
-    const auto done = nebis::reseal(flags.config, standard_drivers(), flags.open_options(), flags.data_source,
+    const auto done = nebis::reseal(flags.config, program_drivers(), flags.open_options(), flags.data_source,
                                     flags.table, how, deadline_in(flags.timeout_seconds));
     if (!done) return report(done.error());
     ExitCode code = ExitCode::done;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "atomic_runner.hpp"
 #include "common_flags.hpp"
+#include "drivers.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/migrate.hpp"
-#include "nebis/starter.hpp"
 #include "selftest_cases.hpp"
 #include "subcommands.hpp"
 
@@ -66,10 +66,10 @@ void print(const std::vector<Finding>& findings, bool json) {
 ExitCode selftest(const SelftestFlags& flags) {
     const OpenOptions options = options_of(flags);
     // The restart check does not apply to the memory store.
-    const auto tables = record_tables(flags.config, standard_drivers(), options, "primary");
+    const auto tables = record_tables(flags.config, program_drivers(), options, "primary");
     Stage stage;
     stage.kept = !tables || tables->empty() || tables->front().driver != "memory";
-    stage.open = [&] { return Engine::open(flags.config, options); };
+    stage.open = [&] { return Engine::open(flags.config, program_drivers(), options); };
     stage.runner = atomic_runner;
     const auto findings = play_typical(stage);
     if (!findings) return report(findings.error());

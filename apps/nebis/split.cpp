@@ -2,8 +2,8 @@
 #include "nebis/split.hpp"
 
 #include "common_flags.hpp"
+#include "drivers.hpp"
 #include "nebis/engine.hpp"
-#include "nebis/starter.hpp"
 #include "subcommands.hpp"
 
 #include <cstdio>
@@ -37,7 +37,7 @@ ExitCode split(const SplitFlags& flags) {
     how.batch = flags.batch;
     how.longest_fence = std::chrono::milliseconds(flags.longest_fence_millis);
     how.progress = [](const std::string& what) { std::fprintf(stderr, "%s\n", what.c_str()); };
-    const auto done = nebis::split(flags.config, standard_drivers(), flags.open_options(), flags.operation, how,
+    const auto done = nebis::split(flags.config, program_drivers(), flags.open_options(), flags.operation, how,
                                    deadline_in(flags.timeout_seconds));
     if (!done) return report(done.error());
     for (const SplitPair& one : *done)

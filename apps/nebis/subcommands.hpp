@@ -8,8 +8,10 @@
 /// Each function adds a subcommand, which runs while the command line is parsed and leaves its exit code in `code`.
 namespace nebis::app {
 
+void add_config(CLI::App& app, ExitCode& code);
 void add_doctor(CLI::App& app, ExitCode& code);
 void add_drain(CLI::App& app, ExitCode& code);
+void add_gateway(CLI::App& app, ExitCode& code);
 void add_migrate(CLI::App& app, ExitCode& code);
 void add_reseal(CLI::App& app, ExitCode& code);
 void add_selftest(CLI::App& app, ExitCode& code);

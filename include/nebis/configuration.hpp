@@ -28,6 +28,8 @@ public:
 
     /// True if the setting was written in the file, the environment or `sets`.
     bool has(std::string_view path) const;
+    /// True if any setting below this path was written.
+    bool has_section(std::string_view path) const;
     /// Returns a setting or its default, with numbers in their base unit. Empty if it has neither.
     std::string text(std::string_view path) const;
     /// The same for a list of an adapter.

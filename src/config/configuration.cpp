@@ -61,6 +61,13 @@ std::string Configuration::schema(const Drivers& drivers) { return config::json_
 
 bool Configuration::has(std::string_view path) const { return settings_->where.contains(path); }
 
+bool Configuration::has_section(std::string_view path) const {
+    const std::string below = std::string(path) + ".";
+    const auto starts_below = [&](const auto& entry) { return entry.first.starts_with(below); };
+    return std::ranges::any_of(settings_->where, starts_below) ||
+           std::ranges::any_of(settings_->adapter_names, starts_below);
+}
+
 std::string Configuration::text(std::string_view path) const {
     if (const auto written = settings_->adapter_values.find(path); written != settings_->adapter_values.end())
         return joined_items(written->second.items);

@@ -20,7 +20,7 @@ Result<void> check(const Configuration& configuration, const Drivers& drivers);
 class Gateway {
 public:
     /// Starts serving. `engine` must have been opened from `configuration`.
-    static Result<std::unique_ptr<Gateway>> start(const Configuration& configuration, Engine engine);
+    static Result<std::unique_ptr<Gateway>> start(const Configuration& configuration, const Engine& engine);
     ~Gateway();
 
     /// The bound addresses, as URLs. `admin_url` is empty without an admin listener.

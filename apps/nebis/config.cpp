@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "common_flags.hpp"
+#include "drivers.hpp"
+#include "nebis/configuration.hpp"
+#include "subcommands.hpp"
+
+#include <cstdio>
+#include <memory>
+
+namespace nebis::app {
+namespace {
+
+Result<Configuration> load_checked(const ConfigFlags& flags) {
+    const Drivers drivers = program_drivers();
+    auto configuration = Configuration::load(flags.config, drivers, flags.open_options());
+    if (!configuration) return configuration;
+    for (const std::string& warning : configuration->warnings())
+        std::fprintf(stderr, "nebis: warning: %s\n", warning.c_str());
+#ifdef NEBIS_BUILD_GATEWAY
+    if (configuration->has_section("gateway"))
+        if (auto checked = gateway::check(*configuration, drivers); !checked) return std::move(checked).error();
+#endif
+    return configuration;
+}
+
+}  // namespace
+
+void add_config(CLI::App& app, ExitCode& code) {
+    auto flags = std::make_shared<ConfigFlags>();
+    auto* command = app.add_subcommand("config", "Check or show a configuration, or print its schema");
+    command->require_subcommand(1);
+
+    auto* check = command->add_subcommand("check", "Check the settings without opening a store");
+    add_config_flags(*check, *flags);
+    check->callback([flags, &code] {
+        if (const auto configuration = load_checked(*flags))
+            std::puts("configuration ok");
+        else
+            code = report(configuration.error());
+    });
+    auto* show = command->add_subcommand("show", "Print the effective settings, with secrets masked");
+    add_config_flags(*show, *flags);
+    show->callback([flags, &code] {
+        if (const auto configuration = load_checked(*flags))
+            std::fputs(configuration->yaml().c_str(), stdout);
+        else
+            code = report(configuration.error());
+    });
+    command->add_subcommand("schema", "Print the JSON Schema for editors")->callback([] {
+        std::fputs(Configuration::schema(program_drivers()).c_str(), stdout);
+    });
+    command->footer(
+        "Examples:\n"
+        "  nebis config check --config nebis.yaml\n"
+        "  nebis config schema > nebis.schema.json\n\n"
+        "Exit codes: 0 valid, 2 usage, 5 invalid configuration.");
+}
+
+}  // namespace nebis::app

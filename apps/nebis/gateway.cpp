@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "nebis/gateway.hpp"
+
+#include "common_flags.hpp"
+#include "demo/shop.hpp"
+#include "drivers.hpp"
+#include "subcommands.hpp"
+
+#include <sys/resource.h>
+
+#include <csignal>
+#include <cstdio>
+#include <memory>
+
+namespace nebis::app {
+namespace {
+
+struct GatewayFlags : ConfigFlags {
+    std::string listen, admin, data;
+    std::vector<std::string> upstreams;
+    bool demo = false, test = false;
+
+    Result<Configuration> load(const Drivers& drivers) const {
+        OpenOptions options;
+        const auto set = [&](const std::string& key, const std::string& value) {
+            if (!value.empty()) options.sets.push_back(key + "=" + value);
+        };
+        set("gateway.listen", listen);
+        set("gateway.admin", admin);
+        set("gateway.upstream", upstreams.empty() ? "" : "[" + CLI::detail::join(upstreams, ",") + "]");
+        if (!data.empty()) {
+            set("datasources.primary.driver", "sqlite");
+            set("datasources.primary.path", data);
+            set("datasources.primary.create-schema", "true");
+        }
+        options.sets.insert(options.sets.end(), sets.begin(), sets.end());
+        return Configuration::load(config, drivers, options);
+    }
+};
+
+/// Takes SIGHUP, SIGINT and SIGTERM synchronously. Create it before any thread, so that all threads inherit the mask.
+class Signals {
+public:
+    Signals() {
+        std::signal(SIGPIPE, SIG_IGN);
+        sigemptyset(&set_);
+        for (const int number : {SIGHUP, SIGINT, SIGTERM}) sigaddset(&set_, number);
+    }
+    void block() const { pthread_sigmask(SIG_BLOCK, &set_, nullptr); }
+
+    /// Returns the signal, or −1 after `time`.
+    int wait(std::chrono::milliseconds time) const {
+        const timespec limit{time.count() / 1000, time.count() % 1000 * 1'000'000};
+        return sigtimedwait(&set_, nullptr, &limit);
+    }
+
+    /// Waits up to `time` for `done`. A stop signal ends the wait, and makes it return false.
+    bool wait_for(std::chrono::milliseconds time, const std::function<bool()>& done) const {
+        const auto deadline = std::chrono::steady_clock::now() + time;
+        while (!done() && std::chrono::steady_clock::now() < deadline)
+            if (const int number = wait(std::chrono::milliseconds(10)); number == SIGINT || number == SIGTERM) return false;
+        return true;
+    }
+
+private:
+    sigset_t set_{};
+};
+
+/// Each request needs two descriptors, and the usual soft limit is 1024.
+void raise_descriptor_limit() {
+    rlimit limit{};
+    if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+    limit.rlim_cur = limit.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+void serve_until_stopped(gateway::Gateway& proxy, const GatewayFlags& flags, const Drivers& drivers, const Signals& signals) {
+    for (int number = 0; number != SIGINT && number != SIGTERM;) {
+        number = signals.wait(std::chrono::hours(1));
+        if (number == SIGHUP) proxy.reload(flags.load(drivers));
+    }
+    const auto notice = proxy.announce_stop();
+    std::fprintf(stderr, "nebis gateway: stopping; signal again to cut running requests off\n");
+    if (signals.wait_for(notice, [] { return false; })) signals.wait_for(proxy.stop_accepting(), [&] { return proxy.drained(); });
+}
+
+ExitCode run_gateway(GatewayFlags flags) {
+    const Drivers drivers = program_drivers();
+    if (flags.demo) flags.upstreams = {"http://127.0.0.1"};  // until the shop has its port
+    auto configuration = flags.load(drivers);
+    if (!configuration) return report(configuration.error());
+    if (const auto checked = gateway::check(*configuration, drivers); !checked) return report(checked.error());
+    if (flags.test) {
+        for (const std::string& warning : configuration->warnings()) std::fprintf(stderr, "nebis: warning: %s\n", warning.c_str());
+        std::puts("configuration ok");
+        return ExitCode::done;
+    }
+
+    raise_descriptor_limit();
+    const Signals signals;
+    signals.block();
+    const auto engine = Engine::open(*configuration, drivers);
+    if (!engine) return report(engine.error());
+    std::unique_ptr<http::Server> shop;
+    if (flags.demo) {
+        auto started = gateway::start_demo_shop(*engine);
+        if (!started) return report(started.error());
+        shop = *std::move(started);
+        flags.upstreams = {"http://127.0.0.1:" + std::to_string(shop->port())};
+        configuration = flags.load(drivers);
+        if (!configuration) return report(configuration.error());
+    }
+    const auto proxy = gateway::Gateway::start(*configuration, *engine);
+    if (!proxy) return report(proxy.error());
+    const std::string url = (*proxy)->url(), admin_url = (*proxy)->admin_url();
+    if (flags.demo)
+        std::fprintf(stderr, "nebis gateway: send this twice, and the shop places one order:\n"
+                     "  curl -i %s/orders -H 'Idempotency-Key: order-1' -d item=tea\n", url.c_str());
+    if (!admin_url.empty()) std::fprintf(stderr, "nebis gateway: admin on %s\n", admin_url.c_str());
+    std::fprintf(stderr, "nebis gateway: listening on %s\n", url.c_str());
+    serve_until_stopped(**proxy, flags, drivers, signals);
+    return ExitCode::done;
+}
+
+}  // namespace
+
+void add_gateway(CLI::App& app, ExitCode& code) {
+    auto flags = std::make_shared<GatewayFlags>();
+    flags->config.clear();
+    auto* command = app.add_subcommand("gateway", "Protect an HTTP service in any language");
+    command->add_option("--listen", flags->listen, "The address for clients (default: 127.0.0.1:8080)");
+    auto* upstream = command->add_option("--upstream", flags->upstreams, "The service's URL; repeat it for several");
+    command->add_option("--data", flags->data, "The SQLite file, created if missing (default: nebis.db)");
+    command->add_option("--admin", flags->admin, "The address of /healthz, /livez and /metrics");
+    command->add_option("--config", flags->config, "A configuration file, for routes, callers and other stores");
+    add_set_flag(*command, *flags);
+    command->add_flag("--demo", flags->demo, "Use a built-in toy shop as the service")->excludes(upstream);
+    command->add_flag("-t,--test", flags->test, "Check the configuration and its files, then exit");
+    command->footer(
+        "A reverse proxy. Without routes, it protects POST and PATCH requests that have\n"
+        "an Idempotency-Key header, and replays a response only to the same credential.\n"
+        "SIGHUP reloads the configuration. SIGTERM stops after the running requests.\n\n"
+        "Examples:\n"
+        "  nebis gateway --upstream http://127.0.0.1:3000 --data nebis.db\n"
+        "  nebis gateway --config nebis.yaml --admin 127.0.0.1:9090\n"
+        "  nebis gateway --demo\n\n"
+        "Exit codes: 0 stopped, 2 usage, 5 invalid configuration, 6 store or port unavailable.");
+    command->callback([flags, &code] { code = run_gateway(*flags); });
+}
+
+}  // namespace nebis::app

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "nebis/gateway.hpp"
+
+#include "nebis/health.hpp"
+#include "proxy/acceptor.hpp"
+#include "telemetry/telemetry.hpp"
+
+#include <future>
+#include <thread>
+
+namespace nebis::gateway {
+namespace {
+
+http::Reply plain_text(int status, std::string body) {
+    return {status, std::move(body), {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}}};
+}
+
+Result<std::unique_ptr<http::Server>> start_admin(Shared& shared, const SocketAddress& address) {
+    auto server = std::make_unique<http::Server>(shared.engine, http::ServerOptions{.listen = address.text(), .threads = 1, .handler_threads = 4, .drain = std::chrono::seconds(1), .documentation_path = ""});
+    server->alive();
+    server->get("/healthz", [&shared](const Request&) {
+        const Health health = health_of(shared.engine);
+        std::string body = shared.stopping ? "stopping\n" : health.ready ? "ok\n" : "unavailable\n";
+        for (const std::string& name : health.away) body += name + ": unavailable\n";
+        return plain_text(shared.stopping || !health.ready ? 503 : 200, std::move(body));
+    });
+    server->get("/metrics", [&shared](const Request&) {
+        return http::Reply{200, shared.metrics(), {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}};
+    });
+    if (auto started = server->start(); !started)
+        return std::move(started).error().with_hint("choose another address with --admin or gateway.admin");
+    return server;
+}
+
+}  // namespace
+
+struct Gateway::State {
+    State(const Configuration& configuration, const Engine& engine) : shared(engine), started_with(configuration) {}
+
+    ~State() {
+        if (!threads.empty()) on_worker(*workers[0], [this] { acceptor.reset(); });
+        for (std::size_t i = 0; i < threads.size(); ++i)
+            workers[i]->loop.inbox()->post([&worker = *workers[i]] { worker.stop(); });
+        threads.clear();
+        acceptor.reset();
+        workers.clear();
+        // The records of requests that were cut off are still to be written.
+        shared.engine.drain(std::chrono::seconds(5));
+    }
+
+    /// Returns when `task` has run on that worker's thread.
+    static void on_worker(Worker& worker, const std::function<void()>& task) {
+        const auto done = std::make_shared<std::promise<void>>();
+        const auto finished = done->get_future();
+        worker.loop.inbox()->post([&task, done] {
+            task();
+            done->set_value();
+        });
+        finished.wait();
+    }
+
+    Result<void> apply(const Configuration& configuration) {
+        auto next = load_setup(configuration);
+        if (!next) return std::move(next).error();
+        auto log = AccessLog::open((*next)->access_log);
+        if (!log) return std::move(log).error();
+        if (auto registered = register_routes(**next, configuration, shared.engine); !registered) return registered;
+        shared.access_log.use(*std::move(log));
+        setup = *std::move(next);
+        for (const auto& worker : workers) on_worker(*worker, [&] { worker->setup = setup; });
+        return {};
+    }
+
+    void log(telemetry::Level level, std::string_view message, std::string_view detail = {}, std::string_view hint = {}) const {
+        telemetry::log_of(shared.engine).log.write({.level = level, .message = message, .detail = detail, .hint = hint});
+    }
+
+    Shared shared;
+    const Configuration started_with;
+    std::shared_ptr<const Setup> setup;
+    SocketAddress bound;
+    std::string admin_url;
+    std::unique_ptr<http::Server> admin;
+    std::vector<std::unique_ptr<Worker>> workers;
+    std::unique_ptr<Acceptor> acceptor;  ///< belongs to the first worker's thread
+    std::vector<std::jthread> threads;
+};
+
+Gateway::Gateway(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Gateway::~Gateway() = default;
+
+Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configuration, const Engine& engine) {
+    auto state = std::make_unique<State>(configuration, engine);
+    if (auto applied = state->apply(configuration); !applied) return std::move(applied).error();
+    const Setup& setup = *state->setup;
+    state->bound = setup.listen;
+    auto port = Acceptor::listen(state->bound);
+    if (!port) return std::move(port).error();
+    if (setup.admin) {
+        auto admin = start_admin(state->shared, *setup.admin);
+        if (!admin) return std::move(admin).error();
+        state->admin = *std::move(admin);
+        const std::string address = setup.admin->text();
+        state->admin_url = "http://" + address.substr(0, address.rfind(':') + 1) + std::to_string(state->admin->port());
+    }
+    for (std::size_t i = 0; i < setup.threads; ++i) state->workers.push_back(std::make_unique<Worker>(state->shared, state->setup));
+    state->acceptor = std::make_unique<Acceptor>(*std::move(port), state->workers);
+    for (const auto& worker : state->workers) state->threads.emplace_back([&loop = worker->loop] { loop.run(); });
+    return std::unique_ptr<Gateway>(new Gateway(std::move(state)));
+}
+
+std::string Gateway::url() const { return (state_->setup->tls ? "https://" : "http://") + state_->bound.text(); }
+std::string Gateway::admin_url() const { return state_->admin_url; }
+
+void Gateway::reload(const Result<Configuration>& configuration) {
+    using telemetry::Level;
+    State& state = *state_;
+    const Result<void> applied = configuration ? state.apply(*configuration) : Result<void>(configuration.error());
+    ++(applied ? state.shared.reloads : state.shared.failed_reloads);
+    state.shared.last_reload_succeeded = applied.has_value();
+    if (!applied) return state.log(Level::error, "reload failed; keeping the old configuration", applied.error().text());
+    for (const std::string& warning : configuration->warnings()) state.log(Level::warn, "configuration", warning);
+    auto keys = configuration->needs_restart(state.started_with);
+    for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads"})
+        if (configuration->text(key) != state.started_with.text(key)) keys.emplace_back(key);
+    std::string list;
+    for (const std::string& key : keys) list += (list.empty() ? "" : ", ") + key;
+    if (!list.empty()) state.log(Level::warn, "settings need a restart", list, "they keep their old values until then");
+    state.log(Level::info, "configuration reloaded");
+}
+
+std::chrono::milliseconds Gateway::announce_stop() {
+    state_->shared.stopping = true;
+    return state_->setup->drain_notice;
+}
+
+std::chrono::milliseconds Gateway::stop_accepting() {
+    State& state = *state_;
+    State::on_worker(*state.workers[0], [&] {
+        if (state.acceptor) state.acceptor->accept_waiting();
+        state.acceptor.reset();
+    });
+    for (const auto& worker : state.workers) State::on_worker(*worker, [&] { worker->drain(); });
+    return state.setup->drain_timeout;
+}
+
+bool Gateway::drained() const noexcept { return state_->shared.connections == 0; }
+
+}  // namespace nebis::gateway

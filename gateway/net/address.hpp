@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/error.hpp"
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace nebis::gateway {
+
+/// An IPv4 or IPv6 address with a port.
+struct SocketAddress {
+    union {
+        sockaddr any;
+        sockaddr_in v4;
+        sockaddr_in6 v6 = {};
+    };
+
+    socklen_t size() const noexcept { return any.sa_family == AF_INET ? sizeof v4 : sizeof v6; }
+    /// Without the port. An IPv4 address that is mapped into IPv6 is shown as IPv4.
+    std::string host() const;
+    /// "127.0.0.1:8080" or "[::1]:8080".
+    std::string text() const;
+};
+
+struct HostPort {
+    std::string host;  ///< without brackets
+    std::optional<std::uint16_t> port;
+};
+
+/// Reads "host", "host:port" or "[v6]:port".
+std::optional<HostPort> split_host_port(std::string_view text);
+
+/// Asks the system's resolver, so it may block. **Errors**: `unavailable`.
+Result<std::vector<SocketAddress>> resolve_host(const std::string& host, std::uint16_t port);
+
+/// Reads "host:port", ":port" (all interfaces) or "port" (loopback). **Errors**: `misconfigured`.
+Result<SocketAddress> parse_listen_address(std::string_view text);
+
+/// An address, or a network such as 10.0.0.0/8.
+class Network {
+public:
+    static std::optional<Network> parse(std::string_view text);
+    bool contains(const SocketAddress& address) const noexcept;
+
+private:
+    std::array<unsigned char, 16> bytes_{};  ///< IPv4 is mapped into IPv6
+    unsigned bits_ = 128;
+};
+
+}  // namespace nebis::gateway

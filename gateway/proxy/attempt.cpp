@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "proxy/attempt.hpp"
+
+#include "base/ascii.hpp"
+#include "headers.hpp"
+#include "proxy/stripe.hpp"
+
+#include <algorithm>
+#include <stop_token>
+
+namespace nebis::gateway {
+namespace {
+
+/// Keys and names can come from a body or a token, so they may hold any byte.
+void append_escaped_field(std::string& out, std::string_view name, std::string_view value) {
+    if (value.empty()) return;
+    if (base::is_printable(value)) return append_field(out, name, value);
+    std::string escaped;
+    for (const unsigned char c : value) {
+        if (c >= ' ' && c < 0x7f && c != '%')
+            escaped += static_cast<char>(c);
+        else
+            escaped += {'%', "0123456789ABCDEF"[c >> 4], "0123456789ABCDEF"[c & 15]};
+    }
+    append_field(out, name, escaped);
+}
+
+/// A 307 or 308 to the same path, with another final slash, scheme or host, asks for the request again. Replaying it
+/// would send the client in a circle.
+bool redirects_to_itself(const Response& response, const Head& request) {
+    const Header* location = response.status == 307 || response.status == 308 ? http::find_header(response.headers, "Location") : nullptr;
+    if (!location) return false;
+    const auto to = http::parse_target(location->value), from = http::parse_target(request.target);
+    return to && from && to->path == from->path && to->query == from->query;
+}
+
+/// Without CORS settings of its own, the gateway repeats the service's decision, but only for the same origin.
+void repeat_service_cors(Response& replay, const Client& client) {
+    const Header* allowed = http::find_header(replay.headers, "Access-Control-Allow-Origin");
+    if (!allowed) return;
+    if (allowed->value == "*" || allowed->value == client.request.value("Origin"))
+        replay.headers.push_back({"Access-Control-Expose-Headers", client.route->presentation->replayed_header});
+    else
+        std::erase_if(replay.headers, [](const Header& header) { return http::is_cors_header(header.name); });
+}
+
+}  // namespace
+
+/// The engine's permission to execute. If it is dropped before it was used, the key is released.
+struct EngineCall::Grant {
+    Grant(Execution of, Completion to) : execution(std::move(of)), completion(std::move(to)) {}
+    Grant(const Grant&) = delete;
+    Grant& operator=(const Grant&) = delete;
+    ~Grant() {
+        try {
+            if (!used) completion.fail(std::make_exception_ptr(NotExecuted("the gateway stopped before it sent the request")));
+        } catch (const std::bad_alloc&) {  // the record becomes UNKNOWN
+        }
+    }
+
+    Execution execution;
+    Completion completion;
+    bool used = false;
+};
+
+EngineCall::EngineCall(Client& client, const Identity& identity)
+    : client_(client), route_(*client.route), identity_(identity), exchange_(route_.presentation) {}
+
+void EngineCall::start(Request request, const Mailbox<Events>& events, std::stop_token caller_gone) {
+    Shared& shared = client_.worker.shared;
+    auto handler = Handler::later([sender = events.sender()](const Request&, Execution execution, Completion completion) {
+        sender.send([grant = std::make_shared<Grant>(std::move(execution), std::move(completion))](Events& slot) mutable { slot.grant = std::move(grant); });
+    });
+    // The engine runs the resolver on the handler's executor, and the resolver blocks.
+    Executor& executor = route_.has_resolver ? shared.blocking : inline_executor();
+    shared.engine.run_async(route_.operation, std::move(request), std::move(handler), executor,
+                            {.answers = &inline_executor(), .caller_gone = std::move(caller_gone)},
+                            [sender = events.sender()](Answer answer) {
+                                sender.send([answer = std::move(answer)](Events& slot) mutable { slot.answer = std::move(answer); });
+                            });
+}
+
+Task<std::optional<Answer>> EngineCall::run(Request request) {
+    Mailbox<Events> events(client_.worker.loop, client_.waiter);
+    std::stop_source caller_gone(std::nostopstate);
+    if (route_.operation.on_duplicate() == OnDuplicate::wait) caller_gone = std::stop_source();
+    start(std::move(request), events, caller_gone.get_token());
+    while (!events->answer && !client_.worker.aborting) {
+        if (const auto grant = std::move(events->grant)) {
+            prepare_relay(grant->execution);
+            grant->used = true;
+            end_ = co_await relay_->run();
+            complete(grant->completion);
+            continue;
+        }
+        if (client_.socket.ended() && caller_gone.request_stop()) continue;
+        co_await client_.waiter.until(Time::max());
+    }
+    co_return std::move(events->answer);
+}
+
+void EngineCall::prepare_relay(const Execution& execution) {
+    const Setup& setup = *client_.setup;
+    std::string headers = "Accept-Encoding: identity\r\n";
+    headers.reserve(192);
+    const std::string_view as_sent = client_.request.value(route_.key_header.empty() ? "Idempotency-Key" : route_.key_header);
+    // A key from a header keeps its quotes. Observe mode may have found no key.
+    const bool from_header = !route_.key_header.empty() || execution.key().empty();
+    append_escaped_field(headers, setup.key_header, from_header ? as_sent : execution.key());
+    if (execution.fencing_token() != 0) append_field(headers, setup.fencing_header, std::to_string(execution.fencing_token()));
+    append_escaped_field(headers, setup.caller_header, identity_.shown);
+    append_escaped_field(headers, setup.tenant_header, identity_.tenant);
+    for (const Header& header : identity_.headers) append_field(headers, header.name, header.value);
+    client_.request_id = execution.request_id().empty() ? http::random_request_id() : execution.request_id();
+    recording_.emplace(Relay::Recording{std::move(headers), route_.max_recorded_bytes, execution});
+    relay_.emplace(client_, route_.upstream, route_.timeout, &*recording_);
+}
+
+void EngineCall::complete(const Completion& completion) {
+    if (end_ == Relay::End::not_sent) return completion.fail(std::make_exception_ptr(NotExecuted("the request was not sent to the upstream")));
+    if (end_ != Relay::End::complete)
+        return completion.fail(std::make_exception_ptr(OutcomeUnknown("the upstream gave no complete response")));
+    Response response = relay_->take_response();
+    if (redirects_to_itself(response, client_.request)) {
+        response.headers = http::end_to_end(std::move(response.headers));
+        redirect_ = std::move(response);
+        return completion.fail(std::make_exception_ptr(NotExecuted("the upstream redirected the request to its own path")));
+    }
+    std::optional<Response> kept;
+    try {
+        kept = exchange_.keep(std::move(response));
+    } catch (const std::exception&) {
+        return completion.fail(std::current_exception());
+    }
+    completion.answer(*std::move(kept));
+}
+
+void EngineCall::respond(Answer answer) {
+    const Outcome outcome = answer.outcome;
+    client_.outcome = answer.unprotected ? "passed" : to_string(outcome);
+    if (relay_ && end_ != Relay::End::complete && (outcome == Outcome::fresh || relay_->streaming())) {
+        client_.outcome = end_ == Relay::End::not_sent ? "not_sent" : answer.unprotected ? "passed" : "outcome_unknown";
+        return relay_->report(end_);
+    }
+    if (relay_ && relay_->streaming()) return outcome == Outcome::fresh ? relay_->finish() : relay_->break_off();
+    if (redirect_ && outcome == Outcome::fresh) return client_.send(*std::move(redirect_));
+
+    const bool replays = outcome == Outcome::replayed && !answer.response.tombstone && !answer.rejected;
+    const bool is_problem = !replays && !(relay_ && outcome == Outcome::fresh) && !answer.produced;
+    if (answer.request_id.empty()) answer.request_id = http::random_request_id();
+    Response response = exchange_.respond(std::move(answer));
+    if (replays && !client_.cors()) repeat_service_cors(response, client_);
+    if (route_.stripe && is_problem) to_stripe_error(response);
+    if (route_.stripe && replays && response.status >= 400) response.headers.push_back({"Stripe-Should-Retry", "false"});
+    client_.send(std::move(response));
+}
+
+}  // namespace nebis::gateway

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "proxy/relay.hpp"
+
+#include <optional>
+
+namespace nebis::gateway {
+
+/// One call of the engine for a client's request. If the engine grants the key, the request goes to the service and the
+/// result is recorded. A client that leaves ends only the wait of a duplicate.
+class EngineCall {
+public:
+    EngineCall(Client& client, const Identity& identity);
+
+    /// Returns nothing if the gateway stops first.
+    Task<std::optional<Answer>> run(Request request);
+    /// Sends the answer, or the rest of a response that is being streamed.
+    void respond(Answer answer);
+
+private:
+    struct Grant;
+    struct Events {
+        std::shared_ptr<Grant> grant;
+        std::optional<Answer> answer;
+    };
+
+    void start(Request request, const Mailbox<Events>& events, std::stop_token caller_gone);
+    void prepare_relay(const Execution& execution);
+    void complete(const Completion& completion);
+
+    Client& client_;
+    const Route& route_;
+    const Identity& identity_;
+    http::Exchange exchange_;
+    std::optional<Relay::Recording> recording_;
+    std::optional<Relay> relay_;
+    Relay::End end_ = Relay::End::not_sent;
+    std::optional<Response> redirect_;
+};
+
+}  // namespace nebis::gateway

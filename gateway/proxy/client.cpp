@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "proxy/client.hpp"
+
+#include "headers.hpp"
+#include "problems.hpp"
+#include "proxy/stripe.hpp"
+
+namespace nebis::gateway {
+
+Client::Client(Worker& owner, Descriptor descriptor, const SocketAddress& from)
+    : worker(owner),
+      waiter(owner.loop),
+      socket(owner.loop, std::move(descriptor), owner.setup->tls ? accept_session(owner.setup->tls) : TlsSession(nullptr, nullptr), false),
+      address(from),
+      peer(from.host()) {
+    socket.set_waiter(&waiter);
+    worker.clients.insert(this);
+}
+
+Client::~Client() {
+    reset();
+    worker.clients.erase(this);
+}
+
+void Client::reset() noexcept {
+    if (counted_bytes > 0) worker.shared.buffered_bytes -= std::exchange(counted_bytes, 0);
+    std::string().swap(body);
+    request.clear();
+    upload = BodyReader();
+    socket.shrink();
+    route = nullptr;
+    setup.reset();
+    keep_alive = false;
+    status = 0;
+    outcome = {};
+    request_id.clear();
+}
+
+bool Client::decide_keep_alive() noexcept {
+    // A body that has already arrived is skipped. Otherwise the connection closes, because the rest may never come.
+    if (keep_alive && !upload.done() && request.framing == Framing::length &&
+        socket.input().size() >= *request.content_length - upload.content_bytes())
+        return keep_alive = !worker.draining;
+    return keep_alive = keep_alive && upload.done() && !worker.draining;
+}
+
+const http::Cors* Client::cors() const noexcept {
+    const http::Cors& rules = route && route->protects ? *route->cors : *setup->cors;
+    return rules.enabled() ? &rules : nullptr;
+}
+
+void Client::send(Response response) {
+    if (const http::Cors* rules = cors(); rules && outcome != "preflight") rules->add_headers(request.value("Origin"), response);
+    status = response.status;
+    if (const Header* id = worker.shared.access_log.enabled() ? http::find_header(response.headers, "X-Request-Id") : nullptr)
+        request_id = id->value;
+    std::string& out = socket.output();
+    if (out.empty())
+        out = http::response_head(response, decide_keep_alive(), request.version, std::move(out));
+    else
+        out += http::response_head(response, decide_keep_alive(), request.version);
+    if (http::has_body(response.status, request.method)) out += response.body;
+}
+
+Response Client::problem(std::string_view word, std::string detail) const {
+    std::string id(request_id.empty() ? http::sane_request_id(request.value("X-Request-Id")) : request_id);
+    const bool retryable = word == "overloaded" || word == "unavailable" || word == "upstream-unreachable";
+    Response response = http::problem_response({.word = word, .detail = std::move(detail), .request_id = id.empty() ? http::random_request_id() : std::move(id), .retry_after = retryable ? 1 : 0}, setup->presentation);
+    if (route && route->stripe) to_stripe_error(response);
+    return response;
+}
+
+void Client::refuse(std::string_view word, std::string detail) {
+    if (outcome.empty()) outcome = "refused";
+    Response response = problem(word, std::move(detail));
+    if (word == "unauthenticated") response.headers.push_back({"WWW-Authenticate", "Bearer"});
+    send(std::move(response));
+}
+
+}  // namespace nebis::gateway

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "net/body.hpp"
+#include "net/mailbox.hpp"
+#include "net/task.hpp"
+#include "proxy/worker.hpp"
+
+#include <string>
+#include <string_view>
+
+namespace nebis::gateway {
+
+/// A client's connection and the request that it is being served. It lives in its connection's coroutine.
+class Client {
+public:
+    Client(Worker& owner, Descriptor descriptor, const SocketAddress& from);
+    ~Client();
+    Client(const Client&) = delete;
+    Client& operator=(const Client&) = delete;
+
+    /// Forgets the last request and frees its memory.
+    void reset() noexcept;
+
+    /// Whether the connection stays open after this response. Call it when the response's head is written.
+    bool decide_keep_alive() noexcept;
+    /// Queues a whole response.
+    void send(Response response);
+    /// Queues a problem; see adapters/http/problems.cpp for the words.
+    void refuse(std::string_view word, std::string detail = {});
+    Response problem(std::string_view word, std::string detail = {}) const;
+    /// The CORS rules for responses to this request that the gateway controls; null if CORS is off.
+    const http::Cors* cors() const noexcept;
+
+    /// Runs `work`, which must own its data, on a thread that may block. Returns nothing if the gateway stops first or
+    /// `work` throws.
+    template <class T>
+    Task<std::optional<T>> run_blocking(std::function<T()> work) {
+        Mailbox<std::optional<std::optional<T>>> result(worker.loop, waiter);
+        post_blocking(std::move(work), result.sender());
+        while (!*result && !worker.aborting) co_await waiter.until(Time::max());
+        co_return std::move(*result).value_or(std::nullopt);
+    }
+
+    Worker& worker;
+    Waiter waiter;
+    Socket socket;
+    const SocketAddress address;
+    const std::string peer;  ///< `address` as text
+
+    std::shared_ptr<const Setup> setup;  ///< null between requests
+    bool trusted = false;
+    Head request;
+    BodyReader upload;
+    std::string body;  ///< the part of the body that was read before it is forwarded
+    std::size_t counted_bytes = 0;  ///< this request's share of `Shared::buffered_bytes`
+    const Route* route = nullptr;
+    bool keep_alive = false;
+
+    // For the access log.
+    int status = 0;
+    std::string_view outcome;
+    std::string request_id;
+
+private:
+    template <class T>
+    void post_blocking(std::function<T()> work, typename Mailbox<std::optional<std::optional<T>>>::Sender sender) {
+        worker.shared.blocking.post([work = std::move(work), sender] {
+            std::optional<T> value;
+            try {
+                value.emplace(work());
+            } catch (const std::exception&) {  // reported as an empty result
+            }
+            sender.send([value = std::move(value)](auto& slot) mutable { slot.emplace(std::move(value)); });
+        });
+    }
+};
+
+}  // namespace nebis::gateway

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "proxy/client.hpp"
+
+#include <string>
+#include <string_view>
+
+/// Which headers cross the gateway, and which it adds.
+namespace nebis::gateway {
+
+/// Whether a header or trailer of the client must not reach the service or the caller's check.
+bool is_withheld(const Client& client, std::string_view name) noexcept;
+
+/// The protocol in the request's Upgrade header that the configuration allows; empty if there is none.
+std::string_view allowed_upgrade(const Client& client) noexcept;
+
+/// Appends the head of the request to the service. A body that has been read completely is sent with its length.
+/// `protection` holds the added header lines of a protected request, and is empty otherwise.
+void append_request_head(std::string& out, const Client& client, const Upstream& upstream, const Endpoint& endpoint,
+                         std::string_view protection);
+
+/// Appends the head of the service's response to the client, with this framing of the body.
+void append_response_head(Client& client, const Head& response, Framing framing, bool is_protected);
+
+/// Appends the last chunk and the trailer, without the fields that `is_withheld` names if `from` is given.
+void append_last_chunk(std::string& out, std::string_view trailer, const Client* from);
+
+}  // namespace nebis::gateway

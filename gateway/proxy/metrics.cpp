@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "proxy/shared.hpp"
+
+namespace nebis::gateway {
+
+std::string Shared::metrics() const {
+    std::string out = engine.metrics(), name;
+    const auto family = [&](const char* suffix, const char* type, const char* help) {
+        name = std::string("nebis_gateway_") + suffix;
+        out += "# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n";
+    };
+    const auto sample = [&](std::uint64_t value, const std::string& label = {}, const std::string& word = {}) {
+        out += name + (label.empty() ? "" : "{" + label + "=\"" + word + "\"}") + " " + std::to_string(value) + "\n";
+    };
+    family("connections", "gauge", "Open client connections.");
+    sample(connections);
+    family("buffered_bytes", "gauge", "Bodies of protected requests in memory.");
+    sample(buffered_bytes);
+    family("requests_total", "counter", "Requests by the class of their response.");
+    for (std::size_t i = 0; i < responses.size(); ++i) sample(responses[i], "class", i == 0 ? "none" : std::to_string(i) + "xx");
+    family("upstream_failures_total", "counter", "Requests that got no complete response from the upstream.");
+    constexpr std::array kinds{"unreachable", "broken", "broken_reused", "timeout"};
+    for (std::size_t i = 0; i < kinds.size(); ++i) sample(upstream_failures[i], "kind", kinds[i]);
+    family("reloads_total", "counter", "Reloads of the configuration.");
+    sample(reloads, "result", "ok");
+    sample(failed_reloads, "result", "failed");
+    family("last_reload_successful", "gauge", "0 if the last reload failed.");
+    sample(last_reload_succeeded ? 1 : 0);
+    family("access_log_dropped_total", "counter", "Access log lines that could not be written.");
+    sample(access_log.dropped());
+    return out;
+}
+
+}  // namespace nebis::gateway

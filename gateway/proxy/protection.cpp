@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "proxy/protection.hpp"
+
+#include "base/ascii.hpp"
+#include "base/digest.hpp"
+#include "headers.hpp"
+#include "proxy/attempt.hpp"
+#include "proxy/forwarding.hpp"
+
+#include <algorithm>
+
+namespace nebis::gateway {
+namespace {
+
+constexpr std::size_t binding_bytes = 16;  // see Request::binding
+
+/// Reads the whole body into `client.body`, as far as it has arrived.
+std::optional<Fault> take_body(Client& client, std::size_t limit) {
+    auto used = client.upload.read(client.socket.input(), client.body);
+    if (auto* fault = std::get_if<Fault>(&used)) return std::move(*fault);
+    client.socket.consume(std::get<std::size_t>(used));
+    if (client.request.content_length.value_or(client.body.size()) > limit)
+        return Fault{"body-too-large", "the body is larger than " + std::to_string(limit) + " bytes"};
+    const std::size_t added = client.body.size() - std::exchange(client.counted_bytes, client.body.size());
+    if (added > 0 && (client.worker.shared.buffered_bytes += added) > client.setup->max_buffered_bytes)
+        return Fault{"overloaded", "too many large requests are in progress"};
+    return std::nullopt;
+}
+
+/// An empty word means that the client has left.
+Task<std::optional<Fault>> read_rest_of_body(Client& client, std::size_t limit) {
+    if (client.request.expects_continue && client.body.empty()) {
+        client.socket.output() += "HTTP/1.1 100 Continue\r\n\r\n";
+        client.socket.flush();
+    }
+    const Time started = Clock::now();
+    for (Time last = started; !client.upload.done();) {
+        if (client.socket.ended() || client.worker.aborting) co_return Fault();
+        // Each KiB earns a second, so that a trickle cannot hold memory for ever.
+        const Time deadline =
+            std::min(last, started + std::chrono::seconds(client.body.size() / 1024)) + client.setup->client_timeout;
+        if (Clock::now() >= deadline) co_return Fault{"request-timeout", "the body arrived too slowly"};
+        co_await client.waiter.until(deadline);
+        if (!client.socket.input().empty()) last = Clock::now();
+        if (auto fault = take_body(client, limit)) co_return fault;
+    }
+    co_return std::nullopt;
+}
+
+/// The request as the engine sees it. Spellings of a path that mean the same have one hash.
+Request engine_request(const Client& client, const Match& match) {
+    const Head& head = client.request;
+    Request request;
+    request.method = head.method;
+    if (const auto other = method_override(head); !other.empty()) request.method.append(1, ' ').append(other);
+    if (is_plain_path(head.path)) {
+        request.path =
+            head.path.substr(0, head.path.size() - (head.path.size() > 1 && head.path.ends_with('/') ? 1 : 0));
+    } else {
+        auto normal = http::parse_target(head.path);
+        request.path = normal ? std::move(normal->path) : std::string(head.path);
+    }
+    request.query = head.query;
+    request.content_type = head.value("Content-Type");
+    request.body = client.body;
+    request.headers.reserve(head.fields.size() + 1);
+    for (const Field& field : head.fields)
+        if (!is_withheld(client, field.name) || http::same_name(field.name, client.route->key_header))
+            request.headers.push_back({std::string(field.name), std::string(field.value)});
+    request.headers.push_back({"Host", std::string(head.host)});
+    request.request_id = http::sane_request_id(head.value("X-Request-Id"));
+    match.pattern->matches(match.reading.empty() ? head.path : match.reading, &request.parameters);
+    return request;
+}
+
+void apply_identity(Request& request, const Identity& identity, const Client& client) {
+    request.principal = identity.principal;
+    request.binding = identity.binding;
+    request.tenant =
+        client.route->hosts.empty() ? identity.tenant : host_name(client.request.host) + "/" + identity.tenant;
+}
+
+std::function<Result<Identity>()> identify_job(const Route& route, Request request, Origin origin) {
+    request.body.clear();
+    return [caller = route.caller, request = std::move(request), origin = std::move(origin)] {
+        return caller->identify_blocking(request, origin);
+    };
+}
+
+void refuse_caller(Client& client, const std::optional<Result<Identity>>& identity) {
+    if (!identity) return client.refuse("unavailable", "the caller could not be checked");
+    const Error& error = identity->error();
+    if (error.code() == "unauthenticated" || error.code() == "forbidden")
+        return client.refuse(error.code(), error.message());
+    client.request_id = http::sane_request_id(client.request.value("X-Request-Id"));
+    if (client.request_id.empty()) client.request_id = http::random_request_id();
+    client.worker.shared.caller_log.write(client.route->name, client.request_id, error.text());
+    client.refuse("unavailable", error.message());
+}
+
+void issue_token(Client& client, const Request& request) {
+    const Operation& operation = client.route->operation;
+    const auto token = client.worker.shared.engine.create_token(operation, request.principal, request.tenant);
+    if (!token) return client.refuse("unavailable", token.error().message());
+    client.outcome = "token";
+    // Tokens and header names have no character that JSON must escape.
+    client.send({200,
+                 {{"Content-Type", "application/json"}, {"Cache-Control", "no-store"}},
+                 R"({"token":")" + *token + R"(","header":")" + std::string(operation.key_header()) +
+                     R"(","expires_in":)" + std::to_string(client.setup->token_lifetime.count() / 1000) + "}"});
+}
+
+/// Depends only on the record's id, so all instances agree, and raising the percentage keeps every key that was in.
+bool is_rolled_out(const Client& client, const Request& request) {
+    const Route& route = *client.route;
+    if (route.enforce_percent == 100) return true;
+    const auto id = client.worker.shared.engine.trace_id(route.operation, request);
+    if (!id) return false;
+    const base::Digest digest = base::sha256(*id);
+    return (digest[0] * 256U + digest[1]) * 100 / 65536 < route.enforce_percent;
+}
+
+/// The job tells whether the record behind a mismatch was made with another credential.
+std::function<bool()> credential_job(const Client& client, Request request) {
+    return [engine = client.worker.shared.engine, operation = client.route->operation, request = std::move(request)] {
+        const auto record = engine.inspect(operation, request).value();
+        if (!record) throw std::runtime_error("the record has expired");
+        return !base::constant_time_equal(base::as_text(std::span(record->request_hash.digest).last(binding_bytes)),
+                                          std::string_view(request.binding).substr(0, binding_bytes));
+    };
+}
+
+bool has_unquoted_key(const Client& client) {
+    const Field* key = client.request.find(client.route->key_header);
+    return key && !key->value.starts_with('"');
+}
+
+bool has_invalid_body(const Answer& answer) {
+    return answer.outcome == Outcome::refused && answer.error && answer.error->code() == "body-invalid";
+}
+
+/// Makes the engine compare the body byte for byte.
+void treat_body_as_bytes(Request& request) {
+    request.content_type = "application/octet-stream";
+    std::erase_if(request.headers,
+                  [](const Header& header) { return http::same_name(header.name, "Content-Encoding"); });
+}
+
+}  // namespace
+
+Task<bool> protect(Client& client, const Match& match) {
+    const Route& route = *client.route;
+    const bool never_refuses = route.observes && !match.issues_token;
+    auto fault = take_body(client, route.operation.max_request_bytes());
+    if (!fault && !client.upload.done())
+        fault = co_await read_rest_of_body(client, route.operation.max_request_bytes());
+    if (fault) {
+        if (never_refuses && (fault->word == "body-too-large" || fault->word == "overloaded")) co_return false;
+        client.keep_alive = false;
+        if (!fault->word.empty()) client.refuse(fault->word, std::move(fault->detail));
+        co_return true;
+    }
+
+    Request request = engine_request(client, match);
+    const Origin origin{client.peer, client.trusted, client.socket.secure(), std::string(client.request.target)};
+    std::optional<Result<Identity>> identity = route.caller->identify(request, origin);
+    if (!identity) {
+        auto check = client.run_blocking(identify_job(route, request, origin));
+        identity = co_await check;
+    }
+    if (!identity || !*identity) {
+        if (!never_refuses) refuse_caller(client, identity);
+        co_return !never_refuses;
+    }
+    const Identity& caller = **identity;
+    apply_identity(request, caller, client);
+    if (match.issues_token) {
+        issue_token(client, request);
+        co_return true;
+    }
+    if (!is_rolled_out(client, request)) co_return false;
+    if (route.needs_quoted_key && !never_refuses && has_unquoted_key(client)) {
+        const Error error =
+            Error(ErrorKind::rejected_input, "header " + route.key_header + ": the key must be in double quotes")
+                .with_code("key-invalid");
+        client.outcome = "refused";
+        client.send(http::problem_for(error, *route.presentation, request.request_id));
+        co_return true;
+    }
+
+    EngineCall call(client, caller);
+    std::optional<Answer> answer = co_await call.run(std::move(request));
+    if (answer && has_invalid_body(*answer) && !route.key_header.empty()) {
+        // It is for the service to reject the body.
+        request = engine_request(client, match);
+        apply_identity(request, caller, client);
+        treat_body_as_bytes(request);
+        answer = co_await call.run(std::move(request));
+    }
+    if (!answer) {
+        client.keep_alive = false;
+        co_return true;
+    }
+    if (answer->outcome == Outcome::mismatch && !caller.binding.empty()) {
+        request = engine_request(client, match);
+        apply_identity(request, caller, client);
+        auto lookup = client.run_blocking(credential_job(client, std::move(request)));
+        const std::optional<bool> is_other = co_await lookup;
+        // A mismatch tells the client to use a new key, so it is never a guess.
+        if (is_other != false) {
+            client.outcome = is_other ? "other_credential" : "unavailable";
+            client.request_id = answer->request_id;
+            client.refuse(is_other ? "other-credential" : "unavailable");
+            co_return true;
+        }
+    }
+    call.respond(*std::move(answer));
+    co_return true;
+}
+
+}  // namespace nebis::gateway

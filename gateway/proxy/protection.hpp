@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "proxy/client.hpp"
+
+namespace nebis::gateway {
+
+/// Serves a request that matched a protected route or its token path: reads the body, identifies the caller, and lets
+/// the engine decide. Returns false if the request is to be forwarded without protection instead.
+Task<bool> protect(Client& client, const Match& match);
+
+}  // namespace nebis::gateway

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "proxy/connect.hpp"
+
+#include <optional>
+#include <string>
+
+namespace nebis::gateway {
+
+/// Sends one request to the service, exactly once, and takes its response. Both bodies move at the same time, each only
+/// as fast as its receiver reads.
+///
+/// A protected response is collected for its record. It is streamed too if it is an event stream, large or slow. Its end
+/// is held back until `finish`, so that a client never has a complete response that was not recorded.
+class Relay {
+public:
+    enum class End : std::uint8_t {
+        complete,
+        upgraded,        ///< the service accepted an upgrade; call `tunnel`
+        not_sent,        ///< no byte reached the service
+        broken,          ///< no complete, valid response
+        timed_out,       ///< the service stayed silent
+        client_failed,   ///< the client left, stalled or sent an invalid body
+    };
+
+    struct Recording {
+        std::string headers;  ///< lines to add to the request
+        std::size_t max_bytes = 0;
+        Execution execution;
+    };
+
+    /// `recording` is null for an unprotected request.
+    Relay(Client& client, const std::shared_ptr<const Upstream>& upstream, std::chrono::milliseconds timeout, const Recording* recording);
+
+    Task<End> run();
+    /// After `upgraded`: copies bytes both ways until the peers have finished.
+    Task<bool> tunnel();
+
+    /// Whether the client has been sent the response's head.
+    bool streaming() const noexcept { return streaming_; }
+    /// After `complete`, with a recording. The body is missing if the response is a tombstone.
+    Response take_response();
+    /// After `complete`, if `streaming`: sends the end of the response.
+    void finish();
+    /// After any other end: sends a problem, or breaks off a response that has begun.
+    void report(End end);
+    /// Closes the client's connection so that the response is visibly incomplete.
+    void break_off() noexcept;
+
+private:
+    std::optional<End> advance();
+    std::optional<End> upload();
+    std::optional<End> read_head();
+    std::optional<End> download();
+    void start_streaming();
+    void send_content(std::string_view content);
+    std::optional<End> check_client();
+    std::optional<End> on_deadline();
+    bool waits_for_upload() const noexcept;
+    Time deadline() const noexcept;
+    End fail(End end, std::string detail);
+    End fail_client(Fault fault);
+    void release_link();
+
+    Client& client_;
+    const std::shared_ptr<const Upstream>& upstream_;
+    const std::chrono::milliseconds timeout_;
+    const Recording* const recording_;
+    Link link_;
+    std::uint64_t written_before_ = 0;
+    Head response_;
+    BodyReader download_;
+    Framing framing_ = Framing::none;  ///< towards the client
+    std::string piece_;                ///< content on its way
+    std::string kept_;                 ///< content for the record
+    std::optional<Fault> client_fault_;
+    Time last_progress_, stream_at_ = Time::max();
+    unsigned interim_responses_ = 0;
+    bool has_head_ = false, has_body_reader_ = false, streaming_ = false, too_large_ = false, is_event_stream_ = false;
+};
+
+}  // namespace nebis::gateway

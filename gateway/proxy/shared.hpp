@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "failure_log.hpp"
+#include "net/handler_pool.hpp"
+#include "proxy/access_log.hpp"
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+namespace nebis::gateway {
+
+enum class UpstreamFailure : std::uint8_t { unreachable, broken, broken_reused, timeout };
+
+/// What all I/O threads of a gateway use. **Threads**: safe.
+struct Shared {
+    explicit Shared(const Engine& running) : engine(running) {}
+
+    void count_failure(UpstreamFailure kind) { ++upstream_failures[static_cast<std::size_t>(kind)]; }
+    /// The engine's metrics and the gateway's, in the Prometheus text format.
+    std::string metrics() const;
+
+    /// For calls that block: name lookups, forward-auth, JWK sets, resolvers and record lookups. It is declared before
+    /// `engine`, which may post to it until it is destroyed.
+    http::HandlerPool blocking{128};
+    Engine engine;
+    AccessLog access_log;
+    http::FailureLog upstream_log{engine, telemetry::Level::warn, "the upstream failed"};
+    http::FailureLog caller_log{engine, telemetry::Level::error, "the caller could not be checked"};
+    http::FailureLog connection_log{engine, telemetry::Level::warn, "an HTTP connection failed"};
+
+    std::atomic<bool> stopping{false};
+    std::atomic<std::size_t> connections{0}, buffered_bytes{0};
+    std::array<std::atomic<std::uint64_t>, 6> responses{};  ///< by the first digit of the status; 0: none was sent
+    std::array<std::atomic<std::uint64_t>, 4> upstream_failures{};
+    std::atomic<std::uint64_t> reloads{0}, failed_reloads{0};
+    std::atomic<bool> last_reload_succeeded{true};
+};
+
+}  // namespace nebis::gateway

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+// The life of a client's connection: read a request, dispatch it, send the response, and close in an orderly way.
+#include "proxy/worker.hpp"
+
+#include "headers.hpp"
+#include "proxy/protection.hpp"
+#include "proxy/relay.hpp"
+
+#include <algorithm>
+
+namespace nebis::gateway {
+namespace {
+
+constexpr std::size_t most_leading_empty_lines = 8;
+/// A close with unread input resets the connection, which can destroy the response. So the input is discarded first.
+constexpr std::chrono::seconds linger_pause(2), longest_linger(30);
+/// A connection that was just accepted has its first request on the way, so a drain waits for that.
+constexpr std::chrono::seconds first_request_grace(1);
+
+void begin_request(Client& client) {
+    client.setup = client.worker.setup;
+    client.trusted = client.setup->trusts(client.address);
+    client.socket.allow_input(client.setup->head_limits.max_bytes + 2);
+}
+
+/// Returns false if no further request comes.
+Task<bool> await_request(Client& client, bool is_first) {
+    Socket& socket = client.socket;
+    const Worker& worker = client.worker;
+    const Time since = Clock::now();
+    for (std::size_t skipped = 0; !worker.aborting;) {
+        if (socket.input().starts_with("\r\n") && ++skipped <= most_leading_empty_lines) {
+            socket.consume(2);
+            continue;
+        }
+        if (!socket.input().empty() && (socket.input() != "\r" || socket.ended())) co_return true;
+        Time deadline = since + (is_first ? worker.setup->header_timeout : worker.setup->idle_timeout);
+        if (worker.draining) deadline = is_first ? std::min(deadline, since + first_request_grace) : since;
+        if (socket.ended()) break;
+        if (Clock::now() < deadline) {
+            co_await client.waiter.until(deadline);
+            continue;
+        }
+        if (socket.established()) socket.poll();
+        co_return !socket.input().empty();
+    }
+    co_return false;
+}
+
+/// An empty word means that the client has left.
+Task<std::optional<Fault>> read_request_head(Client& client, Time started) {
+    http::HeadScanner scanner(client.setup->head_limits);
+    const Time deadline = started + client.setup->header_timeout;
+    for (;;) {
+        const std::string_view input = client.socket.input();
+        if (input.starts_with('\x16')) co_return Fault{"bad-request", "this port expects HTTP without TLS"};
+        auto found = scanner.scan(input);
+        if (auto* fault = std::get_if<Fault>(&found)) co_return std::move(*fault);
+        if (const auto* length = std::get_if<std::size_t>(&found)) {
+            auto fault = parse_request(input.substr(0, *length), client.request);
+            client.socket.consume(*length);
+            co_return fault;
+        }
+        if (client.socket.ended() || client.worker.aborting) co_return Fault();
+        if (Clock::now() >= deadline) co_return Fault{"request-timeout", "the headers did not arrive in time"};
+        co_await client.waiter.until(deadline);
+    }
+}
+
+/// Answers the CORS preflight of a protected route. Other preflights are the service's.
+bool answer_preflight(Client& client) {
+    const Head& head = client.request;
+    if (head.method != "OPTIONS" || !client.cors() || !head.find("Origin")) return false;
+    const std::string_view method = head.value("Access-Control-Request-Method");
+    const Route* route = is_token(method) ? client.setup->router.find(head, method).route : nullptr;
+    if (!route || !route->protects) return false;
+    Request request{.method = "OPTIONS"};
+    for (const Field& field : head.fields) request.headers.push_back({std::string(field.name), std::string(field.value)});
+    client.route = route;
+    client.outcome = "preflight";
+    client.send(route->cors->preflight(request, route->operation.key_header()));
+    return true;
+}
+
+bool needs_protection(const Match& match, const Head& request) {
+    const Route* route = match.route;
+    if (!route || !route->protects) return false;
+    return match.issues_token || (route->enabled && (!route->skips_keyless || request.find(route->key_header)));
+}
+
+Task<bool> dispatch(Client& client) {
+    if (answer_preflight(client)) co_return true;
+    const Setup& setup = *client.setup;
+    const Match match = setup.router.find(client.request, client.request.method);
+    client.route = match.route;
+    if (match.ambiguous) {
+        client.refuse("bad-request", "the path or method could mean two different routes");
+        co_return true;
+    }
+    if (needs_protection(match, client.request)) {
+        const bool served = co_await protect(client, match);
+        if (served) co_return true;
+    }
+    const auto& upstream = match.route ? match.route->upstream : setup.default_upstream;
+    if (!upstream) {
+        client.refuse("not-found");
+    } else if (setup.max_upload_bytes > 0 && client.request.content_length > setup.max_upload_bytes) {
+        client.refuse("body-too-large", "the body is larger than " + std::to_string(setup.max_upload_bytes) + " bytes");
+    } else {
+        client.outcome = "passed";
+        Relay relay(client, upstream, match.route ? match.route->timeout : upstream->timeout, nullptr);
+        const Relay::End end = co_await relay.run();
+        if (end == Relay::End::upgraded)
+            co_await relay.tunnel();
+        else if (end == Relay::End::complete)
+            relay.finish();
+        else
+            relay.report(end);
+    }
+    co_return true;
+}
+
+Task<bool> send_rest(Client& client) {
+    Socket& socket = client.socket;
+    std::uint64_t written = socket.bytes_written();
+    for (Time last = Clock::now(); socket.unsent() > 0;) {
+        if (std::exchange(written, socket.bytes_written()) != socket.bytes_written()) last = Clock::now();
+        if (client.worker.aborting || Clock::now() >= last + client.setup->client_timeout)
+            socket.abandon();
+        else
+            co_await client.waiter.until(last + client.setup->client_timeout);
+    }
+    co_return true;
+}
+
+/// Skips a body that no one has read. Returns false if it is not all there.
+bool skip_body(Client& client) {
+    if (client.upload.done()) return true;
+    std::string ignored;
+    const auto used = client.upload.read(client.socket.input(), ignored);
+    if (const auto* size = std::get_if<std::size_t>(&used)) client.socket.consume(*size);
+    return client.upload.done();
+}
+
+void log_request(Client& client, Time started, std::uint64_t written_before) {
+    Shared& shared = client.worker.shared;
+    shared.responses[std::min<std::size_t>(client.status / 100, 5)].fetch_add(1, std::memory_order_relaxed);
+    if (!shared.access_log.enabled()) return;
+    const Head& head = client.request;
+    shared.access_log.write({.peer = client.peer, .method = head.method, .path = head.path,
+         .route = client.route ? std::string_view(client.route->name) : std::string_view(), .outcome = client.outcome,
+         .request_id = client.request_id.empty() ? http::sane_request_id(head.value("X-Request-Id")) : client.request_id,
+         .traceparent = head.value("traceparent"), .status = client.status, .duration = Clock::now() - started,
+         .sent_bytes = client.socket.bytes_written() - written_before});
+}
+
+Task<bool> close_gently(Client& client, bool more_may_come) {
+    Socket& socket = client.socket;
+    if (socket.cannot_write()) co_return true;
+    socket.close_output();
+    if (!more_may_come && socket.input().empty()) co_return true;
+    const Time limit = Clock::now() + longest_linger;
+    for (Time last = Clock::now(); !socket.ended() && !client.worker.aborting;) {
+        if (!socket.input().empty()) last = Clock::now();
+        socket.consume(socket.input().size());
+        const Time deadline = std::min(limit, last + linger_pause);
+        if (Clock::now() >= deadline) break;
+        co_await client.waiter.until(deadline);
+    }
+    co_return true;
+}
+
+Task<bool> serve_requests(Client& client, bool over_limit) {
+    bool more_may_come = false;
+    for (bool is_first = true;; is_first = false) {
+        // A refusal does not wait for the request, unless TLS has to be set up first.
+        if (!over_limit || client.socket.secure()) {
+            const bool has_request = co_await await_request(client, is_first);
+            if (!has_request) break;
+        }
+        const Time started = Clock::now();
+        const std::uint64_t written_before = client.socket.bytes_written();
+        begin_request(client);
+        std::optional<Fault> fault;
+        if (over_limit)
+            fault = Fault{"overloaded", "the gateway has too many connections"};
+        else
+            fault = co_await read_request_head(client, started);
+        if (fault && fault->word.empty()) break;
+        if (fault) {
+            client.refuse(fault->word, std::move(fault->detail));
+        } else {
+            client.keep_alive = client.request.keep_alive;
+            client.upload = BodyReader(client.request);
+            co_await dispatch(client);
+        }
+        client.socket.flush();
+        if (client.socket.unsent() > 0) co_await send_rest(client);
+        log_request(client, started, written_before);
+        const bool continues = client.keep_alive && !client.socket.cannot_write() && skip_body(client);
+        more_may_come = !continues && (fault || !client.upload.done());
+        client.reset();
+        if (!continues) break;
+    }
+    co_return co_await close_gently(client, more_may_come);
+}
+
+Detached run_connection(Worker& worker, Descriptor descriptor, SocketAddress peer, bool over_limit) {
+    try {
+        Client client(worker, std::move(descriptor), peer);
+        co_await serve_requests(client, over_limit);
+    } catch (const std::exception& failure) {
+        worker.shared.connection_log.write({}, {}, failure.what());
+    }
+    --worker.shared.connections;
+}
+
+}  // namespace
+
+void Worker::serve(Descriptor descriptor, const SocketAddress& peer, bool over_limit) noexcept {
+    try {
+        run_connection(*this, std::move(descriptor), peer, over_limit);
+    } catch (const std::bad_alloc&) {
+        --shared.connections;
+    }
+}
+
+void Worker::drain() noexcept {
+    draining = true;
+    for (Client* client : clients) client->waiter.wake_later();
+}
+
+void Worker::stop() noexcept {
+    draining = aborting = true;
+    while (!clients.empty()) (*clients.begin())->waiter.wake();
+    loop.stop();
+}
+
+}  // namespace nebis::gateway

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "setup/paths.hpp"
+
+#include "base/ascii.hpp"
+#include "path.hpp"
+
+#include <algorithm>
+
+namespace nebis::gateway {
+namespace {
+
+std::string_view next_segment(std::string_view& rest) noexcept {
+    while (rest.starts_with('/')) rest.remove_prefix(1);
+    return base::next_piece(rest, '/');
+}
+
+std::string reading_of(std::string path, bool splits_escapes, bool strips_parameters, bool resolves_dots) {
+    if (splits_escapes) {
+        path = http::unescaped(path);
+        std::ranges::replace(path, '\\', '/');
+    }
+    std::string reading;
+    for (std::string_view rest = path; !rest.empty();) {
+        std::string_view raw = next_segment(rest);
+        if (strips_parameters) raw = raw.substr(0, raw.find(';'));
+        const std::string segment = splits_escapes ? std::string(raw) : http::unescaped(raw);
+        if (resolves_dots && segment == "..") reading.resize(std::min(reading.rfind('/'), reading.size()));
+        if (segment.empty() || (resolves_dots && (segment == "." || segment == ".."))) continue;
+        reading += '/';
+        for (const char c : segment) reading += c == '/' ? std::string_view("%2F") : std::string_view(&c, 1);
+    }
+    return reading;
+}
+
+}  // namespace
+
+bool is_plain_path(std::string_view path) noexcept {
+    char previous = 0;
+    for (const char c : path) {
+        if (c == '%' || c == ';' || c == '\\' || (previous == '/' && (c == '.' || c == '/'))) return false;
+        previous = c;
+    }
+    return true;
+}
+
+std::vector<std::string> readings_of(std::string_view path) {
+    std::vector<std::string> readings;
+    for (const bool splits_escapes : {false, true})
+        for (const bool strips_parameters : {true, false})
+            for (const bool resolves_dots : {true, false}) {
+                auto reading = reading_of(std::string(path), splits_escapes, strips_parameters, resolves_dots);
+                if (std::ranges::find(readings, reading) == readings.end()) readings.push_back(std::move(reading));
+            }
+    return readings;
+}
+
+Result<PathPattern> PathPattern::parse(std::string_view text) {
+    const auto invalid = [&](const char* why) {
+        return Error(ErrorKind::misconfigured, "'" + std::string(text) + "' " + why, {},
+                     "write a path such as /orders, /orders/{id}/pay or /api/**");
+    };
+    if (!text.starts_with('/')) return invalid("does not begin with /");
+    if (text.find_first_of("?#; \\") != std::string_view::npos) return invalid("has a character that a path pattern cannot have");
+    PathPattern pattern;
+    std::string_view rest = text;
+    for (auto part = next_segment(rest); !part.empty(); part = next_segment(rest)) {
+        if (!pattern.segments_.empty() && pattern.segments_.back().kind == Kind::rest) return invalid("continues after **");
+        const bool braced = part.size() > 2 && part.starts_with('{') && part.ends_with('}');
+        const auto name = braced ? part.substr(1, part.size() - 2) : part.substr(1);
+        if (part == "**") {
+            pattern.segments_.push_back({Kind::rest, {}});
+        } else if (part == "*" || ((braced || part.starts_with(':')) && name.find_first_of("*{}:.") == std::string_view::npos)) {
+            pattern.segments_.push_back({Kind::one, std::string(name)});
+        } else if (part.find_first_of("*{}<>") != std::string_view::npos || part == "." || part == "..") {
+            return invalid("has a segment that is neither a name, {name}, * nor **");
+        } else {
+            pattern.segments_.push_back({Kind::literal, reading_of(std::string(part), false, false, false).substr(1)});
+        }
+    }
+    return pattern;
+}
+
+bool PathPattern::matches(std::string_view path, std::vector<Header>* parameters) const {
+    for (const Segment& segment : segments_) {
+        if (segment.kind == Kind::rest) return true;
+        const auto part = next_segment(path);
+        if (part.empty() || (segment.kind == Kind::literal && !base::equal_ignoring_case(part, segment.text))) return false;
+        if (parameters && segment.kind == Kind::one && !segment.text.empty()) parameters->push_back({segment.text, std::string(part)});
+    }
+    return next_segment(path).empty();
+}
+
+bool PathPattern::more_specific_than(const PathPattern& other) const noexcept {
+    return std::ranges::lexicographical_compare(segments_, other.segments_, {}, &Segment::kind, &Segment::kind);
+}
+
+bool PathPattern::equivalent_to(const PathPattern& other) const noexcept {
+    return std::ranges::equal(segments_, other.segments_, [](const Segment& a, const Segment& b) {
+        return a.kind == b.kind && (a.kind != Kind::literal || base::equal_ignoring_case(a.text, b.text));
+    });
+}
+
+bool host_matches(std::string_view pattern, std::string_view host) noexcept {
+    return pattern.starts_with("*.") ? host.ends_with(pattern.substr(1)) : host == pattern;
+}
+
+std::string host_name(std::string_view header) {
+    std::string name(header.substr(0, header.starts_with('[') ? header.find(']') + 1 : header.find(':')));
+    if (name.ends_with('.')) name.pop_back();
+    std::ranges::transform(name, name.begin(), base::lower);
+    return name;
+}
+
+}  // namespace nebis::gateway

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/request.hpp"
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace nebis::gateway {
+
+/// Whether every server splits this path into the same segments.
+bool is_plain_path(std::string_view path) noexcept;
+
+/// The ways in which servers read a path, as paths without escapes. They differ in whether `%2F` and `\` separate
+/// segments, `;parameters` are removed, and `..` is resolved. A slash inside a segment is kept as "%2F".
+std::vector<std::string> readings_of(std::string_view path);
+
+/// "/orders/{id}/pay", "/files/*" or "/api/**". Letter case, repeated slashes and a final slash are ignored.
+class PathPattern {
+public:
+    /// **Errors**: `misconfigured`.
+    static Result<PathPattern> parse(std::string_view text);
+
+    /// `path` is plain or one of `readings_of`.
+    bool matches(std::string_view path, std::vector<Header>* parameters = nullptr) const;
+
+    /// From left to right, a literal is more specific than one segment, and that is more specific than the rest.
+    bool more_specific_than(const PathPattern& other) const noexcept;
+    /// Whether both match the same paths.
+    bool equivalent_to(const PathPattern& other) const noexcept;
+
+private:
+    enum class Kind : std::uint8_t { literal, one, rest };
+    struct Segment {
+        Kind kind;
+        std::string text;  ///< the literal, or the parameter's name
+    };
+
+    std::vector<Segment> segments_;
+};
+
+/// Whether `host`, as `host_name` returns it, is `pattern` or a subdomain of "*.example.com".
+bool host_matches(std::string_view pattern, std::string_view host) noexcept;
+/// The value of a Host header in lower case, without its port and final dot.
+std::string host_name(std::string_view header);
+
+}  // namespace nebis::gateway

@@ -1,0 +1,275 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "setup/route.hpp"
+
+#include "base/ascii.hpp"
+#include "callers/resolver.hpp"
+#include "headers.hpp"
+#include "net/head.hpp"
+#include "setup/section.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace nebis::gateway {
+namespace {
+
+constexpr const char* draft_url = "https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/";
+constexpr std::array<std::string_view, 4> plain_callers{"credential-bound", "api-key", "trusted-header", "public"};
+
+/// Asks the service about a duplicate whose record is UNKNOWN.
+class HttpResolver final : public OutcomeResolver {
+public:
+    HttpResolver(std::string url, std::string ca_file, bool by_host)
+        : url_(std::move(url)), ca_file_(std::move(ca_file)), by_host_(by_host) {}
+
+    Resolution resolve(const Record&, Deadline) override { return {}; }  // the record alone does not have the key
+
+    Resolution resolve_for(const Record& record, const Request& duplicate, std::string_view key,
+                           Deadline deadline) override {
+        std::string_view tenant = duplicate.tenant;
+        if (by_host_) base::next_piece(tenant, '/');
+        const std::string_view caller = duplicate.principal == "-" ? std::string_view() : duplicate.principal;
+        auto answer = ask_resolver(
+            {url_, ca_file_, record.operation, key, caller, tenant, duplicate.method, duplicate.path, record.version},
+            deadline);
+        if (answer) return *std::move(answer);
+        if (on_failure) on_failure(answer.error());
+        return {};
+    }
+
+    std::function<void(const Error&)> on_failure;
+
+private:
+    std::string url_, ca_file_;
+    bool by_host_;
+};
+
+/// The keys of a route that belong to its operation.
+class OperationKeys {
+public:
+    OperationKeys(const Configuration& configuration, const Policy& policy)
+        : configuration_(configuration), policy_(policy) {}
+
+    /// A policy would override a value that was written for all operations, so the gateway's defaults check this first.
+    bool written(std::string_view key) const {
+        return configuration_.has(key) ||
+               configuration_.has("operations." + policy_.operation + "." + std::string(key));
+    }
+    std::string text(std::string_view key) const { return configuration_.operation_text(policy_, key).value(); }
+    [[noreturn]] void refuse(std::string_view key, std::string_view message, std::string hint) const {
+        const std::string own = "operations." + policy_.operation + "." + std::string(key);
+        throw IdempotentException(
+            configuration_.error_at(configuration_.has(own) ? own : key, message, std::move(hint)));
+    }
+
+private:
+    const Configuration& configuration_;
+    const Policy& policy_;
+};
+
+void read_matching(const Section& section, Route& route) {
+    for (const std::string& path : section.list("paths"))
+        route.paths.push_back(section.checked(PathPattern::parse(path), "paths"));
+    if (route.paths.empty()) section.refuse("paths", "is empty", "remove the key to match every path");
+    for (std::string method : section.list("methods")) {
+        if (!is_token(method) || method == "*")
+            section.refuse("methods", "'" + method + "' is not a method", "write a list such as [POST, PATCH]");
+        std::ranges::transform(method, method.begin(), base::upper);
+        route.methods.push_back(std::move(method));
+    }
+    for (const std::string& host : section.list("hosts")) {
+        const auto parts = split_host_port(std::string_view(host).substr(host.starts_with("*.") ? 2 : 0));
+        if (!parts || parts->port)
+            section.refuse("hosts", "'" + host + "' is not a host name",
+                           "write shop.example.com or *.example.com, without a scheme or port");
+        route.hosts.push_back(host_name(host));
+    }
+}
+
+/// Single statuses override classes, whichever list they are in.
+std::function<Certainty(const http::Reply&)> read_statuses(const Section& section) {
+    std::map<int, Certainty> listed;  // a class is listed as its digit
+    for (const auto& [key, certainty] : {std::pair{"keep-statuses", Certainty::done},
+                                         {"release-statuses", Certainty::not_executed},
+                                         {"unknown-statuses", Certainty::unknown}}) {
+        for (const std::string& item : section.list(key)) {
+            const bool is_class = item.size() == 3 && base::equal_ignoring_case(item.substr(1), "xx");
+            const int number = base::parse_number<int>(is_class ? item.substr(0, 1) : item).value_or(0);
+            if (is_class ? number < 2 || number > 5 : number < 200 || number > 599)
+                section.refuse(key, "'" + item + "' is not a status", "write 200 to 599, or a class such as 5xx");
+            if (!listed.emplace(number, certainty).second)
+                section.refuse(key, item + " is in two lists", "keep it in one");
+        }
+    }
+    return [listed](const http::Reply& reply) {
+        auto found = listed.find(reply.status);
+        if (found == listed.end()) found = listed.find(reply.status / 100);
+        return found == listed.end() ? http::certainty_of(reply) : found->second;
+    };
+}
+
+std::shared_ptr<const http::Presentation> route_presentation(const Section& section, const Route& route) {
+    const Configuration& configuration = section.configuration();
+    http::Presentation presentation = read_presentation(configuration);
+    if (presentation.documentation_url.empty()) presentation.documentation_url = draft_url;
+    presentation.certainty = read_statuses(section);
+    if (configuration.text("http.cors.allowed-origins").empty())
+        for (const char* name :
+             {"Access-Control-Allow-Origin", "Access-Control-Allow-Credentials", "Access-Control-Expose-Headers"})
+            presentation.replay_headers.emplace_back(name);
+    if (route.stripe) {
+        presentation.replayed_header = "Idempotent-Replayed";
+        presentation.in_progress_status = 409;
+        presentation.mismatch_status = 400;
+    }
+    return std::make_shared<const http::Presentation>(std::move(presentation));
+}
+
+/// Returns the caller's type.
+std::string choose_caller(const Section& gateway, const Section& section, Route& route, RouteParts& parts,
+                          bool implicit) {
+    const std::string name = implicit ? "credential-bound" : section.text("caller");
+    if (!parts.callers.contains(name) && std::ranges::count(plain_callers, name) > 0)
+        parts.callers[name] = read_caller(gateway, name);
+    const auto found = parts.callers.find(name);
+    if (found == parts.callers.end())
+        section.refuse(
+            "caller",
+            name.empty() ? "a protected route must say who may see its responses" : "there is no caller '" + name + "'",
+            "write credential-bound, api-key, trusted-header, public, or a name that is set up under gateway.callers");
+    route.caller = found->second;
+    const std::string type = gateway.text("callers." + name + ".type");
+    return type.empty() ? name : type;
+}
+
+void choose_key(const Section& section, const OperationKeys& keys, Route& route, bool implicit) {
+    constexpr std::array sources{"key-expression", "key-from-header", "key-from-token",
+                                 "key-fields",     "key-generator",   "key-rule"};
+    const bool chosen = std::ranges::any_of(sources, [&](const char* key) { return keys.written(key); });
+    if (section.has("token-path")) {
+        route.token_path = section.checked(PathPattern::parse(section.text("token-path")), "token-path");
+        if (!keys.written("key-from-token")) route.policy.key = one_time_token();
+        if (keys.text("key-from-token").empty())
+            section.refuse("token-path", "the route's key is not a token", "remove the other key source");
+    } else if (!chosen) {
+        route.policy.key = header("Idempotency-Key");
+    }
+    if ((implicit || route.stripe) && !keys.written("key-required")) route.policy.key_required = false;
+    route.key_header = keys.text("key-from-header");
+    route.skips_keyless = !route.key_header.empty() && keys.text("key-required") == "false";
+}
+
+void read_protection(const Section& gateway, const Section& section, Route& route, RouteParts& parts, bool implicit) {
+    Policy& policy = route.policy;
+    policy.operation = route.name;
+    const OperationKeys keys(section.configuration(), policy);
+    route.stripe = section.text("wire-profile") == "stripe";
+    if (route.methods.empty())
+        route.methods = route.stripe ? std::vector<std::string>{"POST"} : std::vector<std::string>{"POST", "PATCH"};
+    const bool bound = choose_caller(gateway, section, route, parts, implicit) == "credential-bound";
+    policy.caller_rule = route.caller->rule() + (route.hosts.empty() ? "" : " by host");
+    if (!keys.written("max-request-bytes")) policy.max_request_bytes = 16 << 20;
+    if (!keys.written("max-response-bytes")) policy.max_response_bytes = 1 << 20;
+    if (!keys.written("lock-renew.max-expire-millis")) policy.lease_max = std::chrono::hours(1);
+    // After a 401, the retry has another credential and so another request hash.
+    if (bound && !keys.written("corrected-requests")) policy.corrected_requests = CorrectedRequests::allow;
+    route.needs_quoted_key = section.text("wire-profile") == "ietf";
+    route.has_resolver = section.has("resolver-url");
+    if (route.has_resolver) {
+        if (const auto valid = check_url(section.text("resolver-url")); !valid)
+            section.refuse("resolver-url", valid.error().message(), valid.error().hint());
+        policy.outcome_resolver =
+            std::make_shared<HttpResolver>(section.text("resolver-url"), route.upstream->ca_file, !route.hosts.empty());
+        policy.on_unknown = OnUnknown::ask;
+    }
+    choose_key(section, keys, route, implicit);
+
+    if (const std::string mode = keys.text("mode"); mode != "execute" && mode != "mark")
+        keys.refuse("mode", "the gateway cannot join the service's transaction", "use execute or mark");
+    if (bound && keys.text("compare") == "key")
+        keys.refuse("compare", "`key` would replay a response to any credential",
+                    "use another caller for this route, such as public");
+    const auto lease =
+        keys.text(keys.text("lock-renew.enabled") == "true" ? "lock-renew.max-expire-millis" : "lock-expire-millis");
+    if (section.has("timeout-millis") && std::stoll(lease) < route.timeout.count())
+        section.refuse("timeout-millis", "is longer than an attempt may last, " + lease + " ms",
+                       "enable lock-renew and raise lock-renew.max-expire-millis");
+    route.max_recorded_bytes =
+        std::max(std::stoull(keys.text("max-response-bytes")), std::stoull(keys.text("max-spilled-bytes")));
+    route.enabled = keys.text("enforcement") != "off";
+    route.observes = keys.text("enforcement") == "observe";
+    route.enforce_percent = section.number("enforce-percent");
+    route.presentation = route_presentation(section, route);
+}
+
+}  // namespace
+
+bool Route::allows(std::string_view method) const noexcept {
+    return methods.empty() ||
+           std::ranges::any_of(methods, [&](const std::string& one) { return base::equal_ignoring_case(one, method); });
+}
+
+http::Presentation read_presentation(const Configuration& configuration) {
+    const Section http(configuration, "http");
+    http::Presentation presentation;
+    presentation.documentation_url = http.text("documentation-url");
+    presentation.replayed_header = http.text("replayed-header");
+    const std::string replay_headers = http.text("replay-headers");
+    for (const auto name : http::list_items(replay_headers))
+        if (!http::is_cors_header(name)) presentation.replay_headers.emplace_back(name);
+    presentation.in_progress_status = static_cast<int>(http.number("in-progress-status"));
+    presentation.mismatch_status = static_cast<int>(http.number("mismatch-status"));
+    return presentation;
+}
+
+std::shared_ptr<const Caller> read_caller(const Section& gateway, const std::string& name) {
+    const Section section = gateway.below("callers." + name);
+    CallerSettings settings;
+    settings.type = section.has("type") ? section.text("type") : name;
+    if (!section.has("type") && std::ranges::count(plain_callers, name) == 0 && name != "jwt" && name != "forward-auth")
+        section.refuse("type", "is missing",
+                       "write credential-bound, jwt, forward-auth, trusted-header, api-key or public");
+    if (settings.type == "trusted-header" && gateway.list("trusted-proxies").empty())
+        gateway.refuse("trusted-proxies", "the caller '" + name + "' believes a header, but no proxy is trusted",
+                       "list the addresses of the proxies that set it");
+    settings.header = section.text("header");
+    settings.cookie = section.text("cookie");
+    settings.tenant_header = section.text("tenant-header");
+    settings.issuer = section.text("issuer");
+    settings.audience = section.text("audience");
+    settings.key_file = section.text("key-file");
+    settings.jwks_url = section.text("jwks-url");
+    if (settings.type == "jwt" || section.has("subject-claim")) settings.subject_claim = section.text("subject-claim");
+    settings.tenant_claim = section.text("tenant-claim");
+    settings.algorithms = section.list("algorithms");
+    settings.url = section.text("url");
+    settings.ca_file = section.text("ca-file");
+    settings.timeout = section.millis("timeout-millis");
+    settings.credential_secret = gateway.text("credential-secret");
+    return section.checked(make_caller(settings));
+}
+
+Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, bool implicit) {
+    const Section section = gateway.below("routes." + name);
+    Route route;
+    route.name = name;
+    read_matching(section, route);
+    const auto upstream = parts.upstreams.find(section.text("upstream"));
+    if (upstream == parts.upstreams.end())
+        section.refuse("upstream", "there is no such upstream",
+                       "set gateway.upstream, or write a name from gateway.upstreams, not a URL");
+    route.upstream = upstream->second;
+    route.timeout = section.has("timeout-millis") ? section.millis("timeout-millis") : route.upstream->timeout;
+    route.protects = section.flag("protect");
+    if (route.protects)
+        read_protection(gateway, section, route, parts, implicit);
+    else if (section.has("caller"))
+        section.refuse("caller", "has no effect, because callers are checked only on protected routes", "remove it");
+    return route;
+}
+
+void report_resolver_failures(const Route& route, std::function<void(const Error&)> report) {
+    if (route.has_resolver) static_cast<HttpResolver&>(*route.policy.outcome_resolver).on_failure = std::move(report);
+}
+
+}  // namespace nebis::gateway

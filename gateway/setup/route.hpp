@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "callers/caller.hpp"
+#include "nebis/http.hpp"
+#include "setup/paths.hpp"
+#include "setup/upstream.hpp"
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace nebis::gateway {
+
+struct Route {
+    bool allows(std::string_view method) const noexcept;
+
+    std::string name;
+    std::vector<std::string> hosts, methods;  ///< empty: all
+    std::vector<PathPattern> paths;
+    std::shared_ptr<const Upstream> upstream;
+    std::chrono::milliseconds timeout{};
+    bool protects = false;
+
+    // The rest is set only if `protects` is.
+    Policy policy;
+    std::shared_ptr<const Caller> caller;
+    std::shared_ptr<const http::Presentation> presentation;
+    std::optional<PathPattern> token_path;
+    std::string key_header;              ///< empty if the key has another source
+    std::size_t max_recorded_bytes = 0;  ///< of a response body, in the record or a spill file
+    std::size_t enforce_percent = 100;
+    bool skips_keyless = false;  ///< a request without `key_header` is only forwarded
+    bool needs_quoted_key = false;
+    bool enabled = true;
+    bool observes = false;
+    bool has_resolver = false;
+    bool stripe = false;
+    // These need the engine.
+    Operation operation;
+    std::optional<http::Cors> cors;
+};
+
+/// What routes refer to by name.
+struct RouteParts {
+    std::map<std::string, std::shared_ptr<const Upstream>> upstreams;
+    std::map<std::string, std::shared_ptr<const Caller>> callers;
+};
+
+std::shared_ptr<const Caller> read_caller(const Section& gateway, const std::string& name);
+/// Reads `routes.<name>`. `implicit` makes the route of a configuration that has none. A caller that is named by its
+/// type is added to `parts`.
+Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, bool implicit);
+
+/// Call it before the route serves requests.
+void report_resolver_failures(const Route& route, std::function<void(const Error&)> report);
+
+/// The presentation that the `http.*` settings ask for.
+http::Presentation read_presentation(const Configuration& configuration);
+
+}  // namespace nebis::gateway

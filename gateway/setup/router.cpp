@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "setup/router.hpp"
+
+#include "setup/section.hpp"
+
+#include <algorithm>
+
+namespace nebis::gateway {
+namespace {
+
+/// An exact name, then the longest wildcard, then any host.
+std::size_t host_rank(std::string_view host) { return host.empty() || host.starts_with('*') ? host.size() : SIZE_MAX; }
+
+bool is_protected(const Match& match) { return match.route && match.route->protects; }
+
+}  // namespace
+
+std::string_view method_override(const Head& request) noexcept {
+    for (const Field& field : request.fields)
+        for (const std::string_view name : {"X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"})
+            if (is_spelling_of(field.name, name)) return field.value;
+    return {};
+}
+
+bool Router::Entry::allows(std::string_view method) const noexcept {
+    return issues_token ? method == "GET" || method == "POST" : route->allows(method);
+}
+
+void Router::add(std::span<const Route> routes, const Section& gateway) {
+    for (const Route& route : routes) {
+        uses_hosts_ = uses_hosts_ || !route.hosts.empty();
+        std::vector<std::string_view> hosts(route.hosts.begin(), route.hosts.end());
+        if (hosts.empty()) hosts.emplace_back();
+        for (const std::string_view host : hosts) {
+            for (const PathPattern& path : route.paths) entries_.push_back({&route, &path, host, false});
+            if (route.token_path) entries_.push_back({&route, &*route.token_path, host, true});
+        }
+    }
+    const auto lists_methods = [](const Entry& entry) { return entry.issues_token || !entry.route->methods.empty(); };
+    const auto share_a_method = [&](const Entry& a, const Entry& b) {
+        if (!lists_methods(a) || !lists_methods(b)) return lists_methods(a) == lists_methods(b);
+        if (a.issues_token) return b.allows("GET") || b.allows("POST");
+        return std::ranges::any_of(a.route->methods, [&](const std::string& method) { return b.allows(method); });
+    };
+    for (auto a = entries_.begin(); a != entries_.end(); ++a)
+        for (auto b = entries_.begin(); b != a; ++b)
+            if ((a->route != b->route || a->issues_token != b->issues_token) && a->host == b->host && a->pattern->equivalent_to(*b->pattern) && share_a_method(*a, *b))
+                gateway.below("routes." + a->route->name).refuse(a->issues_token ? "token-path" : "paths", "matches the same requests as the route '" + b->route->name + "'", "give them different paths, methods or hosts");
+    std::ranges::stable_sort(entries_, [&](const Entry& a, const Entry& b) {
+        if (host_rank(a.host) != host_rank(b.host)) return host_rank(a.host) > host_rank(b.host);
+        if (a.pattern->more_specific_than(*b.pattern)) return true;
+        return !b.pattern->more_specific_than(*a.pattern) && lists_methods(a) && !lists_methods(b);
+    });
+}
+
+Match Router::find_exactly(std::string_view host, std::string_view method, std::string_view path) const {
+    for (const Entry& entry : entries_)
+        if (entry.allows(method) && (entry.host.empty() || host_matches(entry.host, host)) && entry.pattern->matches(path))
+            return {.route = entry.route, .pattern = entry.pattern, .issues_token = entry.issues_token};
+    return {};
+}
+
+Match Router::find(const Head& request, std::string_view method) const {
+    const std::string host = uses_hosts_ ? host_name(request.host) : std::string();
+    const std::string_view other_method = method_override(request);
+    if (other_method.empty() && is_plain_path(request.path)) return find_exactly(host, method, request.path);
+    std::optional<Match> best;
+    for (const std::string& reading : readings_of(request.path)) {
+        for (const std::string_view meant : {method, other_method}) {
+            if (meant.empty()) continue;
+            Match match = find_exactly(host, meant, reading);
+            match.reading = reading;
+            if (!best || (is_protected(match) && !is_protected(*best)))
+                best = std::move(match);
+            else if (is_protected(match) && match.route != best->route)
+                best->ambiguous = true;
+        }
+    }
+    return best.value_or(Match());
+}
+
+}  // namespace nebis::gateway

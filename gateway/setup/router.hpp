@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "net/head.hpp"
+#include "setup/route.hpp"
+
+#include <span>
+#include <string>
+#include <vector>
+
+namespace nebis::gateway {
+
+struct Match {
+    const Route* route = nullptr;
+    const PathPattern* pattern = nullptr;
+    std::string reading = {};   ///< the form of the path that matched, unless the path is plain
+    bool issues_token = false;  ///< the route's `token-path` matched
+    bool ambiguous = false;     ///< the request could mean two protected routes
+};
+
+/// The value of a header such as X-HTTP-Method-Override; empty if there is none.
+std::string_view method_override(const Head& request) noexcept;
+
+/// Finds the most specific route. If servers could read a request in several ways, one that is protected wins.
+class Router {
+public:
+    /// `routes` must outlive the router. Refuses two routes that match the same requests.
+    void add(std::span<const Route> routes, const Section& gateway);
+    Match find(const Head& request, std::string_view method) const;
+
+private:
+    struct Entry {
+        const Route* route;
+        const PathPattern* pattern;
+        std::string_view host;  ///< empty: any
+        bool issues_token;
+
+        bool allows(std::string_view method) const noexcept;
+    };
+    Match find_exactly(std::string_view host, std::string_view method, std::string_view path) const;
+
+    std::vector<Entry> entries_;
+    bool uses_hosts_ = false;
+};
+
+}  // namespace nebis::gateway

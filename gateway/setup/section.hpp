@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "base/number.hpp"
+#include "nebis/configuration.hpp"
+
+#include <chrono>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace nebis::gateway {
+
+/// The keys below one path of the configuration. The loader has checked their types and ranges.
+/// **Errors**: the readers in this folder throw `IdempotentException`, and `load_setup` returns its error.
+class Section {
+public:
+    Section(const Configuration& configuration, std::string path) : configuration_(configuration), path_(std::move(path)) {}
+
+    const Configuration& configuration() const noexcept { return configuration_; }
+    Section below(std::string_view key) const { return {configuration_, path(key)}; }
+    std::vector<std::string> names() const { return configuration_.names(path_); }
+
+    bool has(std::string_view key) const { return configuration_.has(path(key)); }
+    std::string text(std::string_view key) const { return configuration_.text(path(key)); }
+    std::vector<std::string> list(std::string_view key) const { return configuration_.list(path(key)); }
+    bool flag(std::string_view key) const { return text(key) == "true"; }
+    std::size_t number(std::string_view key) const { return base::parse_number<std::size_t>(text(key)).value_or(0); }
+    std::chrono::milliseconds millis(std::string_view key) const { return std::chrono::milliseconds(number(key)); }
+
+    [[noreturn]] void refuse(std::string_view key, std::string_view message, std::string hint = {}) const {
+        throw IdempotentException(configuration_.error_at(has(key) ? path(key) : path_, has(key) || key.empty() ? std::string(message) : std::string(key) + ": " + std::string(message), std::move(hint)));
+    }
+    /// Returns the value, or refuses `key`. Without `key`, the error's code names it.
+    template <class T>
+    T checked(Result<T> result, std::string_view key = {}) const {
+        if (!result) refuse(key.empty() ? result.error().code() : key, result.error().message(), result.error().hint());
+        return *std::move(result);
+    }
+
+private:
+    std::string path(std::string_view key) const { return path_ + "." + std::string(key); }
+
+    const Configuration& configuration_;
+    std::string path_;
+};
+
+}  // namespace nebis::gateway

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "setup/setup.hpp"
+
+#include "base/ascii.hpp"
+#include "telemetry/log_limit.hpp"
+#include "telemetry/telemetry.hpp"
+#include "nebis/gateway.hpp"
+#include "setup/section.hpp"
+
+#include <algorithm>
+
+namespace nebis::gateway {
+namespace {
+
+constexpr std::size_t most_request_fields = 256;
+
+void read_listener(const Section& gateway, Setup& setup) {
+    setup.listen = gateway.checked(parse_listen_address(gateway.text("listen")), "listen");
+    if (gateway.has("admin")) setup.admin = gateway.checked(parse_listen_address(gateway.text("admin")), "admin");
+    setup.threads = gateway.number("threads");
+    if (const Section tls = gateway.below("tls"); tls.has("cert-file") || tls.has("key-file"))
+        setup.tls = tls.checked(server_context({tls.text("cert-file"), tls.text("key-file")}));
+    setup.access_log = gateway.text("access-log");
+    setup.max_connections = gateway.number("max-connections");
+    setup.max_upload_bytes = gateway.number("max-upload-bytes");
+    setup.max_buffered_bytes = gateway.number("max-buffered-bytes");
+    const std::size_t head_bytes = gateway.number("max-header-bytes");
+    setup.head_limits = {head_bytes, most_request_fields, head_bytes / 2};
+    setup.header_timeout = gateway.millis("header-timeout-millis");
+    setup.client_timeout = gateway.millis("client-timeout-millis");
+    setup.idle_timeout = gateway.millis("idle-timeout-millis");
+    setup.stream_timeout = gateway.millis("stream-timeout-millis");
+    setup.drain_notice = gateway.millis("drain-notice-millis");
+    setup.drain_timeout = gateway.millis("drain-timeout-millis");
+    setup.token_lifetime = Section(gateway.configuration(), "token").millis("lifetime-millis");
+}
+
+void read_forwarding(const Section& gateway, Setup& setup) {
+    for (const std::string& text : gateway.list("trusted-proxies")) {
+        const auto network = Network::parse(text);
+        if (!network) gateway.refuse("trusted-proxies", "'" + text + "' is not an address or a network", "write 127.0.0.1, ::1 or 10.0.0.0/8");
+        setup.trusted_proxies.push_back(*network);
+    }
+    setup.upgrades = gateway.list("upgrades");
+    for (std::string_view protocol : setup.upgrades) {
+        const auto name = base::next_piece(protocol, '/');
+        for (const std::string_view carrier : {"h2c", "h2", "HTTP", "TLS", "*"})
+            if (base::equal_ignoring_case(name, carrier))
+                gateway.refuse("upgrades", "'" + std::string(name) + "' would let requests bypass the protected routes", "remove it");
+    }
+    std::vector<std::string> taken{"Host", "Content-Length", "Transfer-Encoding", "Connection", "Content-Type", "Authorization", "Cookie"};
+    const auto header_name = [&](const char* key) {
+        std::string name = gateway.text(key);
+        if (!is_token(name)) gateway.refuse(key, "is not a header name", "use letters, digits and -");
+        if (std::ranges::any_of(taken, [&](const std::string& other) { return is_spelling_of(name, other); }))
+            gateway.refuse(key, "the header " + name + " has another use", "choose another name");
+        return taken.emplace_back(std::move(name));
+    };
+    setup.key_header = header_name("headers.key");
+    setup.fencing_header = header_name("headers.fencing-token");
+    setup.caller_header = header_name("headers.caller");
+    setup.tenant_header = header_name("headers.tenant");
+    setup.reserved_headers = {setup.fencing_header, setup.caller_header, setup.tenant_header, "Idempotency-Replayed", "Idempotency-Status"};
+    if (!is_spelling_of(setup.key_header, "Idempotency-Key")) setup.reserved_headers.push_back(setup.key_header);
+    setup.trusted_headers = {"X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Port", "X-Real-IP", "Forwarded"};
+}
+
+void read_routes(const Section& gateway, Setup& setup) {
+    RouteParts parts;
+    auto upstreams = gateway.below("upstreams").names();
+    if (gateway.has("upstream") && std::ranges::count(upstreams, "default") == 0) upstreams.emplace_back("default");
+    if (upstreams.empty()) gateway.refuse("upstream", "is not set", "pass --upstream http://127.0.0.1:3000 or set gateway.upstream; --demo starts a toy service");
+    for (const std::string& name : upstreams) parts.upstreams[name] = read_upstream(gateway, name);
+    if (parts.upstreams.contains("default")) setup.default_upstream = parts.upstreams["default"];
+    for (const std::string& name : gateway.below("callers").names()) parts.callers[name] = read_caller(gateway, name);
+
+    const auto names = gateway.below("routes").names();
+    for (const std::string& name : names) setup.routes.push_back(read_route(gateway, name, parts, false));
+    if (names.empty()) setup.routes.push_back(read_route(gateway, "default", parts, true));
+    setup.router.add(setup.routes, gateway);
+
+    for (const auto& [name, caller] : parts.callers) {
+        const std::string type = gateway.text("callers." + name + ".type");
+        auto& list = (type.empty() ? name : type) == "trusted-header" ? setup.trusted_headers : setup.reserved_headers;
+        for (std::string& header : caller->identity_headers()) list.push_back(std::move(header));
+    }
+}
+
+}  // namespace
+
+bool Setup::trusts(const SocketAddress& peer) const noexcept {
+    return std::ranges::any_of(trusted_proxies, [&](const Network& network) { return network.contains(peer); });
+}
+
+Result<std::shared_ptr<Setup>> load_setup(const Configuration& configuration) {
+    try {
+        const Section gateway(configuration, "gateway");
+        auto setup = std::make_shared<Setup>();
+        read_listener(gateway, *setup);
+        read_forwarding(gateway, *setup);
+        read_routes(gateway, *setup);
+        setup->presentation = read_presentation(configuration);
+        return setup;
+    } catch (const IdempotentException& refusal) {
+        return refusal.error();
+    }
+}
+
+Result<void> register_routes(Setup& setup, const Configuration& configuration, const Engine& engine) {
+    std::vector<Policy> policies;
+    for (const Route& route : setup.routes) {
+        if (!route.protects) continue;
+        policies.push_back(route.policy);
+        // The engine owns the resolver, so the resolver must not own the engine.
+        report_resolver_failures(route, [&log = telemetry::log_of(engine).log, name = route.name, limit = std::make_shared<telemetry::LogLimit>()](const Error& error) {
+            const std::string detail = error.text();
+            telemetry::Event event{.level = telemetry::Level::warn, .message = "the resolver gave no valid answer", .operation = name, .detail = detail};
+            if (limit->admit(event)) log.write(event);
+        });
+    }
+    auto operations = engine.reload(configuration, policies);
+    if (!operations) return std::move(operations).error();
+    auto operation = operations->begin();
+    for (Route& route : setup.routes) {
+        if (!route.protects) continue;
+        route.operation = *operation++;
+        route.cors.emplace(engine, *route.presentation);
+    }
+    setup.cors.emplace(engine, setup.presentation);
+    return {};
+}
+
+Result<void> check(const Configuration& configuration, const Drivers& drivers) {
+    const auto setup = load_setup(configuration);
+    if (!setup) return setup.error();
+    for (const Route& route : (*setup)->routes)
+        if (route.protects)
+            if (auto checked = configuration.check(route.policy, drivers); !checked) return checked;
+    return {};
+}
+
+}  // namespace nebis::gateway

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/configuration.hpp"
+#include "setup/router.hpp"
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace nebis::gateway {
+
+/// Everything that a configuration says to the gateway. A request keeps the one with which it started, so a reload
+/// never changes it half-way.
+struct Setup {
+    Setup() = default;
+    Setup(const Setup&) = delete;
+    Setup& operator=(const Setup&) = delete;
+
+    bool trusts(const SocketAddress& peer) const noexcept;
+
+    SocketAddress listen;
+    std::optional<SocketAddress> admin;
+    std::size_t threads = 1;
+    TlsContext tls;  ///< null: plain HTTP
+    std::string access_log;
+
+    std::size_t max_connections = 0, max_upload_bytes = 0, max_buffered_bytes = 0;
+    http::HeadLimits head_limits;
+    std::chrono::milliseconds header_timeout{}, client_timeout{}, idle_timeout{}, stream_timeout{};
+    std::chrono::milliseconds drain_notice{}, drain_timeout{}, token_lifetime{};
+
+    std::vector<Network> trusted_proxies;
+    std::vector<std::string> upgrades;
+    std::string key_header, fencing_header, caller_header, tenant_header;
+    std::vector<std::string> reserved_headers;  ///< only the gateway may send these to the service
+    std::vector<std::string> trusted_headers;   ///< only a trusted proxy may send these, and only in this spelling
+
+    std::vector<Route> routes;
+    Router router;
+    std::shared_ptr<const Upstream> default_upstream;  ///< may be null
+    http::Presentation presentation;
+    std::optional<http::Cors> cors;  ///< for problems outside a protected route
+};
+
+/// Reads and checks the gateway's keys and the files that they name.
+Result<std::shared_ptr<Setup>> load_setup(const Configuration& configuration);
+/// Registers the routes' operations, replacing those of an earlier setup.
+Result<void> register_routes(Setup& setup, const Configuration& configuration, const Engine& engine);
+
+}  // namespace nebis::gateway
