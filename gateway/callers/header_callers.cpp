@@ -139,7 +139,9 @@ public:
             return unauthenticated("the request did not come through a trusted proxy",
                                    origin.peer + " is not in gateway.trusted-proxies");
         }
-        return headers_.read(request.headers);
+        auto identity = headers_.read(request.headers);
+        if (identity) identity->headers.clear();  // the proxy's own are forwarded
+        return identity;
     }
 
     std::string rule() const override { return "trusted-header" + headers_.rule(); }

@@ -96,6 +96,7 @@ TEST(TrustedHeader, BelievesOneValueFromATrustedPeer) {
     };
     const Header user{"X-Forwarded-User", "ann"}, tenant{"X-Org", "acme"};
     EXPECT_EQ(check({user, tenant}), "ann@acme");
+    EXPECT_TRUE(caller->identify(post_with({user, tenant}), {"", true, false, "/"})->value().headers.empty());
     EXPECT_EQ(check({user, tenant}, false), "!unauthenticated");
     EXPECT_EQ(check({user}), "!unauthenticated");
     EXPECT_EQ(check({user, user, tenant}), "!unauthenticated");
