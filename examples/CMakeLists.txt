@@ -3,6 +3,7 @@ add_subdirectory(02_http_server)
 add_subdirectory(03_custom_key_generator)
 add_subdirectory(04_asio_coroutine)
 add_subdirectory(order_service)
+add_subdirectory(gateway)
 add_subdirectory(guide)
 
 # The tutorial is a project of its own that calls find_package(Nebis). An empty package leaves it this build's targets.

@@ -16,7 +16,7 @@ target_link_libraries(nebis_order_call PRIVATE nebis_flags PUBLIC Boost::headers
 nebis_program(nebis-flaky-bank SOURCES bank/main.cpp bank/ledger.cpp LINK Boost::json CLI11::CLI11 Threads::Threads)
 
 # Starting and ending programs; the torture does too.
-add_library(nebis_order_launch STATIC show/launch.cpp show/child.cpp)
+add_library(nebis_order_launch STATIC show/launch.cpp show/launch_gateway.cpp show/child.cpp)
 target_include_directories(nebis_order_launch PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/show")
 target_link_libraries(nebis_order_launch PRIVATE nebis_flags PUBLIC nebis_order_call)
 
