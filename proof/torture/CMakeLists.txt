@@ -4,17 +4,19 @@ endif()
 
 nebis_program(nebis-torture-service SOURCES torture_service.cpp parts.cpp diary.cpp operators_door.cpp
               LINK nebis_order_service Nebis::etcd Nebis::redis_store Nebis::zookeeper)
+nebis_program(nebis-torture-upstream SOURCES upstream.cpp "${Nebis_SOURCE_DIR}/examples/order_service/bank/ledger.cpp"
+              LINK nebis_order_call Boost::json)
 # Order services on real servers, their clients, and who sees what they do.
 add_library(nebis_torture_stage STATIC load.cpp http_target.cpp islands.cpp engines.cpp services.cpp evidence.cpp transactions.cpp
                                        sqlite_witness.cpp postgres_witness.cpp mysql_witness.cpp redis_witness.cpp
-                                       chaos.cpp pulse.cpp trial.cpp vitals.cpp secrets.cpp at_rest.cpp
+                                       chaos.cpp pulse.cpp trial.cpp vitals.cpp secrets.cpp at_rest.cpp gateways.cpp
                                        "${Nebis_SOURCE_DIR}/tests/support/planted.cpp")
 nebis_compile_alone(mysql_witness.cpp)
 target_include_directories(nebis_torture_stage SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 target_include_directories(nebis_torture_stage PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(nebis_torture_stage PRIVATE nebis_flags nebis_source_dir SQLite::SQLite3 PostgreSQL::PostgreSQL mariadb
                                           PUBLIC nebis_checker nebis_order_servers)
-add_dependencies(nebis_torture_stage nebis-torture-service nebis-flaky-bank)
+add_dependencies(nebis_torture_stage nebis-torture-service nebis-torture-upstream nebis-flaky-bank)
 
 nebis_program(nebis-torture SOURCES main.cpp straw_man.cpp LINK nebis_torture_stage nebis_strawman_engines CLI11::CLI11)
 nebis_program(nebis-soak SOURCES soak.cpp drift.cpp straw_man.cpp LINK nebis_torture_stage nebis_strawman_engines
@@ -45,6 +47,14 @@ nebis_script_test(torture.redis_store COMMAND nebis-torture --store redis --gate
                   TIMEOUT 240)
 nebis_script_test(torture.unprotected_is_convicted COMMAND nebis-torture --unprotected --store redis --cycles 2
                   LABELS integration TIMEOUT 240)
+if(TARGET nebis AND TARGET nebis_gateway)
+    # Ten cycles contain every kind of fault.
+    nebis_script_test(torture.gateway COMMAND nebis-torture --gateway --cycles 10 LABELS integration TIMEOUT 240)
+    nebis_script_test(torture.gateway_on_servers COMMAND nebis-torture --gateway --store postgres --gate redis --cycles 10
+                      LABELS integration TIMEOUT 240)
+    nebis_script_test(torture.gateway_unprotected_is_convicted COMMAND nebis-torture --gateway --unprotected --cycles 2
+                      LABELS integration TIMEOUT 240)
+endif()
 # For `make chaos`, by the seed that it prints.
 foreach(store IN ITEMS postgres mysql)
     nebis_script_test(torture.minute_${store} COMMAND nebis-torture --store ${store} --gate redis --stand-still

@@ -24,7 +24,7 @@ std::string metrics_of(const shop::Endpoint& instance) {
 void look_at(int instance, HttpTarget& target, Evidence& evidence, proof::Remains& remains) {
     const HttpTarget::Asked asked = target.asked(instance);
     remains.resource("connections of clients who have gone", static_cast<std::int64_t>(connections_at(asked.at.port)));
-    const std::string metrics = metrics_of(asked.at);
+    const std::string metrics = metrics_of(asked.admin);
     target.secrets().search("/metrics", metrics);
     for (const char* const name : {"nebis_waiting_duplicates", "nebis_attempts_in_flight", "nebis_queue_depth"})
         remains.figure(name, proof::sum_of(metrics, name), 0);

@@ -77,6 +77,17 @@ std::vector<Chaos::Blow> Chaos::blows(const ChaosOptions& options) {
         case About::full_disk: return {&Chaos::fill_disk, &Chaos::fill_disk, &Chaos::fill_disk, &Chaos::kill_at_random};
         case About::starved: return {&Chaos::starve_of_descriptors, &Chaos::starve_of_threads};
         case About::partition: return {&Chaos::cut_off};
+        case About::gateway:
+            return {&Chaos::kill_at_random,
+                    &Chaos::kill_at_random,
+                    &Chaos::kill_at_random,
+                    &Chaos::kill_at_random,
+                    &Chaos::kill_both,
+                    &Chaos::stop_beyond_lease,
+                    &Chaos::stop_beyond_lease,
+                    &Chaos::reload,
+                    &Chaos::reload,
+                    &Chaos::reload};
         case About::clocks:
             return {&Chaos::set_clock, &Chaos::set_clock, &Chaos::set_clock, &Chaos::set_clock, &Chaos::kill_at_random};
     }
@@ -142,7 +153,7 @@ void Chaos::cycle() {
     if (options_.veteran && blow != &Chaos::stop_beyond_lease) instance = 1;
     const proof::Micros from = now_micros();
     (this->*blow)(instance);
-    fault_since(from);
+    if (blow != &Chaos::reload) fault_since(from);  // a reload is no excuse for an UNKNOWN or stuck record
 }
 
 std::string Chaos::missed() const {
@@ -222,6 +233,15 @@ void Chaos::stop_beyond_lease(int instance) {
     std::this_thread::sleep_for(beyond_lease());
     child.signal(SIGCONT);
     std::this_thread::sleep_for(a_while(50, 300));  // it learns what it missed
+}
+
+void Chaos::reload(int instance) {
+    ++tally_["reload"];
+    for (int signals = 0; signals < 3; ++signals) {
+        std::this_thread::sleep_for(a_while(10, 200));
+        (void)living(instance);
+        services_.reload(instance);
+    }
 }
 
 /// As a machine that is moved or snapshotted: the instances and all servers, for nobody does time go by.

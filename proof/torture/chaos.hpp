@@ -22,6 +22,7 @@ enum class About : std::uint8_t {
     starved,      ///< an instance gets no more descriptors, threads or memory
     partition,    ///< the database is out of an instance's reach, which must be on an island of the engines
     clocks,       ///< mostly an instance's wall clock jumps; it must have one of its own
+    gateway,      ///< the instances are gateways, which are killed, stopped and reloaded
 };
 
 struct ChaosOptions {
@@ -76,6 +77,7 @@ private:
     bool dies_recovering(int instance);
     void kill_both(int);
     void stop_beyond_lease(int instance);
+    void reload(int instance);
     void stand_still(int);
     void fill_disk(int instance);
     void starve_of_descriptors(int instance);

@@ -112,10 +112,22 @@ void Engines::open_gate(const std::string& gate) {
         troubles_.push_back({"redis failed over", [this](auto& chance) { redis_->fail_over(chance); }});
 }
 
-std::unique_ptr<Witness> Engines::witness() const {
+std::vector<std::string> Engines::settings() const {
+    const std::string source = "datasources.primary.";
+    std::vector<std::string> all = {source + "driver=" + store_, source + "create-schema=true"};
+    if (store_ == "sqlite")
+        all.push_back(source + "path=" + where_);
+    else
+        all.insert(all.end(), {source + "address=" + where_, source + "username=app"});
+    if (redis_)
+        all.insert(all.end(), {"lock.driver=redis", "lock.address=127.0.0.1:" + std::to_string(redis_->ports().at(0))});
+    return all;
+}
+
+std::unique_ptr<Witness> Engines::witness(bool with_orders) const {
     if (store_ == "redis") return redis_witness(database_->pid());
-    if (store_ == "sqlite") return sqlite_witness(where_);
-    return store_ == "mysql" ? mysql_witness(where_) : postgres_witness(where_);
+    if (store_ == "sqlite") return sqlite_witness(where_, with_orders);
+    return store_ == "mysql" ? mysql_witness(where_) : postgres_witness(where_, with_orders);
 }
 
 std::vector<std::uint16_t> Engines::ports() const {

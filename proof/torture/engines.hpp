@@ -39,8 +39,11 @@ public:
     bool has_orders() const noexcept { return store_ != "redis"; }
     /// How `nebis-torture-service` finds them.
     const std::vector<std::string>& arguments() const noexcept { return arguments_; }
-    /// Once a service has made the tables.
-    std::unique_ptr<Witness> witness() const;
+    /// The same as `key=value` settings, for `nebis gateway`. Only for SQLite or PostgreSQL, and at most a single
+    /// Redis.
+    std::vector<std::string> settings() const;
+    /// Once a service has made the tables. `with_orders`: whether one of them is the table of orders.
+    std::unique_ptr<Witness> witness(bool with_orders = true) const;
 
     struct Trouble {
         std::string name;

@@ -40,8 +40,8 @@ proof::Said meaning(const shop::CallReply& reply, bool order) {
     if (word == "rejected") return order ? Said::surprise : Said::rejected;
     if (word == "mismatch") return Said::mismatch;
     if (word == "in-progress") return Said::in_progress;
-    if (word == "outcome-unknown") return Said::unknown;
-    if (word == "not-executed") return Said::not_executed;
+    if (word == "outcome-unknown" || word == "upstream-failed" || word == "upstream-timeout") return Said::unknown;
+    if (word == "not-executed" || word == "upstream-unreachable") return Said::not_executed;
     if (word == "unavailable" || word == "overloaded" || word == "fenced-off") return Said::unavailable;
     // An order whose transaction failed was rolled back; it may be tried again.
     if (word == "handler-failed" && order) return Said::unavailable;
@@ -73,6 +73,7 @@ proof::Call HttpTarget::ask(const Ask& ask) {
         if (call.said != proof::Said::unavailable && call.said != proof::Said::surprise) ++asked->answered;
     } else if (result.sent && call.answered - call.sent < std::chrono::microseconds(ask.patience).count()) {
         ++broken_;  // else its client has hung up
+        ++asked->broken;
     }
     return call;
 }
@@ -90,11 +91,12 @@ proof::Purge HttpTarget::purge(const PurgeAsk& ask) {
     return purge;
 }
 
-void HttpTarget::moved(int instance, const shop::Endpoint& to) {
+void HttpTarget::moved(int instance, const shop::Endpoint& to, const std::optional<shop::Endpoint>& admin) {
     const std::lock_guard lock(mutex_);
     auto& life = lives_.at(static_cast<std::size_t>(instance));
     life = std::make_shared<Life>();
     life->at = to;
+    life->admin = admin.value_or(to);
 }
 
 std::shared_ptr<HttpTarget::Life> HttpTarget::life(int instance) {
@@ -104,7 +106,7 @@ std::shared_ptr<HttpTarget::Life> HttpTarget::life(int instance) {
 
 HttpTarget::Asked HttpTarget::asked(int instance) {
     const auto found = life(instance);
-    return {found->at, found->sent, found->answered};
+    return {found->at, found->sent, found->answered, found->broken, found->admin};
 }
 
 }  // namespace nebis::torture

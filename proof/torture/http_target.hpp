@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 
 namespace nebis::torture {
 
@@ -18,7 +19,8 @@ class HttpTarget : public Target {
 public:
     proof::Call ask(const Ask& ask) override;
     proof::Purge purge(const PurgeAsk& ask) override;
-    void moved(int instance, const shop::Endpoint& to);
+    /// `admin`: where its metrics are, if not at `to`.
+    void moved(int instance, const shop::Endpoint& to, const std::optional<shop::Endpoint>& admin = {});
     /// Calls without an answer though their connection stood.
     int broken() const noexcept { return broken_; }
 
@@ -27,6 +29,8 @@ public:
         shop::Endpoint at;
         std::int64_t sent = 0;
         std::int64_t answered = 0;  ///< with words that only Nebis has
+        std::int64_t broken = 0;    ///< connections that it closed without a response
+        shop::Endpoint admin = {};
     };
     Asked asked(int instance);
     /// In every key, body and header that is sent.
@@ -35,8 +39,8 @@ public:
 private:
     std::mutex mutex_;
     struct Life {
-        shop::Endpoint at;
-        std::atomic<std::int64_t> sent{0}, answered{0};
+        shop::Endpoint at, admin;
+        std::atomic<std::int64_t> sent{0}, answered{0}, broken{0};
     };
     std::shared_ptr<Life> life(int instance);
 

@@ -55,7 +55,7 @@ public:
         // Where orders leave no row behind, there is nothing to recover; and a short run is no proof anyway.
         const bool whole = done >= 30 && options_.trial.mode == "both" && options_.claim == "both";
         const bool purged = trial_.load().purged() > 0;
-        if (!purged) std::cout << "nobody purged anything" << std::endl;
+        if (!purged && about() != About::gateway) std::cout << "nobody purged anything" << std::endl;
         return clean && ((missed.empty() && purged) || !whole) ? 0 : 1;
     }
 
@@ -72,7 +72,7 @@ private:
         trial_.load().start();
         for (int cycle = from; cycle < to; ++cycle) {
             chaos.cycle();
-            if (about() == About::all) chaos.strike_engines(cycle);
+            if (about() == About::all || about() == About::gateway) chaos.strike_engines(cycle);
             progress(cycle + 1);
         }
         return trial_.settle();
@@ -116,6 +116,7 @@ int main(int argc, char** argv) {
         "  nebis-torture --claim inside --mode orders\n"
         "  nebis-torture --store postgres --gate redis-sentinel\n"
         "  nebis-torture --store mysql --partition\n"
+        "  nebis-torture --gateway --store postgres --gate redis\n"
         "  nebis-torture --straw-man           the article's algorithm instead: exit 0 when it is convicted\n"
         "\n"
         "Two order services on one database under load, killed and stopped at random and at named points, with "
@@ -125,7 +126,8 @@ int main(int argc, char** argv) {
         "and, in\n"
         "30 cycles or more of everything, somebody died at every point.\n",
         "nebis-torture");
-    app.add_option("--cycles", options.cycles, "faults of the instances (default: 500, on servers 200)")
+    app.add_option("--cycles", options.cycles,
+                   "faults of the instances (default: 500, on servers and with --gateway 200)")
         ->check(CLI::Range(1, 1'000'000));
     auto* store = app.add_option("--store", trial.store,
                                  "the database: a file, or a server that is killed, too; a Redis keeps payments only, "
@@ -166,6 +168,9 @@ int main(int argc, char** argv) {
           "on PostgreSQL unless told otherwise; needs the right to make networks");
     other("--clocks", About::clocks,
           "mostly an instance's wall clock jumps by hours, ahead or back; on PostgreSQL unless told otherwise");
+    other("--gateway", About::gateway,
+          "two `nebis gateway` processes before an unprotected service are killed, stopped and reloaded; "
+          "on sqlite or postgres, behind local or redis");
     app.add_flag("--straw-man", straw_man, "torture the article's algorithm, to prove that this torture bites");
     app.add_flag(
         "--unprotected", trial.convict,
@@ -179,15 +184,24 @@ int main(int argc, char** argv) {
     const bool needs_server = trial.chaos.about == About::partition || trial.chaos.about == About::clocks;
     if (needs_server && store->count() == 0) trial.store = "postgres";
     trial.chaos.services.clocks = trial.chaos.about == About::clocks;
+    const bool gateway = trial.chaos.about == About::gateway;
+    trial.chaos.services.gateway = gateway;
     if (trial.convict) trial.chaos.services.more = {"--set", "enforcement=off"};
     if (short_run) options.cycles = 30;
-    if (options.cycles == 0) options.cycles = trial.store == "sqlite" ? 500 : 200;
+    if (options.cycles == 0) options.cycles = trial.store == "sqlite" && !gateway ? 500 : 200;
     if (trial.chaos.seed == 0) trial.chaos.seed = std::random_device{}();
     try {
         if (trial.store == "redis" && trial.mode == "orders")
             throw std::invalid_argument("a Redis keeps payments only: it has no transaction for an order");
         if (trial.store == "sqlite" && trial.chaos.services.clocks)
             throw std::invalid_argument("an instance's clock is that of its SQLite, too, and there may be but one");
+        if (gateway && trial.store != "sqlite" && trial.store != "postgres")
+            throw std::invalid_argument("--gateway needs --store sqlite or --store postgres");
+        if (gateway && trial.gate != "local" && trial.gate != "redis")
+            throw std::invalid_argument("--gateway needs --gate local or --gate redis");
+        if (gateway && trial.mode == "orders")
+            throw std::invalid_argument("--gateway sends only payments; leave out --mode orders");
+        if (gateway) trial.mode = "payments";
         if (straw_man) return nebis::torture::convict_straw_man(trial.chaos.seed, trial.store, trial.gate) ? 0 : 1;
         return nebis::torture::Torture(options).run();
     } catch (const std::exception& error) {

@@ -30,7 +30,7 @@ std::optional<proof::RowState> state(const Rows& rows, int row, int first) {
 
 class PostgresWitness final : public Witness {
 public:
-    explicit PostgresWitness(const std::string& address) {
+    PostgresWitness(const std::string& address, bool with_orders) : with_orders_(with_orders) {
         const auto colon = address.rfind(':');
         where_ = "host=" + address.substr(0, colon) + " port=" + address.substr(colon + 1) +
                  " user=app dbname=postgres connect_timeout=5";
@@ -58,16 +58,18 @@ public:
         Testimony all;
         const Connection db = connect();
         ask(db, "BEGIN ISOLATION LEVEL REPEATABLE READ");
-        const Rows orders = ask(db, "SELECT id, note, fencing_token FROM orders WHERE id > " +
-                                        std::to_string(orders_read_ - latecomers) + " ORDER BY id");
-        for (int row = 0; row < PQntuples(orders.get()); ++row) {
-            const auto id = number(orders, row, 0);
-            orders_read_ = std::max(orders_read_, id);
-            if (!seen_.insert(id).second) continue;
-            all.orders.push_back(
-                {PQgetvalue(orders.get(), row, 1), static_cast<std::uint64_t>(number(orders, row, 2))});
+        if (with_orders_) {
+            const Rows orders = ask(db, "SELECT id, note, fencing_token FROM orders WHERE id > " +
+                                            std::to_string(orders_read_ - latecomers) + " ORDER BY id");
+            for (int row = 0; row < PQntuples(orders.get()); ++row) {
+                const auto id = number(orders, row, 0);
+                orders_read_ = std::max(orders_read_, id);
+                if (!seen_.insert(id).second) continue;
+                all.orders.push_back(
+                    {PQgetvalue(orders.get(), row, 1), static_cast<std::uint64_t>(number(orders, row, 2))});
+            }
+            seen_.erase(seen_.begin(), seen_.lower_bound(orders_read_ - latecomers));
         }
-        seen_.erase(seen_.begin(), seen_.lower_bound(orders_read_ - latecomers));
         const Rows trail = ask(db,
                                "WITH gone AS (DELETE FROM trail RETURNING *) SELECT at, convert_from(trace_id, "
                                "'UTF8'), " +
@@ -108,6 +110,7 @@ private:
         return rows;
     }
 
+    const bool with_orders_;
     std::string where_;
     std::int64_t orders_read_ = 0;
     std::set<std::int64_t> seen_;
@@ -115,8 +118,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Witness> postgres_witness(const std::string& address) {
-    return std::make_unique<PostgresWitness>(address);
+std::unique_ptr<Witness> postgres_witness(const std::string& address, bool with_orders) {
+    return std::make_unique<PostgresWitness>(address, with_orders);
 }
 
 }  // namespace nebis::torture

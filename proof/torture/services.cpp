@@ -54,6 +54,13 @@ void unlink_faketime(pid_t of) {
 
 Services::Services(ServicesOptions options, const Engines& engines, shop::TemporaryFolder& folder, HttpTarget& target)
     : options_(options), engines_(engines), folder_(folder), target_(target) {
+    if (options_.gateway) {
+        bank_ = shop::launch({shop::beside_me("nebis-torture-upstream"), papers().ledger}, folder_ / "bank.log",
+                             options_.start_timeout);
+        gateways_.emplace(configuration(options_, target.secrets().in_settings), options_.more, engines_,
+                          bank_.endpoint, folder_);
+        return;
+    }
     std::ofstream(folder_ / "nebis.yaml") << configuration(options_, target.secrets().in_settings);
     if (options_.clocks)
         for (const int instance : {0, 1}) clock(instance, "+0");
@@ -84,7 +91,20 @@ std::int64_t Services::dated_beside(int instance) const {
     return ::timegm(&shown) - std::time(nullptr);
 }
 
+void Services::reload(int number) {
+    gateways_.value().reload(number, instance(number), options_.start_timeout);
+    if (const auto broken = target_.asked(number).broken; broken > 0)
+        throw std::runtime_error("gateway " + std::to_string(number) + " was not killed, but left " +
+                                 std::to_string(broken) + " requests without a response");
+}
+
 int Services::start(int instance, const std::string& claim, const std::string& die_at) {
+    if (gateways_) {
+        auto started = gateways_->start(instance, options_.start_timeout);
+        target_.moved(instance, started.running.endpoint, started.admin);
+        instances_.at(static_cast<std::size_t>(instance)) = std::move(started.running);
+        return 0;
+    }
     const Islands* const islands = engines_.islands();
     const std::string host = islands == nullptr ? "127.0.0.1" : Islands::address(instance);
     std::vector<std::string> command;

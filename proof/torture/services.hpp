@@ -3,12 +3,14 @@
 
 #include "engines.hpp"
 #include "evidence.hpp"
+#include "gateways.hpp"
 #include "http_target.hpp"
 #include "launch.hpp"
 
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,7 @@ struct ServicesOptions {
     std::chrono::milliseconds local_cache{5'000};  ///< so long instances answer from their own memory
     bool clocks = false;                           ///< each service has a wall clock of its own, see `Services::clock`
     std::vector<std::string> more = {};            ///< arguments of nebis-torture-service
+    bool gateway = false;  ///< the instances are `nebis gateway`, and the bank is their upstream
 };
 
 /// Two order services on one database, and the bank; each dies and comes back as it is told. **Errors**: all throw.
@@ -33,6 +36,8 @@ public:
     /// In the place of whatever was there. `claim`: before or inside; `die_at`: point:n or point:n:stop, see
     /// torture_service.cpp. Returns how often a locked database file made it try again.
     int start(int instance, const std::string& claim, const std::string& die_at = {});
+    /// Reloads a gateway. Throws if it fails to, or if it has closed a connection without a response since its start.
+    void reload(int instance);
     /// All of them and the bank. What they wrote is in the folder, in `*.log`.
     void end();
     shop::Child& instance(int number) { return instances_.at(static_cast<std::size_t>(number)).child; }
@@ -51,6 +56,7 @@ private:
     shop::TemporaryFolder& folder_;
     HttpTarget& target_;
     shop::Running bank_;
+    std::optional<Gateways> gateways_;
     std::array<shop::Running, 2> instances_;
 };
 

@@ -60,7 +60,7 @@ std::string trigger(const std::string& event, bool before, bool after) {
 
 class SqliteWitness final : public Witness {
 public:
-    explicit SqliteWitness(const std::string& file) : db_(nullptr, sqlite3_close) {
+    SqliteWitness(const std::string& file, bool with_orders) : db_(nullptr, sqlite3_close), with_orders_(with_orders) {
         sqlite3* raw = nullptr;
         const int code = sqlite3_open_v2(file.c_str(), &raw, SQLITE_OPEN_READWRITE, nullptr);
         db_.reset(raw);
@@ -74,11 +74,13 @@ public:
     Testimony read() override {
         Testimony all;
         run(db_.get(), "BEGIN");
-        const auto orders = prepare(db_.get(), "SELECT id, note, fencing_token FROM orders WHERE id > " +
-                                                   std::to_string(orders_read_) + " ORDER BY id");
-        while (next(db_.get(), orders)) {
-            orders_read_ = number(orders, 0);
-            all.orders.push_back({bytes(orders, 1), static_cast<std::uint64_t>(number(orders, 2))});
+        if (with_orders_) {
+            const auto orders = prepare(db_.get(), "SELECT id, note, fencing_token FROM orders WHERE id > " +
+                                                       std::to_string(orders_read_) + " ORDER BY id");
+            while (next(db_.get(), orders)) {
+                orders_read_ = number(orders, 0);
+                all.orders.push_back({bytes(orders, 1), static_cast<std::uint64_t>(number(orders, 2))});
+            }
         }
         const auto trail =
             prepare(db_.get(), "SELECT * FROM trail WHERE seq > " + std::to_string(trail_read_) + " ORDER BY seq");
@@ -108,11 +110,14 @@ public:
 
 private:
     std::unique_ptr<sqlite3, int (*)(sqlite3*)> db_;
+    const bool with_orders_;
     std::int64_t orders_read_ = 0, trail_read_ = 0;
 };
 
 }  // namespace
 
-std::unique_ptr<Witness> sqlite_witness(const std::string& file) { return std::make_unique<SqliteWitness>(file); }
+std::unique_ptr<Witness> sqlite_witness(const std::string& file, bool with_orders) {
+    return std::make_unique<SqliteWitness>(file, with_orders);
+}
 
 }  // namespace nebis::torture

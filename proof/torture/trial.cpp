@@ -43,14 +43,14 @@ Trial::Trial(const TrialOptions& options)
                       .clients = options.clients,
                       .orders = options.mode != "payments" && engines_.has_orders(),
                       .payments = options.mode != "orders",
-                      .purges = true}),
+                      .purges = !options.chaos.services.gateway}),
       chaos_(options.chaos, engines_, folder_, target_) {
     if (options_.keep) folder_.keep();
 }
 
 void Trial::restart(const std::string& claim) {
     chaos_.restart_all(claim);
-    if (!evidence_) evidence_.emplace(engines_.witness(), chaos_.papers());
+    if (!evidence_) evidence_.emplace(engines_.witness(!options_.chaos.services.gateway), chaos_.papers());
 }
 
 bool Trial::settle() {

@@ -39,8 +39,8 @@ public:
 };
 
 /// The tables must be there. These lay the trail.
-std::unique_ptr<Witness> sqlite_witness(const std::string& file);
-std::unique_ptr<Witness> postgres_witness(const std::string& address);
+std::unique_ptr<Witness> sqlite_witness(const std::string& file, bool with_orders = true);
+std::unique_ptr<Witness> postgres_witness(const std::string& address, bool with_orders = true);
 std::unique_ptr<Witness> mysql_witness(const std::string& address);
 /// Reads what that Redis appends to its file. A FLUSHALL counts as if an operator had removed all rows.
 std::unique_ptr<Witness> redis_witness(pid_t server);
