@@ -4,7 +4,6 @@ PRESET ?= dev
 JOBS   ?= $(shell nproc)
 # Tests wait for servers, leases and disks more than they compute.
 TESTS  ?= $(shell expr 2 '*' $$(nproc))
-SHOW   ?= build/$(PRESET)-run/bin/nebis-order-show $(if $(ONCE),--once)
 ARGS   ?=
 T      ?= 60
 STORE  ?=
@@ -30,14 +29,19 @@ deps:      ## install the Debian 12 packages that the tests need; asks first on 
 build: deps  ## build everything into build/dev/ (PRESET=release, asan, …: into build/PRESET/)
 	$(call BUILD,$(PRESET))
 
-# `run` and `example` have a build folder of their own, configured without the parts that need more packages.
+# `run`, `run-orders` and `example` have a build folder of their own, configured without the parts that need more packages.
 BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run $(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null \
 	&& cmake --build build/$(PRESET)-run -j$(JOBS)
 
-run:       ## the order service, shown on real HTTP; ONCE=1 ends after the show
+run:       ## a toy shop behind `nebis gateway`: one order, sent fifty times; ONCE=1 ends after the show
+	@tools/deps run
+	$(BUILD_RUN) --target nebis-gateway-show
+	build/$(PRESET)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
+
+run-orders:  ## the C++ order service, shown on real HTTP; ONCE=1 ends after the show
 	@tools/deps run
 	$(BUILD_RUN) --target nebis-order-show
-	$(SHOW)
+	build/$(PRESET)-run/bin/nebis-order-show $(if $(ONCE),--once)
 
 example:   ## the README's example, run in an empty folder
 	@tools/deps run
@@ -45,7 +49,7 @@ example:   ## the README's example, run in an empty folder
 	rm -rf build/example && mkdir build/example
 	cd build/example && touch nebis.yaml && ../$(PRESET)-run/bin/charge
 
-run-cluster: deps  ## three of them, Redis with Sentinels and a database, killed again and again (STORE=postgres, mysql)
+run-cluster: deps  ## three order services, Redis with Sentinels and a database, killed again and again (STORE=postgres, mysql)
 	$(call BUILD,$(PRESET)) --target nebis-order-cluster
 	build/$(PRESET)/bin/nebis-order-cluster --store $(or $(STORE),postgres) $(ARGS)
 
@@ -92,8 +96,8 @@ sim: deps  ## fleets of the real engine in simulated time, 20 000 seeds; a viola
 	$(call BUILD,release) --target nebis-sim
 	build/release/bin/nebis-sim $(or $(ARGS),--seeds 20000 --pace 1000)
 
-torture: deps  ## the order service under load, killed and stopped at random, then audited (STORE=… GATE=…)
-	$(call BUILD,release) --target nebis-torture
+torture: deps  ## the order service under load, killed and stopped at random, then audited (STORE=… GATE=…; ARGS=--gateway: two gateways)
+	$(call BUILD,release) --target nebis-torture $(if $(filter --gateway,$(ARGS)),nebis)
 	build/release/bin/nebis-torture $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
 torture-matrix: deps  ## a few faults of each kind on every store behind every gate; takes long (ARGS='--cycles 1 --store mysql')
@@ -124,6 +128,11 @@ bench: deps  ## measure against the floor; a missed `bound` fails the run, an `a
 bench-engines: deps  ## the same with Redis and PostgreSQL, on servers of its own
 	$(call BUILD,release) --target nebis-bench-engines
 	build/release/bin/nebis-bench-engines --json build/bench-engines.json $(ARGS)
+
+bench-gateway:  ## the gateway's CPU time for a request, beside nginx, haproxy and Fiber (ARGS='--only replay --rounds 3')
+	@tools/deps bench
+	$(call BUILD,release) --target nebis
+	bench/gateway/run --json build/bench-gateway.json $(ARGS)
 
 coverage: deps  ## lines and branches of src/protocol and src/identify
 	@tools/coverage $(JOBS)

@@ -7,4 +7,8 @@ if(NEBIS_BUILD_BENCH)
     target_compile_options(bench_verdicts PRIVATE $<$<CONFIG:Debug>:-O0>)
     nebis_script_test(tooling.bench_verdicts
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_verdicts_test" $<TARGET_FILE:bench_verdicts> LABELS integration)
+    if(TARGET nebis AND TARGET nebis_gateway)
+        nebis_script_test(tooling.bench_gateway COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_gateway_test.py"
+                          $<TARGET_FILE:nebis> LABELS integration TIMEOUT 180 PROCESSORS 2)
+    endif()
 endif()

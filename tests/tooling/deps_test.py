@@ -65,9 +65,14 @@ class Deps(unittest.TestCase):
 
     def test_make_targets_ask_for_their_own_group(self):
         environment = {"PATH": os.environ["PATH"]}
-        for target in ("run", "install", "test"):
+        for target, group in (("run", "run"), ("install", "install"), ("test", "test"), ("bench-gateway", "bench")):
             commands = subprocess.check_output(["make", "-n", target], cwd=SOURCE, text=True, env=environment)
-            self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M), [f"tools/deps {target}"])
+            self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M), [f"tools/deps {group}"])
+
+    def test_the_bench_group_adds_the_proxies(self):
+        self.machine()
+        self.deps("bench")
+        self.assertLessEqual({"haproxy", "nginx-light", "wrk", "postgresql-15"}, self.installed())
 
     def test_the_test_group_installs_servers_and_leaves_none_enabled_or_running(self):
         self.machine()
