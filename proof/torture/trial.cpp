@@ -60,6 +60,7 @@ bool Trial::settle() {
     while (evidence_->count(RecordStatus::processing) > 0 && std::chrono::steady_clock::now() < until)
         std::this_thread::sleep_for(50ms);
     const bool clean = judge();
+    if (!clean && options_.convict) return false;
     return judge(look_at_rest(target_, engines_, *evidence_, options_.patience)) && clean;
 }
 
