@@ -81,7 +81,7 @@ option(NEBIS_BUILD_CONFORMANCE "Build the conformance suites for drivers" ${PROJ
 cmake_dependent_option(NEBIS_BUILD_GATEWAY "Build `nebis gateway` and `nebis conformance`" ON NEBIS_BUILD_APPS OFF)
 # These use every driver.
 set(_nebis_all "NOT NEBIS_LEFT_OUT")
-cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all}" OFF)
+cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all};NEBIS_BUILD_GATEWAY" OFF)
 cmake_dependent_option(NEBIS_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all}" OFF)
 cmake_dependent_option(NEBIS_BUILD_PROOF "Build the explorer, the torture program and the straw man"
                        ${PROJECT_IS_TOP_LEVEL} "${_nebis_all}" OFF)

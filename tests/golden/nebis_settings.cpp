@@ -2,6 +2,7 @@
 // Writes the pages that are made of tables, or compares them with what is committed.
 #include "config/reference_page.hpp"
 #include "nebis/etcd.hpp"
+#include "nebis/gateway.hpp"
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
 #include "nebis/mysql.hpp"
@@ -52,6 +53,7 @@ int main(int argc, char** argv) {
     nebis::redis::add_to(drivers);
     nebis::redis::add_store_to(drivers);
     nebis::zookeeper::add_to(drivers);
+    nebis::gateway::add_to(drivers);
     const std::map<std::string, std::string> pages{
         {"reference/configuration.md", nebis::config::reference_page(drivers)},
         {"nebis.schema.json", nebis::config::json_schema(drivers)},

@@ -9,3 +9,4 @@ nebis_test(config_spellings_test
     LINK Nebis::core
     LABELS unit
     TIMEOUT 20)
+nebis_test(configuration_test SOURCES configuration_test.cpp LINK Nebis::memory Nebis::local LABELS unit TOGETHER)
