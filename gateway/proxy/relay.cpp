@@ -28,17 +28,20 @@ bool copy_stream(Socket& from, Socket& to) {
 
 }  // namespace
 
-Relay::Relay(Client& client, const std::shared_ptr<const Upstream>& upstream, std::chrono::milliseconds timeout, const Recording* recording)
+Relay::Relay(Client& client, const std::shared_ptr<const Upstream>& upstream, std::chrono::milliseconds timeout,
+             const Recording* recording)
     : client_(client), upstream_(upstream), timeout_(timeout), recording_(recording) {}
 
 Task<Relay::End> Relay::run() {
     link_ = co_await connect_upstream(client_, upstream_, recording_ != nullptr);
     // Connecting may have outlasted the lease, and then another attempt may own the key.
-    if (!link_.socket || client_.worker.aborting || (recording_ && !recording_->execution.holds_lease())) co_return End::not_sent;
+    if (!link_.socket || client_.worker.aborting || (recording_ && !recording_->execution.holds_lease()))
+        co_return End::not_sent;
     Socket& service = *link_.socket;
     service.allow_input(longest_response_head + 1);
     written_before_ = service.bytes_written();
-    append_request_head(service.output(), client_, *upstream_, *link_.endpoint, recording_ ? std::string_view(recording_->headers) : std::string_view());
+    append_request_head(service.output(), client_, *upstream_, *link_.endpoint,
+                        recording_ ? std::string_view(recording_->headers) : std::string_view());
     if (client_.request.framing == Framing::chunked && !client_.upload.done())
         append_chunk(service.output(), client_.body);
     else
@@ -49,11 +52,12 @@ Task<Relay::End> Relay::run() {
         const std::uint64_t written = service.bytes_written() + client_.socket.bytes_written();
         if (const auto end = advance()) co_return *end;
         // A write may have made room for input that is already here.
-        const bool moved = buffered != service.input().size() + client_.socket.input().size() || written != service.bytes_written() + client_.socket.bytes_written();
+        const bool moved = buffered != service.input().size() + client_.socket.input().size() ||
+                           written != service.bytes_written() + client_.socket.bytes_written();
         const Time now = Clock::now();
         const std::uint64_t total = traffic(service) + client_.socket.bytes_written();
         if (std::exchange(seen, total) != total) last_progress_ = now;
-        if (moved && (!service.input().empty() || (!client_.upload.done() && !client_.socket.input().empty()))) continue;
+        if (moved && (!service.input().empty() || service.ended() || !client_.upload.done())) continue;
         if (now < deadline()) {
             co_await client_.waiter.until(deadline());
         } else if (const auto end = on_deadline()) {
@@ -74,7 +78,8 @@ std::optional<Relay::End> Relay::advance() {
 
 std::optional<Relay::End> Relay::upload() {
     Socket& service = *link_.socket;
-    if (client_.upload.done() || service.unsent() >= Socket::window || client_.socket.input().empty()) return std::nullopt;
+    if (client_.upload.done() || service.unsent() >= Socket::window || client_.socket.input().empty())
+        return std::nullopt;
     const bool chunked = client_.request.framing == Framing::chunked;
     piece_.clear();
     auto used = client_.upload.read(client_.socket.input(), chunked ? piece_ : service.output());
@@ -91,12 +96,15 @@ std::optional<Relay::End> Relay::read_head() {
     Socket& service = *link_.socket;
     while (!has_head_) {
         const std::size_t length = response_head_length(service.input());
-        if ((length == 0 ? service.input().size() : length) > longest_response_head) return fail(End::broken, "the response's headers are too large");
+        if ((length == 0 ? service.input().size() : length) > longest_response_head)
+            return fail(End::broken, "the response's headers are too large");
         if (length == 0 && !service.ended()) return std::nullopt;
         if (length == 0) {
             // With TLS, a failed write may have sent part of a record.
             const bool sent = service.bytes_written() > written_before_ || service.secure();
-            return fail(sent ? End::broken : End::not_sent, "the connection ended before the response" + (service.error().empty() ? "" : ": " + service.error()));
+            return fail(
+                sent ? End::broken : End::not_sent,
+                "the connection ended before the response" + (service.error().empty() ? "" : ": " + service.error()));
         }
         if (const auto fault = parse_response(service.input().substr(0, length), client_.request.method, response_))
             return fail(End::broken, "invalid response: " + fault->detail);
@@ -123,7 +131,8 @@ std::optional<Relay::End> Relay::download() {
         if (recording_ && response_.status > 599) return fail(End::broken, "invalid response: the status is above 599");
         download_ = BodyReader(response_);
         constexpr std::string_view event_stream = "text/event-stream";
-        is_event_stream_ = base::equal_ignoring_case(response_.value("Content-Type").substr(0, event_stream.size()), event_stream);
+        is_event_stream_ =
+            base::equal_ignoring_case(response_.value("Content-Type").substr(0, event_stream.size()), event_stream);
         if (!recording_ || is_event_stream_) start_streaming();
         if (!streaming_ && response_.framing != Framing::length) stream_at_ = Clock::now() + stream_after;
     }
@@ -147,7 +156,8 @@ std::optional<Relay::End> Relay::download() {
     }
     if (streaming_) send_content(piece_);
     if (!service.ended()) return std::nullopt;
-    return fail(End::broken, "the connection ended within the response" + (service.error().empty() ? "" : ": " + service.error()));
+    return fail(End::broken,
+                "the connection ended within the response" + (service.error().empty() ? "" : ": " + service.error()));
 }
 
 void Relay::start_streaming() {
@@ -172,7 +182,8 @@ std::optional<Relay::End> Relay::check_client() {
     const Socket& socket = client_.socket;
     if (recording_) {
         // The response is still wanted for its record, unless it cannot be recorded any more.
-        if (socket.cannot_write() && !recording_->execution.holds_lease()) return fail(End::timed_out, "the response outlasted the lease");
+        if (socket.cannot_write() && !recording_->execution.holds_lease())
+            return fail(End::timed_out, "the response outlasted the lease");
         return std::nullopt;
     }
     const bool cut_off = socket.ended() && (is_event_stream_ || (!client_.upload.done() && socket.input().empty()));
@@ -180,13 +191,15 @@ std::optional<Relay::End> Relay::check_client() {
 }
 
 bool Relay::waits_for_upload() const noexcept {
-    const bool awaits_continue = client_.request.expects_continue && interim_responses_ == 0 && client_.upload.content_bytes() == 0;
+    const bool awaits_continue =
+        client_.request.expects_continue && interim_responses_ == 0 && client_.upload.content_bytes() == 0;
     return !client_.upload.done() && !has_head_ && !awaits_continue && link_.socket->unsent() == 0;
 }
 
 Time Relay::deadline() const noexcept {
     const Setup& setup = *client_.setup;
-    if (client_.socket.unsent() > 0 || waits_for_upload()) return std::min(stream_at_, last_progress_ + setup.client_timeout);
+    if (client_.socket.unsent() > 0 || waits_for_upload())
+        return std::min(stream_at_, last_progress_ + setup.client_timeout);
     return std::min(stream_at_, last_progress_ + (is_event_stream_ ? setup.stream_timeout : timeout_));
 }
 
@@ -207,11 +220,13 @@ std::optional<Relay::End> Relay::on_deadline() {
 Relay::End Relay::fail(End end, std::string detail) {
     Shared& shared = client_.worker.shared;
     const bool closed_race = link_.reused && !has_head_ && link_.socket->ended() && link_.socket->input().empty();
-    shared.count_failure(end == End::timed_out ? UpstreamFailure::timeout
+    shared.count_failure(end == End::timed_out  ? UpstreamFailure::timeout
                          : end == End::not_sent ? UpstreamFailure::unreachable
-                         : closed_race          ? UpstreamFailure::broken_reused : UpstreamFailure::broken);
+                         : closed_race          ? UpstreamFailure::broken_reused
+                                                : UpstreamFailure::broken);
     if (closed_race) detail += " (the connection was reused; if the service closes idle ones, lower idle-millis)";
-    shared.upstream_log.write(client_.route ? client_.route->name : "", client_.request_id, link_.endpoint->authority + ": " + detail);
+    shared.upstream_log.write(client_.route ? client_.route->name : "", client_.request_id,
+                              link_.endpoint->authority + ": " + detail);
     link_.socket.reset();
     return end;
 }
@@ -223,8 +238,8 @@ Relay::End Relay::fail_client(Fault fault) {
 
 void Relay::release_link() {
     const Socket& service = *link_.socket;
-    const bool clean = response_.keep_alive && client_.upload.done() && service.unsent() == 0 && service.input().empty() &&
-                       !service.ended() && !service.cannot_write();
+    const bool clean = response_.keep_alive && client_.upload.done() && service.unsent() == 0 &&
+                       service.input().empty() && !service.ended() && !service.cannot_write();
     if (clean && (!recording_ || upstream_->reuse_for_protected))
         client_.worker.pool.put(upstream_, *link_.endpoint, std::move(link_.socket), response_.keep_alive_timeout);
     link_.socket.reset();
@@ -233,7 +248,8 @@ void Relay::release_link() {
 Response Relay::take_response() {
     Response response{response_.status, {}, std::move(kept_), too_large_};
     response.headers.reserve(response_.fields.size());
-    for (const Field& field : response_.fields) response.headers.push_back({std::string(field.name), std::string(field.value)});
+    for (const Field& field : response_.fields)
+        response.headers.push_back({std::string(field.name), std::string(field.value)});
     return response;
 }
 
@@ -268,9 +284,11 @@ Task<bool> Relay::tunnel() {
         if (up || down) continue;
         if (service.cannot_write() && client.cannot_write()) break;
         const Time now = Clock::now();
-        if (const auto total = traffic(service) + traffic(client); std::exchange(seen, total) != total) last_progress_ = now;
+        if (const auto total = traffic(service) + traffic(client); std::exchange(seen, total) != total)
+            last_progress_ = now;
         const Setup& setup = *client_.setup;
-        const Time deadline = last_progress_ + (service.ended() || client.ended() ? setup.client_timeout : setup.stream_timeout);
+        const Time deadline =
+            last_progress_ + (service.ended() || client.ended() ? setup.client_timeout : setup.stream_timeout);
         if (now >= deadline) break;
         co_await client_.waiter.until(deadline);
     }

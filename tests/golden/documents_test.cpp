@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "nebis/gateway.hpp"
 #include "nebis/starter.hpp"
 
 #include <gtest/gtest.h>
@@ -32,6 +33,8 @@ TEST(Documents, every_configuration_they_show_is_accepted) {
     const std::regex block("```yaml\n([^`]*)```"), secrets(R"(/run/secrets/[\w-]+)");
     OpenOptions options;
     options.use_environment = false;
+    Drivers drivers = standard_drivers();
+    gateway::add_to(drivers);
     int shown = 0;
     for (const auto* place :
          {".", "docs", "docs/guide", "docs/operate", "docs/reference", "adapters/http", "examples/order_service"}) {
@@ -40,7 +43,7 @@ TEST(Documents, every_configuration_they_show_is_accepted) {
             const std::string text = text_of(entry.path());
             for (std::sregex_iterator at(text.begin(), text.end(), block), end; at != end; ++at, ++shown) {
                 std::ofstream(configuration) << std::regex_replace((*at)[1].str(), secrets, secret);
-                const auto read = lock_service(configuration, options);
+                const auto read = Configuration::load(configuration, drivers, options);
                 EXPECT_TRUE(read) << entry.path() << "\n" << (*at)[1] << (read ? "" : read.error().text());
             }
         }

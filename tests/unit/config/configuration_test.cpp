@@ -138,9 +138,9 @@ TEST_F(Configured, a_reload_that_changes_a_key_rule_replaces_nothing) {
 
 TEST_F(Configured, a_binding_is_part_of_the_hash_and_not_of_the_key) {
     const std::string alice(32, 'a'), bob(32, 'b');
-    for (const char* scheme : {"2", "3"}) {
-        const auto engine =
-            Engine::open(load(std::string("  request-hash-scheme: ") + scheme + "\n").value(), drivers_).value();
+    for (const std::string scheme : {"2", "3"}) {
+        const auto keys = "  request-hash-scheme: " + scheme + "\n  table-name: scheme_" + scheme + "\n";
+        const auto engine = Engine::open(load(keys).value(), drivers_).value();
         const auto operation = engine.operation(policies_[0]).value();
         EXPECT_EQ(engine.trace_id(operation, order(alice)).value(), engine.trace_id(operation, order(bob)).value());
         EXPECT_EQ(engine.run(operation, order(alice), handler_).outcome, Outcome::fresh);
