@@ -11,4 +11,5 @@ target_link_libraries(nebis_gateway PUBLIC Nebis::http
                                     PRIVATE nebis_flags CURL::libcurl OpenSSL::SSL OpenSSL::Crypto event_core)
 
 add_subdirectory(callers)
+add_subdirectory(conformance)
 target_link_libraries(nebis_gateway PUBLIC nebis_gateway_callers)
