@@ -78,7 +78,8 @@ endforeach()
 # ---- what else is built
 option(NEBIS_BUILD_APPS "Build the program nebis" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_BUILD_CONFORMANCE "Build the conformance suites for drivers" ${PROJECT_IS_TOP_LEVEL})
-cmake_dependent_option(NEBIS_BUILD_GATEWAY "Build `nebis gateway` and `nebis conformance`" ON NEBIS_BUILD_APPS OFF)
+cmake_dependent_option(NEBIS_BUILD_GATEWAY "Build `nebis gateway` and `nebis conformance`" ON
+                       "NEBIS_BUILD_APPS OR NEBIS_SANITIZE MATCHES fuzzer" OFF)
 # These use every driver.
 set(_nebis_all "NOT NEBIS_LEFT_OUT")
 cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all};NEBIS_BUILD_GATEWAY" OFF)
