@@ -58,7 +58,8 @@ class CommandLine(unittest.TestCase):
         text = nebis("--help").stdout
         self.assertLessEqual(len(text.splitlines()), 24)
         self.assertLessEqual(max(map(len, text.splitlines())), 80)
-        self.assertEqual(subcommands(text), ["doctor", "drain", "migrate", "reseal", "selftest", "split", "v1"])
+        self.assertEqual(subcommands(text), ["gateway", "conformance", "config", "doctor", "drain", "migrate", "reseal",
+                                             "selftest", "split", "v1"])
 
     def test_mistyped_subcommand_gets_a_suggestion(self):
         for typed, meant in [("migarte up", "migrate"), ("Doctor", "doctor"), ("self-test", "selftest"),
