@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/socket.hpp"
 
-#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+
+#include <netinet/tcp.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -28,11 +29,15 @@ Socket::Socket(Loop& loop, Descriptor descriptor, TlsSession tls, bool connectin
     : loop_(loop),
       descriptor_(std::move(descriptor)),
       tls_(std::move(tls)),
-      readable_(loop, Event::Kind::readable, descriptor_.get(),
-                [](int, short, void* self) { static_cast<Socket*>(self)->on_event(false); }, this),
-      writable_(loop, Event::Kind::writable, descriptor_.get(),
-                [](int, short, void* self) { static_cast<Socket*>(self)->on_event(true); }, this),
-      phase_(connecting ? Phase::connecting : tls_ ? Phase::handshake : Phase::open) {
+      readable_(
+          loop, Event::Kind::readable, descriptor_.get(),
+          [](int, short, void* self) { static_cast<Socket*>(self)->on_event(false); }, this),
+      writable_(
+          loop, Event::Kind::writable, descriptor_.get(),
+          [](int, short, void* self) { static_cast<Socket*>(self)->on_event(true); }, this),
+      phase_(connecting ? Phase::connecting
+             : tls_     ? Phase::handshake
+                        : Phase::open) {
     const int on = 1;
     ::setsockopt(descriptor_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     if (tls_ && SSL_set_fd(tls_.get(), descriptor_.get()) != 1) throw std::bad_alloc();
@@ -41,7 +46,8 @@ Socket::Socket(Loop& loop, Descriptor descriptor, TlsSession tls, bool connectin
 
 Result<std::unique_ptr<Socket>> Socket::connect(Loop& loop, const SocketAddress& address, TlsSession tls) {
     Descriptor descriptor(::socket(address.any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    if (descriptor.get() < 0 || (::connect(descriptor.get(), &address.any, address.size()) != 0 && errno != EINPROGRESS))
+    if (descriptor.get() < 0 ||
+        (::connect(descriptor.get(), &address.any, address.size()) != 0 && errno != EINPROGRESS))
         return Error(ErrorKind::unavailable, std::strerror(errno));
     return std::make_unique<Socket>(loop, std::move(descriptor), std::move(tls), true);
 }
@@ -134,6 +140,11 @@ void Socket::read_tls() {
         input_.append(buffer.data(), static_cast<std::size_t>(size));
         bytes_read_ += static_cast<std::size_t>(size);
     } while (SSL_has_pending(tls_.get()) == 1 && input_.size() < input_limit_);
+}
+
+void Socket::allow_input(std::size_t bytes) noexcept {
+    input_limit_ = std::max(bytes, window);
+    consume(0);  // resumes reading if the old limit had paused it
 }
 
 void Socket::consume(std::size_t bytes) noexcept {

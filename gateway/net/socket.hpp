@@ -42,7 +42,7 @@ public:
 
     void set_waiter(Waiter* waiter) noexcept { waiter_ = waiter; }
     /// Lets the input grow beyond `window`, for a message head that must be seen whole.
-    void allow_input(std::size_t bytes) noexcept { input_limit_ = std::max(bytes, window); }
+    void allow_input(std::size_t bytes) noexcept;
 
     bool established() const noexcept { return phase_ == Phase::open; }
     bool secure() const noexcept { return tls_ != nullptr; }

@@ -82,6 +82,7 @@ void apply_identity(Request& request, const Identity& identity, const Client& cl
 
 std::function<Result<Identity>()> identify_job(const Route& route, Request request, Origin origin) {
     request.body.clear();
+    request.method.resize(std::min(request.method.find(' '), request.method.size()));  // without the override
     return [caller = route.caller, request = std::move(request), origin = std::move(origin)] {
         return caller->identify_blocking(request, origin);
     };

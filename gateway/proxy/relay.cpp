@@ -133,7 +133,8 @@ std::optional<Relay::End> Relay::download() {
         constexpr std::string_view event_stream = "text/event-stream";
         is_event_stream_ =
             base::equal_ignoring_case(response_.value("Content-Type").substr(0, event_stream.size()), event_stream);
-        if (!recording_ || is_event_stream_) start_streaming();
+        // Only a chunked response can carry the trailers that the service announces.
+        if (!recording_ || is_event_stream_ || response_.find("Trailer")) start_streaming();
         if (!streaming_ && response_.framing != Framing::length) stream_at_ = Clock::now() + stream_after;
     }
     if (client_.socket.unsent() >= Socket::window && streaming_) return std::nullopt;

@@ -11,17 +11,18 @@ namespace nebis::gateway {
 /// Sends one request to the service, exactly once, and takes its response. Both bodies move at the same time, each only
 /// as fast as its receiver reads.
 ///
-/// A protected response is collected for its record. It is streamed too if it is an event stream, large or slow. Its end
-/// is held back until `finish`, so that a client never has a complete response that was not recorded.
+/// A protected response is collected for its record. It is streamed too if it is an event stream, is large or slow, or
+/// has trailers. Its end is held back until `finish`, so that a client never has a complete response that was not
+/// recorded.
 class Relay {
 public:
     enum class End : std::uint8_t {
         complete,
-        upgraded,        ///< the service accepted an upgrade; call `tunnel`
-        not_sent,        ///< no byte reached the service
-        broken,          ///< no complete, valid response
-        timed_out,       ///< the service stayed silent
-        client_failed,   ///< the client left, stalled or sent an invalid body
+        upgraded,       ///< the service accepted an upgrade; call `tunnel`
+        not_sent,       ///< no byte reached the service
+        broken,         ///< no complete, valid response
+        timed_out,      ///< the service stayed silent
+        client_failed,  ///< the client left, stalled or sent an invalid body
     };
 
     struct Recording {
@@ -31,7 +32,8 @@ public:
     };
 
     /// `recording` is null for an unprotected request.
-    Relay(Client& client, const std::shared_ptr<const Upstream>& upstream, std::chrono::milliseconds timeout, const Recording* recording);
+    Relay(Client& client, const std::shared_ptr<const Upstream>& upstream, std::chrono::milliseconds timeout,
+          const Recording* recording);
 
     Task<End> run();
     /// After `upgraded`: copies bytes both ways until the peers have finished.
