@@ -51,9 +51,21 @@ private:
     /// First versions of the retention windows. Clean-up may end a window and a late client begin a new one; versions
     /// grow over deletes, so they tell to which window an attempt belongs.
     void find_windows() {
-        for (const RowChange& change : key_.rows)
-            if (counts_as_new(change) || runs_a_forgotten_unknown(change)) windows_.push_back(change.after->version);
+        bool corrected = false;  // the row that replaces a corrected one continues its window
+        for (const RowChange& change : key_.rows) {
+            if (!corrected && (counts_as_new(change) || runs_a_forgotten_unknown(change)))
+                windows_.push_back(change.after->version);
+            corrected = is_correction(change);
+        }
         std::sort(windows_.begin(), windows_.end());
+    }
+    /// A FAIL row is deleted within its retention, after clients have sent two different payloads.
+    bool is_correction(const RowChange& change) const {
+        if (!run_.corrected_requests || !removes_what_counts(change) || change.before->status != RecordStatus::fail)
+            return false;
+        return std::ranges::any_of(key_.calls, [&](const Call& call) {
+            return call.sent <= change.latest() && call.logical != key_.calls.front().logical;
+        });
     }
     /// `unknown-retention` is over: nobody has settled it, and the key begins anew.
     bool runs_a_forgotten_unknown(const RowChange& change) const {
@@ -264,7 +276,7 @@ private:
         const RowState& was = *change.before;
         const bool over = was.expire_time <= change.at;
         if (!change.after) {
-            if (removes_what_counts(change))
+            if (removes_what_counts(change) && !is_correction(change))
                 violation(6, "a row is deleted while it counts: " + std::string(to_string(was.status)));
             return;
         }

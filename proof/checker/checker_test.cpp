@@ -183,6 +183,36 @@ TEST(Checker, I6_deleted_while_it_counts) {
     EXPECT_THAT(judge(history), breaks(6));
 }
 
+/// A payment that did not run, and is replaced at 50 by one with another payload.
+KeyHistory corrected_payment(RecordStatus replaced = RecordStatus::fail) {
+    KeyHistory history;
+    history.key = "k";
+    history.calls = {call(Said::not_executed, 0, 20, "503"), call(Said::success, 45, 70, "201 paid ~2~", "~2~")};
+    history.effects = {{"~2~", 200, at(55)}};
+    const RowState first = row(RecordStatus::processing, 100, 0), ended = row(replaced, 100, 10);
+    const RowState second = row(RecordStatus::processing, 200, 51);
+    history.rows = {{start, {}, first},
+                    {start + 10, first, ended},
+                    {start + 50, ended, {}},
+                    {start + 51, {}, second},
+                    {start + 60, second, row(RecordStatus::success, 200, 60, "201 paid ~2~")}};
+    return history;
+}
+
+TEST(Checker, I6_only_another_payload_may_delete_a_failed_row_and_only_if_that_is_allowed) {
+    Circumstances allowed = rest();
+    allowed.corrected_requests = true;
+    EXPECT_EQ(told(judge(corrected_payment(), allowed)), "");
+    EXPECT_THAT(judge(corrected_payment()), breaks(6));
+    EXPECT_THAT(judge(corrected_payment(RecordStatus::unknown), allowed), breaks(6));
+    auto same_payload = corrected_payment();
+    same_payload.calls[0].logical = "~2~";
+    EXPECT_THAT(judge(same_payload, allowed), breaks(6));
+    auto doubled = corrected_payment();
+    doubled.effects.insert(doubled.effects.begin(), {"~1~", 100, at(5)});
+    EXPECT_THAT(judge(doubled, allowed), breaks(1));
+}
+
 TEST(Checker, I6_success_is_forgotten_by_the_next_answer) {
     auto history = good_order();
     history.calls[1].said = Said::in_progress;

@@ -154,6 +154,8 @@ struct Circumstances {
     Micros believed_away = 0;
     /// `unknown-retention`: so long after its retention an UNKNOWN row may run again; negative: never.
     StoreMillis unknown_lives = -1;
+    /// `corrected-requests: allow`: a request with another payload may delete a FAIL row.
+    bool corrected_requests = false;
 };
 
 using History = std::map<std::string, KeyHistory>;

@@ -88,6 +88,7 @@ bool Trial::judge() {
     evidence_->complete(history, forget_after);
     proof::Circumstances circumstances{chaos_.faults(), true, true, Chaos::recovery.count()};
     circumstances.purged_lives = purged_lives(options_).count();
+    circumstances.corrected_requests = options_.chaos.services.gateway;  // the default of `credential-bound`
     const auto stalls = pulse_.faults();
     circumstances.faults.insert(circumstances.faults.end(), stalls.begin(), stalls.end());
     proof::Verdict verdict;
