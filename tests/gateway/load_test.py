@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
-"""Many slow clients, very large bodies, and reloads under load."""
+"""Many slow clients, very large bodies, and reloads and random failures under load."""
 import collections
+import contextlib
 import itertools
+import os
+import random
 import resource
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
 from support import GatewayTest, eventually, main, order, route
-from wire import chunk, head, request
+from wire import Closed, chunk, head, request
 
 MIB = b"x" * (1 << 20)
 
@@ -78,6 +81,66 @@ class Load(GatewayTest):
         sent = sum(future.result() for future in clients)
         runs = collections.Counter(key for seen in self.service.requests for key in seen.all("Idempotency-Key"))
         self.assertEqual((len(runs), set(runs.values())), (sent, {1}))
+
+
+class RandomFailures(GatewayTest):
+    """Clients and the service hang up at random bytes. NEBIS_ROUNDS sets the number of keys."""
+
+    @staticmethod
+    def content(seed):
+        dice = random.Random(seed)
+        return dice.randbytes(dice.choice([0, 10, 5000, 65_536, 150_000, 600_000]))
+
+    @staticmethod
+    def framed(dice, body):
+        if dice.random() < 0.5:
+            return {"Content-Length": len(body)}, body
+        step = dice.choice([700, 65_536])
+        chunks = b"".join(chunk(body[at:at + step]) for at in range(0, len(body), step))
+        return {"Transfer-Encoding": "chunked"}, chunks + chunk(b"")
+
+    def respond(self, connection, message):
+        dice = random.Random(message.target)
+        message.intact, message.body = message.body == self.content(message.target), b""
+        fields, body = self.framed(dice, self.content("response" + message.target))
+        fields["Content-Type"] = dice.choice(["text/plain", "text/event-stream"])
+        data = head("HTTP/1.1 200 OK", fields) + body
+        if dice.random() < 0.7:
+            connection.send(data)
+        else:
+            connection.send(data[:dice.randrange(len(data))])
+            dice.choice([connection.close, connection.reset])()
+
+    def submit(self, number):
+        key, protected = number // 3, number // 3 % 4 > 0
+        target = f"/orders/{key}" if protected else f"/other/{number}"
+        dice = random.Random(number)
+        fields, body = self.framed(dice, self.content(target))
+        data = request("POST", target, {"Idempotency-Key": key, **fields}) + body
+        connection = self.gateway.connect()
+        with contextlib.suppress(Closed, ConnectionError), connection:
+            if dice.random() < 0.4:
+                connection.send(data[:dice.choice([dice.randrange(len(data)), len(data)])])
+                dice.choice([connection.close, connection.reset])()
+                return None
+            response = connection.send(data).response()
+            if response.status == 200:
+                self.assertTrue(response.body == self.content("response" + target), target)
+            return response.problem or response.status
+        return None
+
+    def test_nothing_runs_twice_is_damaged_or_leaks(self):
+        def descriptors():
+            return len(os.listdir(f"/proc/{self.gateway.process.pid}/fd"))
+        self.service.handler = self.respond
+        self.start(routes={"orders": route("/orders/*", duplicate_handler="wait", max_response_bytes=200_000)})
+        before = descriptors()
+        with ThreadPoolExecutor(8) as pool:
+            results = set(pool.map(self.submit, range(3 * int(os.environ.get("NEBIS_ROUNDS", 150)))))
+        self.assertLessEqual({200, "outcome-unknown", "done-not-stored"}, results)
+        eventually(lambda: descriptors() <= before, "all connections to close")
+        self.assertEqual(set(collections.Counter(seen.target for seen in self.service.requests).values()), {1})
+        self.assertTrue(all(seen.intact for seen in self.service.requests))
 
 
 if __name__ == "__main__":
