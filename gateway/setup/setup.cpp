@@ -2,10 +2,10 @@
 #include "setup/setup.hpp"
 
 #include "base/ascii.hpp"
-#include "telemetry/log_limit.hpp"
-#include "telemetry/telemetry.hpp"
 #include "nebis/gateway.hpp"
 #include "setup/section.hpp"
+#include "telemetry/log_limit.hpp"
+#include "telemetry/telemetry.hpp"
 
 #include <algorithm>
 
@@ -38,7 +38,9 @@ void read_listener(const Section& gateway, Setup& setup) {
 void read_forwarding(const Section& gateway, Setup& setup) {
     for (const std::string& text : gateway.list("trusted-proxies")) {
         const auto network = Network::parse(text);
-        if (!network) gateway.refuse("trusted-proxies", "'" + text + "' is not an address or a network", "write 127.0.0.1, ::1 or 10.0.0.0/8");
+        if (!network)
+            gateway.refuse("trusted-proxies", "'" + text + "' is not an address or a network",
+                           "write 127.0.0.1, ::1 or 10.0.0.0/8");
         setup.trusted_proxies.push_back(*network);
     }
     setup.upgrades = gateway.list("upgrades");
@@ -46,9 +48,11 @@ void read_forwarding(const Section& gateway, Setup& setup) {
         const auto name = base::next_piece(protocol, '/');
         for (const std::string_view carrier : {"h2c", "h2", "HTTP", "TLS", "*"})
             if (base::equal_ignoring_case(name, carrier))
-                gateway.refuse("upgrades", "'" + std::string(name) + "' would let requests bypass the protected routes", "remove it");
+                gateway.refuse("upgrades", "'" + std::string(name) + "' would let requests bypass the protected routes",
+                               "remove it");
     }
-    std::vector<std::string> taken{"Host", "Content-Length", "Transfer-Encoding", "Connection", "Content-Type", "Authorization", "Cookie"};
+    std::vector<std::string> taken{"Host",          "Content-Length", "Transfer-Encoding", "Connection", "Content-Type",
+                                   "Authorization", "Cookie"};
     const auto header_name = [&](const char* key) {
         std::string name = gateway.text(key);
         if (!is_token(name)) gateway.refuse(key, "is not a header name", "use letters, digits and -");
@@ -60,16 +64,20 @@ void read_forwarding(const Section& gateway, Setup& setup) {
     setup.fencing_header = header_name("headers.fencing-token");
     setup.caller_header = header_name("headers.caller");
     setup.tenant_header = header_name("headers.tenant");
-    setup.reserved_headers = {setup.fencing_header, setup.caller_header, setup.tenant_header, "Idempotency-Replayed", "Idempotency-Status"};
+    setup.reserved_headers = {setup.fencing_header, setup.caller_header, setup.tenant_header, "Idempotency-Replayed",
+                              "Idempotency-Status"};
     if (!is_spelling_of(setup.key_header, "Idempotency-Key")) setup.reserved_headers.push_back(setup.key_header);
-    setup.trusted_headers = {"X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "X-Forwarded-Port", "X-Real-IP", "Forwarded"};
+    setup.trusted_headers = {"X-Forwarded-For",  "X-Forwarded-Proto", "X-Forwarded-Host",
+                             "X-Forwarded-Port", "X-Real-IP",         "Forwarded"};
 }
 
 void read_routes(const Section& gateway, Setup& setup) {
     RouteParts parts;
     auto upstreams = gateway.below("upstreams").names();
     if (gateway.has("upstream") && std::ranges::count(upstreams, "default") == 0) upstreams.emplace_back("default");
-    if (upstreams.empty()) gateway.refuse("upstream", "is not set", "pass --upstream http://127.0.0.1:3000 or set gateway.upstream; --demo starts a toy service");
+    if (upstreams.empty())
+        gateway.refuse("upstream", "is not set",
+                       "pass --upstream http://127.0.0.1:3000 or set gateway.upstream; --demo starts a toy service");
     for (const std::string& name : upstreams) parts.upstreams[name] = read_upstream(gateway, name);
     if (parts.upstreams.contains("default")) setup.default_upstream = parts.upstreams["default"];
     for (const std::string& name : gateway.below("callers").names()) parts.callers[name] = read_caller(gateway, name);
@@ -82,7 +90,14 @@ void read_routes(const Section& gateway, Setup& setup) {
     for (const auto& [name, caller] : parts.callers) {
         const std::string type = gateway.text("callers." + name + ".type");
         auto& list = (type.empty() ? name : type) == "trusted-header" ? setup.trusted_headers : setup.reserved_headers;
-        for (std::string& header : caller->identity_headers()) list.push_back(std::move(header));
+        const auto& other = &list == &setup.trusted_headers ? setup.reserved_headers : setup.trusted_headers;
+        for (std::string& header : caller->identity_headers()) {
+            if (std::ranges::any_of(other, [&](const std::string& one) { return is_spelling_of(header, one); }))
+                gateway.below("callers." + name)
+                    .refuse("header", header + " cannot come from both a trusted proxy and the gateway",
+                            "give this caller another `header` or `tenant-header`");
+            list.push_back(std::move(header));
+        }
     }
 }
 
@@ -112,9 +127,13 @@ Result<void> register_routes(Setup& setup, const Configuration& configuration, c
         if (!route.protects) continue;
         policies.push_back(route.policy);
         // The engine owns the resolver, so the resolver must not own the engine.
-        report_resolver_failures(route, [&log = telemetry::log_of(engine).log, name = route.name, limit = std::make_shared<telemetry::LogLimit>()](const Error& error) {
+        report_resolver_failures(route, [&log = telemetry::log_of(engine).log, name = route.name,
+                                         limit = std::make_shared<telemetry::LogLimit>()](const Error& error) {
             const std::string detail = error.text();
-            telemetry::Event event{.level = telemetry::Level::warn, .message = "the resolver gave no valid answer", .operation = name, .detail = detail};
+            telemetry::Event event{.level = telemetry::Level::warn,
+                                   .message = "the resolver gave no valid answer",
+                                   .operation = name,
+                                   .detail = detail};
             if (limit->admit(event)) log.write(event);
         });
     }

@@ -50,6 +50,13 @@ class Checking(GatewayTest):
         self.assertEqual(result.returncode, 5)
         self.assertIn("token.keys", result.stderr)
 
+    def test_identity_header_has_one_source(self):
+        self.configure(trusted_proxies="127.0.0.1", callers={"forward-auth": {"url": self.service.url}},
+                       routes={"orders": route(caller="trusted-header"), "pay": route("/pay", "forward-auth")})
+        result = self.check()
+        self.assertEqual(result.returncode, 5)
+        self.assertIn("X-Forwarded-User", result.stderr)
+
     def test_no_upstream(self):
         result = self.run_program(NEBIS, "gateway", "--listen", "127.0.0.1:0")
         self.assertEqual(result.returncode, 5)

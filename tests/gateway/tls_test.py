@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 from pki import Certificate
-from support import GatewayTest, main, order
+from support import GatewayTest, eventually, main, order
 from wire import Connection, head, request
 
 
@@ -94,7 +94,7 @@ class Tls(GatewayTest):
             self.start(upstreams=self.upstream(certificate.server_context()))
             self.assert_problem(self.post(), 502, "upstream-unreachable")
             self.assert_runs(0)
-            self.assertIn("certificate", self.gateway.log())
+            eventually(lambda: "certificate" in self.gateway.log(), "the cause in the log")
             self.service.tls = self.local.server_context()
             self.assert_fresh(self.post())
 
