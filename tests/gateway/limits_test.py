@@ -115,7 +115,7 @@ class Times(GatewayTest):
         self.service.reads_body = False
         self.hold()
         for key in ("k1", None):
-            self.assert_problem(self.post(key, b"x" * (15 << 20), TEXT), 504, "upstream-timeout")
+            self.assert_problem(self.post(key, b"x" * (6 << 20), TEXT), 504, "upstream-timeout")
 
 
 if __name__ == "__main__":
