@@ -68,7 +68,7 @@ void Socket::on_event(bool writable) noexcept {
     }
     if (phase_ == Phase::handshake && !ended_) handshake();
     if (phase_ == Phase::open) {
-        if (!writable || tls_) poll();  // TLS may have to write before it can read
+        if (!writable || std::exchange(read_when_writable_, false)) poll();
         if (writable) flush();
     }
     if (waiter_) waiter_->wake();
@@ -76,10 +76,12 @@ void Socket::on_event(bool writable) noexcept {
 
 void Socket::handshake() noexcept {
     const int result = SSL_do_handshake(tls_.get());
-    if (result == 1)
+    if (result == 1) {
         phase_ = Phase::open;
-    else if (!tls_can_continue(result))
+        read_when_writable_ = true;  // OpenSSL may have read ahead
+    } else if (!tls_can_continue(result)) {
         end_input(false);
+    }
 }
 
 bool Socket::tls_can_continue(int result) noexcept {
@@ -134,6 +136,7 @@ void Socket::read_tls() {
         const int size = SSL_read(tls_.get(), buffer.data(), static_cast<int>(buffer.size()));
         if (size <= 0) {
             if (SSL_get_error(tls_.get(), size) == SSL_ERROR_ZERO_RETURN) return end_input(true);
+            read_when_writable_ = SSL_want_write(tls_.get());
             if (!tls_can_continue(size)) end_input(false);
             return;
         }
@@ -174,6 +177,11 @@ void Socket::flush() noexcept {
     }
     if (cannot_write_) sent_ = output_.size();
     if (sent_ >= unsent()) output_.erase(0, std::exchange(sent_, 0));
+}
+
+void Socket::flush_soon() noexcept {
+    if (cannot_write_) return flush();
+    if (unsent() > 0 && !std::exchange(awaits_writable_, true)) writable_.trigger();
 }
 
 void Socket::close_output() noexcept {

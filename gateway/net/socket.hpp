@@ -67,6 +67,9 @@ public:
     std::string& output() noexcept { return output_; }
     std::size_t unsent() const noexcept { return output_.size() - sent_; }
     void flush() noexcept;
+    /// Flushes after the loop has served its other ready sockets. Running the engine for all of them and then writing
+    /// for all of them is faster than alternating.
+    void flush_soon() noexcept;
 
     /// Sends the end of the stream. Call it when nothing is unsent.
     void close_output() noexcept;
@@ -97,7 +100,8 @@ private:
     std::uint64_t bytes_read_ = 0, bytes_written_ = 0;
     Time ended_at_;
     Phase phase_;
-    bool paused_ = false, awaits_writable_ = false, ended_ = false, clean_end_ = false, cannot_write_ = false;
+    bool paused_ = false, awaits_writable_ = false, read_when_writable_ = false, ended_ = false, clean_end_ = false,
+         cannot_write_ = false;
 };
 
 }  // namespace nebis::gateway

@@ -69,7 +69,10 @@ Task<Relay::End> Relay::run() {
 std::optional<Relay::End> Relay::advance() {
     if (client_.worker.aborting) return fail(End::broken, "the gateway stopped before the response was complete");
     if (auto end = upload()) return end;
-    link_.socket->flush();
+    if (recording_)
+        link_.socket->flush_soon();
+    else
+        link_.socket->flush();
     if (auto end = read_head()) return end;
     if (auto end = has_head_ ? download() : std::nullopt) return end;
     client_.socket.flush();

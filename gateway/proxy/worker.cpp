@@ -75,7 +75,8 @@ bool answer_preflight(Client& client) {
     const Route* route = is_token(method) ? client.setup->router.find(head, method).route : nullptr;
     if (!route || !route->protects) return false;
     Request request{.method = "OPTIONS"};
-    for (const Field& field : head.fields) request.headers.push_back({std::string(field.name), std::string(field.value)});
+    for (const Field& field : head.fields)
+        request.headers.push_back({std::string(field.name), std::string(field.value)});
     client.route = route;
     client.outcome = "preflight";
     client.send(route->cors->preflight(request, route->operation.key_header()));
@@ -147,11 +148,17 @@ void log_request(Client& client, Time started, std::uint64_t written_before) {
     shared.responses[std::min<std::size_t>(client.status / 100, 5)].fetch_add(1, std::memory_order_relaxed);
     if (!shared.access_log.enabled()) return;
     const Head& head = client.request;
-    shared.access_log.write({.peer = client.peer, .method = head.method, .path = head.path,
-         .route = client.route ? std::string_view(client.route->name) : std::string_view(), .outcome = client.outcome,
-         .request_id = client.request_id.empty() ? http::sane_request_id(head.value("X-Request-Id")) : client.request_id,
-         .traceparent = head.value("traceparent"), .status = client.status, .duration = Clock::now() - started,
-         .sent_bytes = client.socket.bytes_written() - written_before});
+    shared.access_log.write({.peer = client.peer,
+                             .method = head.method,
+                             .path = head.path,
+                             .route = client.route ? std::string_view(client.route->name) : std::string_view(),
+                             .outcome = client.outcome,
+                             .request_id = client.request_id.empty() ? http::sane_request_id(head.value("X-Request-Id"))
+                                                                     : client.request_id,
+                             .traceparent = head.value("traceparent"),
+                             .status = client.status,
+                             .duration = Clock::now() - started,
+                             .sent_bytes = client.socket.bytes_written() - written_before});
 }
 
 Task<bool> close_gently(Client& client, bool more_may_come) {
@@ -194,7 +201,10 @@ Task<bool> serve_requests(Client& client, bool over_limit) {
             client.upload = BodyReader(client.request);
             co_await dispatch(client);
         }
-        client.socket.flush();
+        if (client.route && client.route->protects && !client.worker.aborting)
+            client.socket.flush_soon();
+        else
+            client.socket.flush();
         if (client.socket.unsent() > 0) co_await send_rest(client);
         log_request(client, started, written_before);
         const bool continues = client.keep_alive && !client.socket.cannot_write() && skip_body(client);
