@@ -28,7 +28,8 @@ void append_escaped_field(std::string& out, std::string_view name, std::string_v
 /// A 307 or 308 to the same path, with another final slash, scheme or host, asks for the request again. Replaying it
 /// would send the client in a circle.
 bool redirects_to_itself(const Response& response, const Head& request) {
-    const Header* location = response.status == 307 || response.status == 308 ? http::find_header(response.headers, "Location") : nullptr;
+    const Header* location =
+        response.status == 307 || response.status == 308 ? http::find_header(response.headers, "Location") : nullptr;
     if (!location) return false;
     const auto to = http::parse_target(location->value), from = http::parse_target(request.target);
     return to && from && to->path == from->path && to->query == from->query;
@@ -53,7 +54,8 @@ struct EngineCall::Grant {
     Grant& operator=(const Grant&) = delete;
     ~Grant() {
         try {
-            if (!used) completion.fail(std::make_exception_ptr(NotExecuted("the gateway stopped before it sent the request")));
+            if (!used)
+                completion.fail(std::make_exception_ptr(NotExecuted("the gateway stopped before it sent the request")));
         } catch (const std::bad_alloc&) {  // the record becomes UNKNOWN
         }
     }
@@ -68,16 +70,19 @@ EngineCall::EngineCall(Client& client, const Identity& identity)
 
 void EngineCall::start(Request request, const Mailbox<Events>& events, std::stop_token caller_gone) {
     Shared& shared = client_.worker.shared;
-    auto handler = Handler::later([sender = events.sender()](const Request&, Execution execution, Completion completion) {
-        sender.send([grant = std::make_shared<Grant>(std::move(execution), std::move(completion))](Events& slot) mutable { slot.grant = std::move(grant); });
-    });
+    auto handler =
+        Handler::later([sender = events.sender()](const Request&, Execution execution, Completion completion) {
+            sender.send([grant = std::make_shared<Grant>(std::move(execution), std::move(completion))](
+                            Events& slot) mutable { slot.grant = std::move(grant); });
+        });
     // The engine runs the resolver on the handler's executor, and the resolver blocks.
     Executor& executor = route_.has_resolver ? shared.blocking : inline_executor();
-    shared.engine.run_async(route_.operation, std::move(request), std::move(handler), executor,
-                            {.answers = &inline_executor(), .caller_gone = std::move(caller_gone)},
-                            [sender = events.sender()](Answer answer) {
-                                sender.send([answer = std::move(answer)](Events& slot) mutable { slot.answer = std::move(answer); });
-                            });
+    shared.engine.run_async(
+        route_.operation, std::move(request), std::move(handler), executor,
+        {.answers = &inline_executor(), .caller_gone = std::move(caller_gone)},
+        [sender = events.sender()](Answer answer) {
+            sender.send([answer = std::move(answer)](Events& slot) mutable { slot.answer = std::move(answer); });
+        });
 }
 
 Task<std::optional<Answer>> EngineCall::run(Request request) {
@@ -101,13 +106,16 @@ Task<std::optional<Answer>> EngineCall::run(Request request) {
 
 void EngineCall::prepare_relay(const Execution& execution) {
     const Setup& setup = *client_.setup;
-    std::string headers = "Accept-Encoding: identity\r\n";
+    std::string headers;
     headers.reserve(192);
-    const std::string_view as_sent = client_.request.value(route_.key_header.empty() ? "Idempotency-Key" : route_.key_header);
+    append_field(headers, "Accept-Encoding", "identity");
+    const std::string_view as_sent =
+        client_.request.value(route_.key_header.empty() ? "Idempotency-Key" : route_.key_header);
     // A key from a header keeps its quotes. Observe mode may have found no key.
     const bool from_header = !route_.key_header.empty() || execution.key().empty();
     append_escaped_field(headers, setup.key_header, from_header ? as_sent : execution.key());
-    if (execution.fencing_token() != 0) append_field(headers, setup.fencing_header, std::to_string(execution.fencing_token()));
+    if (execution.fencing_token() != 0)
+        append_field(headers, setup.fencing_header, std::to_string(execution.fencing_token()));
     append_escaped_field(headers, setup.caller_header, identity_.shown);
     append_escaped_field(headers, setup.tenant_header, identity_.tenant);
     for (const Header& header : identity_.headers) append_field(headers, header.name, header.value);
@@ -117,14 +125,16 @@ void EngineCall::prepare_relay(const Execution& execution) {
 }
 
 void EngineCall::complete(const Completion& completion) {
-    if (end_ == Relay::End::not_sent) return completion.fail(std::make_exception_ptr(NotExecuted("the request was not sent to the upstream")));
+    if (end_ == Relay::End::not_sent)
+        return completion.fail(std::make_exception_ptr(NotExecuted("the request was not sent to the upstream")));
     if (end_ != Relay::End::complete)
         return completion.fail(std::make_exception_ptr(OutcomeUnknown("the upstream gave no complete response")));
     Response response = relay_->take_response();
     if (redirects_to_itself(response, client_.request)) {
         response.headers = http::end_to_end(std::move(response.headers));
         redirect_ = std::move(response);
-        return completion.fail(std::make_exception_ptr(NotExecuted("the upstream redirected the request to its own path")));
+        return completion.fail(
+            std::make_exception_ptr(NotExecuted("the upstream redirected the request to its own path")));
     }
     std::optional<Response> kept;
     try {
@@ -151,7 +161,8 @@ void EngineCall::respond(Answer answer) {
     Response response = exchange_.respond(std::move(answer));
     if (replays && !client_.cors()) repeat_service_cors(response, client_);
     if (route_.stripe && is_problem) to_stripe_error(response);
-    if (route_.stripe && replays && response.status >= 400) response.headers.push_back({"Stripe-Should-Retry", "false"});
+    if (route_.stripe && replays && response.status >= 400)
+        response.headers.push_back({"Stripe-Should-Retry", "false"});
     client_.send(std::move(response));
 }
 

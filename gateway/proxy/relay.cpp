@@ -151,6 +151,8 @@ std::optional<Relay::End> Relay::download() {
         if (too_large_ && !streaming_) start_streaming();
         if (too_large_)
             std::string().swap(kept_);
+        else if (kept_.empty() && !streaming_)
+            kept_.swap(piece_);
         else
             kept_ += piece_;
     }
@@ -251,9 +253,10 @@ void Relay::release_link() {
 
 Response Relay::take_response() {
     Response response{response_.status, {}, std::move(kept_), too_large_};
-    response.headers.reserve(response_.fields.size());
+    response.headers.reserve(response_.fields.size() + 1);  // and the request id
     for (const Field& field : response_.fields)
-        response.headers.push_back({std::string(field.name), std::string(field.value)});
+        if (!base::equal_ignoring_case(field.name, "Date"))
+            response.headers.push_back({std::string(field.name), std::string(field.value)});
     return response;
 }
 

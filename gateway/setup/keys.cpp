@@ -69,8 +69,9 @@ std::vector<DriverKey> listener_keys() {
             "`max-request-bytes`.",
             0, std::int64_t{1} << 50),
         key(Kind::bytes, "max-buffered-bytes", "536870912",
-            "The limit for the bodies of all protected requests in memory. Above it: 503.", 1024,
-            std::int64_t{1} << 40),
+            "The limit for the bodies of all protected requests in progress. Each takes about three times its size in "
+            "memory. Above it: 503.",
+            1024, std::int64_t{1} << 40),
         millis_key("header-timeout-millis", "30000",
                    "The time for the TLS handshake and a request's headers. Then: 408."),
         millis_key("client-timeout-millis", "60000",
