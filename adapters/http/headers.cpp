@@ -37,8 +37,6 @@ constexpr std::array<std::string_view, 13> never_kept = {"Set-Cookie",
                                                          "Idempotency-Status",
                                                          "Retry-After"};
 
-using base::lower;
-
 template <class Names>
 bool among(const Names& names, std::string_view name) noexcept {
     return std::any_of(names.begin(), names.end(), [&](const auto& one) { return same_name(one, name); });
@@ -61,8 +59,7 @@ std::vector<std::string_view> listed(const std::vector<Header>& headers) {
 }  // namespace
 
 bool same_name(std::string_view left, std::string_view right) noexcept {
-    return left.size() == right.size() &&
-           std::equal(left.begin(), left.end(), right.begin(), [](char a, char b) { return lower(a) == lower(b); });
+    return base::equal_ignoring_case(left, right);
 }
 
 const Header* find_header(const std::vector<Header>& headers, std::string_view name) noexcept {
@@ -74,11 +71,7 @@ const Header* find_header(const std::vector<Header>& headers, std::string_view n
 std::vector<std::string_view> list_items(std::string_view text) {
     std::vector<std::string_view> items;
     while (!text.empty()) {
-        const auto comma = text.find(',');
-        auto item = text.substr(0, comma);
-        text = comma == std::string_view::npos ? std::string_view{} : text.substr(comma + 1);
-        while (!item.empty() && (item.front() == ' ' || item.front() == '\t')) item.remove_prefix(1);
-        while (!item.empty() && (item.back() == ' ' || item.back() == '\t')) item.remove_suffix(1);
+        const auto item = base::trim(base::next_piece(text, ','));
         if (!item.empty()) items.push_back(item);
     }
     return items;

@@ -9,9 +9,7 @@ namespace nebis::http {
 
 namespace {
 
-bool alphanumeric(char c) noexcept {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-}
+bool alphanumeric(char c) noexcept { return base::is_alpha(c) || base::is_digit(c); }
 bool unreserved(char c) noexcept { return alphanumeric(c) || c == '-' || c == '.' || c == '_' || c == '~'; }
 bool in(std::string_view set, char c) noexcept { return set.find(c) != std::string_view::npos; }
 bool path_character(char c) noexcept { return unreserved(c) || in("!$&'()*+,=:@", c); }  // pchar (RFC 3986) without ';'
@@ -93,10 +91,8 @@ Result<Target> parse_target(std::string_view target) {
         // absolute-form, which every server must take (RFC 9112, 3.2.2)
         const auto colon = target.find("://");
         if (colon == std::string_view::npos) return refused("the request target is neither a path nor an absolute URL");
-        std::string scheme(target.substr(0, colon));
-        std::transform(scheme.begin(), scheme.end(), scheme.begin(),
-                       [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-        if (scheme != "http" && scheme != "https")
+        const auto scheme = target.substr(0, colon);
+        if (!base::equal_ignoring_case(scheme, "http") && !base::equal_ignoring_case(scheme, "https"))
             return refused("the scheme of the request target is not http or https");
         target.remove_prefix(colon + 3);
         const auto end = std::min(target.find_first_of("/?"), target.size());

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "problems.hpp"
 
+#include "base/utf8.hpp"
+
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
@@ -125,32 +127,13 @@ constexpr ProblemType table[] = {
      "Use one of these versions."},
 };
 
-/// The text, or its readable part when it isn't UTF-8: JSON can't carry the rest.
+/// Replaces each byte that is not UTF-8 with '?', because JSON cannot carry it.
 std::string utf8(std::string_view text) {
     std::string out;
-    out.reserve(text.size());
-    for (std::size_t i = 0; i < text.size();) {
-        const auto lead = static_cast<unsigned char>(text[i]);
-        const std::size_t length = lead < 0x80                   ? 1
-                                   : lead >= 0xC2 && lead < 0xE0 ? 2
-                                   : lead >= 0xE0 && lead < 0xF0 ? 3
-                                   : lead >= 0xF0 && lead < 0xF5 ? 4
-                                                                 : 0;
-        bool good = length != 0 && i + length <= text.size();
-        for (std::size_t k = 1; good && k < length; ++k)
-            good = (static_cast<unsigned char>(text[i + k]) & 0xC0) == 0x80;
-        if (good && length == 3) {  // overlong forms and surrogates
-            const auto second = static_cast<unsigned char>(text[i + 1]);
-            good = !(lead == 0xE0 && second < 0xA0) && !(lead == 0xED && second >= 0xA0);
-        } else if (good && length == 4) {
-            const auto second = static_cast<unsigned char>(text[i + 1]);
-            good = !(lead == 0xF0 && second < 0x90) && !(lead == 0xF4 && second >= 0x90);
-        }
-        if (good)
-            out.append(text, i, length);
-        else
-            out.push_back('?');
-        i += good ? length : 1;
+    while (!text.empty()) {
+        const std::size_t length = base::utf8_sequence(text);
+        out += length == 0 ? std::string_view("?") : text.substr(0, length);
+        text.remove_prefix(length == 0 ? 1 : length);
     }
     return out;
 }

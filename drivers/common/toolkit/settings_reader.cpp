@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "toolkit/settings_reader.hpp"
 
+#include "base/ascii.hpp"
 #include "base/number.hpp"
 
 #include <utility>
@@ -29,10 +30,7 @@ void SettingsReader::list(std::string_view key, std::vector<std::string>& into) 
     into.clear();
     for (std::string_view rest = *written;;) {
         const auto comma = rest.find(',');
-        auto one = rest.substr(0, comma);
-        while (one.starts_with(' ')) one.remove_prefix(1);
-        while (one.ends_with(' ')) one.remove_suffix(1);
-        into.emplace_back(one);
+        into.emplace_back(base::trim(rest.substr(0, comma)));
         if (comma == std::string_view::npos) return;
         rest.remove_prefix(comma + 1);
     }

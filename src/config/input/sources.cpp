@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/input/sources.hpp"
 
+#include "base/ascii.hpp"
 #include "config/input/placeholders.hpp"
 #include "config/input/value_spellings.hpp"
 #include "config/key_names.hpp"
@@ -44,23 +45,18 @@ std::optional<std::string_view> same_key_elsewhere(std::string_view key) {
 
 std::string as_kebab(std::string_view environment_part) {
     std::string out;
-    for (const char c : environment_part)
-        out += c == '_' ? '-' : c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    for (const char c : environment_part) out += c == '_' ? '-' : base::lower(c);
     return out;
 }
 
 // "[a, b]" or "a,b", as people type lists into a shell.
 std::vector<std::string> list_of(std::string_view text) {
-    const auto trim = [](std::string_view t) {
-        const auto from = t.find_first_not_of(" \t");
-        if (from == std::string_view::npos) return std::string_view{};
-        return t.substr(from, t.find_last_not_of(" \t") - from + 1);
-    };
-    text = trim(text);
-    if (text.starts_with("[") && text.ends_with("]") && text.size() >= 2) text = trim(text.substr(1, text.size() - 2));
+    text = base::trim(text);
+    if (text.starts_with("[") && text.ends_with("]") && text.size() >= 2)
+        text = base::trim(text.substr(1, text.size() - 2));
     std::vector<std::string> items;
     if (text.empty()) return items;
-    for (const auto& item : split(text, ",")) items.emplace_back(trim(item));
+    for (const auto& item : split(text, ",")) items.emplace_back(base::trim(item));
     return items;
 }
 
