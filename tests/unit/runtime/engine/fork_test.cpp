@@ -101,7 +101,15 @@ TEST_F(Fork, a_child_that_returns_from_an_atomic_handler_exits_without_a_commit)
     EXPECT_EQ(status_in(engine, pay, request_with("key")), RecordStatus::success);
 }
 
-#ifndef __SANITIZE_THREAD__  // ThreadSanitizer cannot start threads in the child of a process with threads
+#if defined(__SANITIZE_THREAD__)  // GCC and Clang announce it differently
+#define NEBIS_THREAD_SANITIZER
+#elif defined(__has_feature)
+#if __has_feature(thread_sanitizer)
+#define NEBIS_THREAD_SANITIZER
+#endif
+#endif
+
+#ifndef NEBIS_THREAD_SANITIZER  // ThreadSanitizer cannot start threads in the child of a process with threads
 TEST_F(Fork, an_engine_opened_in_the_child_works_and_has_its_own_owners) {
     const Handler owner([](const Request&, Execution& execution) {
         return Response{200, {}, execution.owner(), false};
