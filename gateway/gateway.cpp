@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/gateway.hpp"
 
+#include "base/fork.hpp"
 #include "nebis/health.hpp"
 #include "proxy/acceptor.hpp"
 #include "telemetry/telemetry.hpp"
@@ -16,7 +17,11 @@ http::Reply plain_text(int status, std::string body) {
 }
 
 Result<std::unique_ptr<http::Server>> start_admin(Shared& shared, const SocketAddress& address) {
-    auto server = std::make_unique<http::Server>(shared.engine, http::ServerOptions{.listen = address.text(), .threads = 1, .handler_threads = 4, .drain = std::chrono::seconds(1), .documentation_path = ""});
+    auto server = std::make_unique<http::Server>(shared.engine, http::ServerOptions{.listen = address.text(),
+                                                                                    .threads = 1,
+                                                                                    .handler_threads = 4,
+                                                                                    .drain = std::chrono::seconds(1),
+                                                                                    .documentation_path = ""});
     server->alive();
     server->get("/healthz", [&shared](const Request&) {
         const Health health = health_of(shared.engine);
@@ -44,8 +49,8 @@ struct Gateway::State {
         threads.clear();
         acceptor.reset();
         workers.clear();
-        // The records of requests that were cut off are still to be written.
-        shared.engine.drain(std::chrono::seconds(5));
+        // The records of requests that were cut off are still to be written. A call that remains may use the pool.
+        if (!shared.engine.drain(std::chrono::seconds(5))) base::never_destroy(shared.blocking);
     }
 
     /// Returns when `task` has run on that worker's thread.
@@ -71,8 +76,10 @@ struct Gateway::State {
         return {};
     }
 
-    void log(telemetry::Level level, std::string_view message, std::string_view detail = {}, std::string_view hint = {}) const {
-        telemetry::log_of(shared.engine).log.write({.level = level, .message = message, .detail = detail, .hint = hint});
+    void log(telemetry::Level level, std::string_view message, std::string_view detail = {},
+             std::string_view hint = {}) const {
+        telemetry::log_of(shared.engine)
+            .log.write({.level = level, .message = message, .detail = detail, .hint = hint});
     }
 
     Shared shared;
@@ -103,7 +110,8 @@ Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configurati
         const std::string address = setup.admin->text();
         state->admin_url = "http://" + address.substr(0, address.rfind(':') + 1) + std::to_string(state->admin->port());
     }
-    for (std::size_t i = 0; i < setup.threads; ++i) state->workers.push_back(std::make_unique<Worker>(state->shared, state->setup));
+    for (std::size_t i = 0; i < setup.threads; ++i)
+        state->workers.push_back(std::make_unique<Worker>(state->shared, state->setup));
     state->acceptor = std::make_unique<Acceptor>(*std::move(port), state->workers);
     for (const auto& worker : state->workers) state->threads.emplace_back([&loop = worker->loop] { loop.run(); });
     return std::unique_ptr<Gateway>(new Gateway(std::move(state)));
@@ -118,7 +126,8 @@ void Gateway::reload(const Result<Configuration>& configuration) {
     const Result<void> applied = configuration ? state.apply(*configuration) : Result<void>(configuration.error());
     ++(applied ? state.shared.reloads : state.shared.failed_reloads);
     state.shared.last_reload_succeeded = applied.has_value();
-    if (!applied) return state.log(Level::error, "reload failed; keeping the old configuration", applied.error().text());
+    if (!applied)
+        return state.log(Level::error, "reload failed; keeping the old configuration", applied.error().text());
     for (const std::string& warning : configuration->warnings()) state.log(Level::warn, "configuration", warning);
     auto keys = configuration->needs_restart(state.started_with);
     for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads"})

@@ -58,7 +58,8 @@ public:
     bool wait_for(std::chrono::milliseconds time, const std::function<bool()>& done) const {
         const auto deadline = std::chrono::steady_clock::now() + time;
         while (!done() && std::chrono::steady_clock::now() < deadline)
-            if (const int number = wait(std::chrono::milliseconds(10)); number == SIGINT || number == SIGTERM) return false;
+            if (const int number = wait(std::chrono::milliseconds(10)); number == SIGINT || number == SIGTERM)
+                return false;
         return true;
     }
 
@@ -74,24 +75,27 @@ void raise_descriptor_limit() {
     setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-void serve_until_stopped(gateway::Gateway& proxy, const GatewayFlags& flags, const Drivers& drivers, const Signals& signals) {
+void serve_until_stopped(gateway::Gateway& proxy, const GatewayFlags& flags, const Drivers& drivers,
+                         const Signals& signals) {
     for (int number = 0; number != SIGINT && number != SIGTERM;) {
         number = signals.wait(std::chrono::hours(1));
         if (number == SIGHUP) proxy.reload(flags.load(drivers));
     }
     const auto notice = proxy.announce_stop();
     std::fprintf(stderr, "nebis gateway: stopping; signal again to cut running requests off\n");
-    if (signals.wait_for(notice, [] { return false; })) signals.wait_for(proxy.stop_accepting(), [&] { return proxy.drained(); });
+    if (signals.wait_for(notice, [] { return false; }))
+        signals.wait_for(proxy.stop_accepting(), [&] { return proxy.drained(); });
 }
 
 ExitCode run_gateway(GatewayFlags flags) {
     const Drivers drivers = program_drivers();
-    if (flags.demo) flags.upstreams = {"http://127.0.0.1"};  // until the shop has its port
+    if (flags.demo) flags.upstreams = {"http://127.0.0.1:1"};  // until the shop has its port
     auto configuration = flags.load(drivers);
     if (!configuration) return report(configuration.error());
     if (const auto checked = gateway::check(*configuration, drivers); !checked) return report(checked.error());
     if (flags.test) {
-        for (const std::string& warning : configuration->warnings()) std::fprintf(stderr, "nebis: warning: %s\n", warning.c_str());
+        for (const std::string& warning : configuration->warnings())
+            std::fprintf(stderr, "nebis: warning: %s\n", warning.c_str());
         std::puts("configuration ok");
         return ExitCode::done;
     }
@@ -114,8 +118,10 @@ ExitCode run_gateway(GatewayFlags flags) {
     if (!proxy) return report(proxy.error());
     const std::string url = (*proxy)->url(), admin_url = (*proxy)->admin_url();
     if (flags.demo)
-        std::fprintf(stderr, "nebis gateway: send this twice, and the shop places one order:\n"
-                     "  curl -i %s/orders -H 'Idempotency-Key: order-1' -d item=tea\n", url.c_str());
+        std::fprintf(stderr,
+                     "nebis gateway: send this twice, and the shop places one order:\n"
+                     "  curl -i %s/orders -H 'Idempotency-Key: order-1' -d item=tea\n",
+                     url.c_str());
     if (!admin_url.empty()) std::fprintf(stderr, "nebis gateway: admin on %s\n", admin_url.c_str());
     std::fprintf(stderr, "nebis gateway: listening on %s\n", url.c_str());
     serve_until_stopped(**proxy, flags, drivers, signals);

@@ -76,7 +76,7 @@ void EngineCall::start(Request request, const Mailbox<Events>& events, std::stop
                             Events& slot) mutable { slot.grant = std::move(grant); });
         });
     // The engine runs the resolver on the handler's executor, and the resolver blocks.
-    Executor& executor = route_.has_resolver ? shared.blocking : inline_executor();
+    Executor& executor = route_.has_resolver ? *shared.blocking : inline_executor();
     shared.engine.run_async(
         route_.operation, std::move(request), std::move(handler), executor,
         {.answers = &inline_executor(), .caller_gone = std::move(caller_gone)},
@@ -101,6 +101,7 @@ Task<std::optional<Answer>> EngineCall::run(Request request) {
         if (client_.socket.ended() && caller_gone.request_stop()) continue;
         co_await client_.waiter.until(Time::max());
     }
+    if (!events->answer) caller_gone.request_stop();
     co_return std::move(events->answer);
 }
 

@@ -32,13 +32,16 @@ public:
     /// The CORS rules for responses to this request that the gateway controls; null if CORS is off.
     const http::Cors* cors() const noexcept;
 
-    /// Runs `work`, which must own its data, on a thread that may block. Returns nothing if the gateway stops first or
-    /// `work` throws.
+    /// Runs `work`, which must own its data, on a thread that may block. Returns nothing if too many requests wait
+    /// already, the gateway stops first, or `work` throws.
     template <class T>
     Task<std::optional<T>> run_blocking(std::function<T()> work) {
         Mailbox<std::optional<std::optional<T>>> result(worker.loop, waiter);
+        if (worker.shared.blocked_requests >= Shared::most_blocked_requests) co_return std::nullopt;
         post_blocking(std::move(work), result.sender());
+        ++worker.shared.blocked_requests;
         while (!*result && !worker.aborting) co_await waiter.until(Time::max());
+        --worker.shared.blocked_requests;
         co_return std::move(*result).value_or(std::nullopt);
     }
 
@@ -52,7 +55,7 @@ public:
     bool trusted = false;
     Head request;
     BodyReader upload;
-    std::string body;  ///< the part of the body that was read before it is forwarded
+    std::string body;               ///< the part of the body that was read before it is forwarded
     std::size_t counted_bytes = 0;  ///< this request's share of `Shared::buffered_bytes`
     const Route* route = nullptr;
     bool keep_alive = false;
@@ -65,7 +68,7 @@ public:
 private:
     template <class T>
     void post_blocking(std::function<T()> work, typename Mailbox<std::optional<std::optional<T>>>::Sender sender) {
-        worker.shared.blocking.post([work = std::move(work), sender] {
+        worker.shared.blocking->post([work = std::move(work), sender] {
             std::optional<T> value;
             try {
                 value.emplace(work());

@@ -23,22 +23,27 @@ std::function<Addresses()> lookup_job(const std::shared_ptr<const Upstream>& ups
 }
 
 /// Returns the known addresses, and refreshes old ones in the background.
-std::vector<SocketAddress> known_addresses(Client& client, const std::shared_ptr<const Upstream>& upstream, const Endpoint& endpoint) {
+std::vector<SocketAddress> known_addresses(Client& client, const std::shared_ptr<const Upstream>& upstream,
+                                           const Endpoint& endpoint) {
     const std::lock_guard lock(endpoint.mutex);
     if (const Time now = Clock::now(); now >= endpoint.resolve_at) {
         endpoint.resolve_at = now + address_lifetime;
-        if (!endpoint.addresses.empty()) client.worker.shared.blocking.post([job = lookup_job(upstream, endpoint)] { (void)job(); });
+        if (!endpoint.addresses.empty())
+            client.worker.shared.blocking->post([job = lookup_job(upstream, endpoint)] { (void)job(); });
     }
     return endpoint.addresses;
 }
 
-Result<std::unique_ptr<Socket>> start_connecting(Client& client, const Upstream& upstream, const Endpoint& endpoint, const SocketAddress& address) {
+Result<std::unique_ptr<Socket>> start_connecting(Client& client, const Upstream& upstream, const Endpoint& endpoint,
+                                                 const SocketAddress& address) {
     const std::string& name = upstream.server_name.empty() ? endpoint.host : upstream.server_name;
-    return Socket::connect(client.worker.loop, address, endpoint.tls ? connect_session(upstream.tls, name) : TlsSession(nullptr, nullptr));
+    return Socket::connect(client.worker.loop, address,
+                           endpoint.tls ? connect_session(upstream.tls, name) : TlsSession(nullptr, nullptr));
 }
 
 /// On failure, returns null and sets `error`.
-Task<std::unique_ptr<Socket>> open_connection(Client& client, const std::shared_ptr<const Upstream>& upstream, const Endpoint& endpoint, std::string& error) {
+Task<std::unique_ptr<Socket>> open_connection(Client& client, const std::shared_ptr<const Upstream>& upstream,
+                                              const Endpoint& endpoint, std::string& error) {
     std::vector<SocketAddress> addresses = known_addresses(client, upstream, endpoint);
     if (addresses.empty()) {
         auto lookup = client.run_blocking(lookup_job(upstream, endpoint));
@@ -77,7 +82,8 @@ Task<Link> connect_upstream(Client& client, const std::shared_ptr<const Upstream
             continue;
         }
         Link link{nullptr, &endpoint, true};
-        if (!for_protected || upstream->reuse_for_protected) link.socket = client.worker.pool.take(endpoint, for_protected);
+        if (!for_protected || upstream->reuse_for_protected)
+            link.socket = client.worker.pool.take(endpoint, for_protected);
         if (link.socket) {
             link.socket->set_waiter(&client.waiter);
             co_return link;
@@ -87,7 +93,8 @@ Task<Link> connect_upstream(Client& client, const std::shared_ptr<const Upstream
         link.socket = co_await open_connection(client, upstream, endpoint, error);
         if (link.socket) co_return link;
         endpoint.skip_until = Clock::now() + skip_time;
-        client.worker.shared.upstream_log.write(client.route ? client.route->name : "", client.request_id, "cannot connect to " + endpoint.authority + ": " + error);
+        client.worker.shared.upstream_log.write(client.route ? client.route->name : "", client.request_id,
+                                                "cannot connect to " + endpoint.authority + ": " + error);
     }
     client.worker.shared.count_failure(UpstreamFailure::unreachable);
     co_return Link();

@@ -8,6 +8,7 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 namespace nebis::gateway {
@@ -22,9 +23,12 @@ struct Shared {
     /// The engine's metrics and the gateway's, in the Prometheus text format.
     std::string metrics() const;
 
-    /// For calls that block: name lookups, forward-auth, JWK sets, resolvers and record lookups. It is declared before
-    /// `engine`, which may post to it until it is destroyed.
-    http::HandlerPool blocking{128};
+    /// For calls that block: name lookups, forward-auth, JWK sets, resolvers and record lookups.
+    const std::shared_ptr<http::HandlerPool> blocking = std::make_shared<http::HandlerPool>(128);
+    /// Requests that wait for such a call. Above the limit they are refused, so that a slow service causes no long
+    /// queue.
+    std::atomic<std::size_t> blocked_requests{0};
+    static constexpr std::size_t most_blocked_requests = 2048;
     Engine engine;
     AccessLog access_log;
     http::FailureLog upstream_log{engine, telemetry::Level::warn, "the upstream failed"};

@@ -71,6 +71,18 @@ void read_forwarding(const Section& gateway, Setup& setup) {
                              "X-Forwarded-Port", "X-Real-IP",         "Forwarded"};
 }
 
+/// A gateway that is its own upstream would forward each request until it runs out of connections.
+void refuse_loop(const Section& gateway, const Upstream& upstream, const SocketAddress& listen) {
+    const auto own = split_host_port(listen.text()).value_or(HostPort());
+    const bool any = own.host == "0.0.0.0" || own.host == "::";
+    for (const Endpoint& endpoint : upstream.endpoints) {
+        const std::string host = endpoint.host == "localhost" ? "127.0.0.1" : endpoint.host;
+        if (own.port == endpoint.port && (host == own.host || (any && host == "127.0.0.1")))
+            gateway.refuse("listen", "the upstream " + endpoint.authority + " is the gateway's own address",
+                           "give the gateway another port with --listen or gateway.listen");
+    }
+}
+
 void read_routes(const Section& gateway, Setup& setup) {
     RouteParts parts;
     auto upstreams = gateway.below("upstreams").names();
@@ -79,6 +91,7 @@ void read_routes(const Section& gateway, Setup& setup) {
         gateway.refuse("upstream", "is not set",
                        "pass --upstream http://127.0.0.1:3000 or set gateway.upstream; --demo starts a toy service");
     for (const std::string& name : upstreams) parts.upstreams[name] = read_upstream(gateway, name);
+    for (const auto& [name, upstream] : parts.upstreams) refuse_loop(gateway, *upstream, setup.listen);
     if (parts.upstreams.contains("default")) setup.default_upstream = parts.upstreams["default"];
     for (const std::string& name : gateway.below("callers").names()) parts.callers[name] = read_caller(gateway, name);
 

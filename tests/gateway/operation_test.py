@@ -13,7 +13,7 @@ class Checking(GatewayTest):
         return self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml")
 
     def test_valid_file_opens_no_store_and_no_port(self):
-        self.configure(store="sqlite", listen=f"127.0.0.1:{self.service.port}", routes={"orders": route()})
+        self.configure(store="sqlite", listen=f"127.0.0.1:{self.serve().port}", routes={"orders": route()})
         result = self.check()
         self.assertEqual(result.returncode, 0, result.stderr)
         self.assertIn("configuration ok", result.stdout + result.stderr)
@@ -32,6 +32,7 @@ class Checking(GatewayTest):
             ("keep-statuses", orders(keep_statuses="99")), ("upgrades", {"upgrades": "h2c"}),
             ("resolver-url", orders(resolver_url="nowhere")), ("on-unknown", orders(on_unknown="ask")),
             ("mode", orders(mode="atomic")), ("statuses", orders(keep_statuses="500", release_statuses="500")),
+            ("own address", {"listen": ":3000", "upstream": "localhost:3000"}),
             ("trusted-proxies", orders(caller="trusted-header")),
             ("second", {"routes": {"first": route(), "second": route()}}),
             ("issuer", {"callers": {"jwt": {"audience": "a", "jwks_url": "https://127.0.0.1"}},
