@@ -64,11 +64,12 @@ class Checking(GatewayTest):
         self.assertIn("--upstream", result.stderr)
 
     def test_port_in_use(self):
+        taken = self.serve().port
         for option in ("listen", "admin"):
-            self.configure(**{option: f"127.0.0.1:{self.service.port}"})
+            self.configure(**{option: f"127.0.0.1:{taken}"})
             result = self.run_program(NEBIS, "gateway", "--config", "nebis.yaml")
             self.assertEqual(result.returncode, 6, result.stderr)
-            self.assertIn(str(self.service.port), result.stderr)
+            self.assertIn(str(taken), result.stderr)
 
     def test_config_command(self):
         self.configure(credential_secret="do-not-show-this-secret", routes={"orders": route(wait_millis=1234)})
