@@ -61,9 +61,11 @@ Result<std::vector<SocketAddress>> resolve_host(const std::string& host, std::ui
     const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(first, ::freeaddrinfo);
     std::vector<SocketAddress> addresses;
     for (const addrinfo* one = first; one; one = one->ai_next)
-        if (one->ai_addrlen <= sizeof(sockaddr_in6)) std::memcpy(&addresses.emplace_back().v6, one->ai_addr, one->ai_addrlen);
+        if (one->ai_addrlen <= sizeof(sockaddr_in6))
+            std::memcpy(&addresses.emplace_back().v6, one->ai_addr, one->ai_addrlen);
     // Most services on "localhost" listen on IPv4 only.
-    std::stable_partition(addresses.begin(), addresses.end(), [](const SocketAddress& one) { return one.any.sa_family == AF_INET; });
+    std::stable_partition(addresses.begin(), addresses.end(),
+                          [](const SocketAddress& one) { return one.any.sa_family == AF_INET; });
     return addresses;
 }
 

@@ -28,8 +28,9 @@ void BodyReader::end_of_stream() noexcept {
 }
 
 bool BodyReader::done() const noexcept {
-    return framing_ == Framing::chunked ? chunks_.done()
-                                        : framing_ == Framing::none || (framing_ == Framing::length && content_bytes_ == length_);
+    return framing_ == Framing::chunked
+               ? chunks_.done()
+               : framing_ == Framing::none || (framing_ == Framing::length && content_bytes_ == length_);
 }
 
 void append_chunk(std::string& out, std::string_view content) {

@@ -16,7 +16,8 @@ constexpr std::size_t kept_head_bytes = 2048, kept_fields = 32, most_response_fi
 
 constexpr auto token_characters = [] {
     std::array<bool, 256> table{};
-    for (int c = 0; c < 128; ++c) table[c] = base::is_alpha(static_cast<char>(c)) || base::is_digit(static_cast<char>(c));
+    for (int c = 0; c < 128; ++c)
+        table[c] = base::is_alpha(static_cast<char>(c)) || base::is_digit(static_cast<char>(c));
     for (const char c : std::string_view("!#$%&'*+-.^_`|~")) table[static_cast<unsigned char>(c)] = true;
     return table;
 }();
@@ -24,7 +25,8 @@ constexpr auto token_characters = [] {
 Fault malformed(const char* detail) { return {"bad-request", detail}; }
 
 bool has_control_character(std::string_view text) noexcept {
-    return !base::is_printable(text) && std::ranges::any_of(text, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
+    return !base::is_printable(text) &&
+           std::ranges::any_of(text, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
 }
 
 std::string_view without_blanks(std::string_view text) noexcept {
@@ -56,10 +58,12 @@ public:
             const auto field = parse_field(line);
             if (!field) return malformed("a header has an invalid name or a control character");
             if (auto fault = take(*field)) return fault;
-            if (head_.fields.size() + named_.size() > most_response_fields) return malformed("there are too many headers");
+            if (head_.fields.size() + named_.size() > most_response_fields)
+                return malformed("there are too many headers");
         }
         for (const std::string_view name : named_) {
-            if (equal_ignoring_case(name, "Content-Length") || equal_ignoring_case(name, "Host") || (is_request_ && equal_ignoring_case(name, "Transfer-Encoding")))
+            if (equal_ignoring_case(name, "Content-Length") || equal_ignoring_case(name, "Host") ||
+                (is_request_ && equal_ignoring_case(name, "Transfer-Encoding")))
                 return malformed("Connection names a header that the message depends on");
             std::erase_if(head_.fields, [&](const Field& field) { return equal_ignoring_case(field.name, name); });
         }
@@ -87,7 +91,8 @@ private:
         } else if (is("Transfer-Encoding")) {
             if (std::exchange(chunked_, true)) return malformed("there are two Transfer-Encoding headers");
             if (head_.version == 10) return malformed("HTTP/1.0 does not support Transfer-Encoding");
-            if (!equal_ignoring_case(field.value, "chunked")) return malformed("the only supported transfer coding is 'chunked'");
+            if (!equal_ignoring_case(field.value, "chunked"))
+                return malformed("the only supported transfer coding is 'chunked'");
         } else if (is("Connection")) {
             read_connection(field.value);
         } else if (is("Upgrade")) {
@@ -96,9 +101,11 @@ private:
             read_keep_alive(field.value);
         } else if (!is("TE") && !is("Proxy-Connection") && !is("HTTP2-Settings")) {
             // Some servers would read these as the real framing headers.
-            if (is_request_ && (is_spelling_of(field.name, "Content-Length") || is_spelling_of(field.name, "Transfer-Encoding")))
+            if (is_request_ &&
+                (is_spelling_of(field.name, "Content-Length") || is_spelling_of(field.name, "Transfer-Encoding")))
                 return malformed("a header imitates Content-Length or Transfer-Encoding");
-            if (is("Expect") && head_.version == 11) head_.expects_continue = equal_ignoring_case(field.value, "100-continue");
+            if (is("Expect") && head_.version == 11)
+                head_.expects_continue = equal_ignoring_case(field.value, "100-continue");
             head_.fields.push_back(field);
         }
         return std::nullopt;
@@ -122,7 +129,8 @@ private:
         while (!parameters.empty()) {
             auto parameter = without_blanks(base::next_piece(parameters, ','));
             if (!equal_ignoring_case(base::next_piece(parameter, '='), "timeout")) continue;
-            if (const auto seconds = base::parse_number<std::uint16_t>(parameter)) head_.keep_alive_timeout.emplace(*seconds);
+            if (const auto seconds = base::parse_number<std::uint16_t>(parameter))
+                head_.keep_alive_timeout.emplace(*seconds);
         }
     }
 
@@ -133,7 +141,8 @@ private:
 };
 
 std::optional<Fault> read_version(std::string_view text, Head& head) {
-    if (text.size() != 8 || !text.starts_with("HTTP/") || !base::is_digit(text[5]) || text[6] != '.' || !base::is_digit(text[7]))
+    if (text.size() != 8 || !text.starts_with("HTTP/") || !base::is_digit(text[5]) || text[6] != '.' ||
+        !base::is_digit(text[7]))
         return malformed("the first line has no valid HTTP version");
     if (text != "HTTP/1.1" && text != "HTTP/1.0") return Fault{"version-not-supported", {}};
     head.version = text.back() == '1' ? 11 : 10;
@@ -157,14 +166,16 @@ std::optional<Fault> read_target(Head& head) {
     head.path = base::next_piece(rest, '?');
     head.query = rest;
     if (head.path.empty()) head.path = "/";
-    if (!head.host.empty() && !http::valid_authority(head.host)) return malformed("the Host header is not a valid host and port");
+    if (!head.host.empty() && !http::valid_authority(head.host))
+        return malformed("the Host header is not a valid host and port");
     return std::nullopt;
 }
 
 }  // namespace
 
 const Field* Head::find(std::string_view name) const noexcept {
-    const auto found = std::ranges::find_if(fields, [&](const Field& field) { return equal_ignoring_case(field.name, name); });
+    const auto found =
+        std::ranges::find_if(fields, [&](const Field& field) { return equal_ignoring_case(field.name, name); });
     return found == fields.end() ? nullptr : &*found;
 }
 
@@ -216,7 +227,8 @@ std::optional<Fault> parse_response(std::string_view bytes, std::string_view met
     if (auto fault = read_version(base::next_piece(line, ' '), head)) return fault;
     const auto digits = base::next_piece(line, ' ');
     head.status = base::parse_number<int>(digits).value_or(0);
-    if (digits.size() != 3 || head.status < 100 || has_control_character(line)) return malformed("the status line is invalid");
+    if (digits.size() != 3 || head.status < 100 || has_control_character(line))
+        return malformed("the status line is invalid");
     head.reason = line;
     if (auto fault = FieldReader(head, false).read(rest)) return fault;
     if (head.status < 200 || !http::has_body(head.status, method))

@@ -66,8 +66,9 @@ bool Inbox::on_loop_thread() const noexcept { return running_inbox == this; }
 
 Loop::Loop()
     : base_(new_event_base(), event_base_free),
-      inbox_event_(*this, Event::Kind::readable, inbox_->descriptor_,
-                   [](int, short, void* self) { static_cast<Loop*>(self)->run_tasks(); }, this),
+      inbox_event_(
+          *this, Event::Kind::readable, inbox_->descriptor_,
+          [](int, short, void* self) { static_cast<Loop*>(self)->run_tasks(); }, this),
       scratch_(scratch_bytes) {
     inbox_event_.enable();
 }
@@ -99,7 +100,8 @@ void Loop::run_tasks() noexcept {
 }
 
 Waiter::Waiter(Loop& loop)
-    : timer_(loop, Event::Kind::timer, -1, [](int, short, void* self) { static_cast<Waiter*>(self)->fired(); }, this) {}
+    : timer_(
+          loop, Event::Kind::timer, -1, [](int, short, void* self) { static_cast<Waiter*>(self)->fired(); }, this) {}
 
 void Waiter::suspend(std::coroutine_handle<> coroutine, Time deadline) noexcept {
     coroutine_ = coroutine;

@@ -33,18 +33,21 @@ Result<TlsContext> make_context(const SSL_METHOD* method, const TlsFiles& files)
     SSL_CTX_set_min_proto_version(tls, TLS1_2_VERSION);
     // HTTP's framing detects truncation, and many peers close without a close_notify.
     SSL_CTX_set_options(tls, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
-    SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
+    SSL_CTX_set_mode(tls,
+                     SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_read_ahead(tls, 1);
     SSL_CTX_set_default_passwd_cb(tls, [](char*, int, int, void*) { return 0; });  // never prompt
     if (files.cert_file.empty()) {
         if (files.key_file.empty()) return context;
-        return Error(ErrorKind::misconfigured, "a key needs its certificate", {}, "set cert-file too").with_code("key-file");
+        return Error(ErrorKind::misconfigured, "a key needs its certificate", {}, "set cert-file too")
+            .with_code("key-file");
     }
     if (SSL_CTX_use_certificate_chain_file(tls, files.cert_file.c_str()) != 1)
         return unusable_file(files.cert_file, "cert-file", "name a readable PEM file with the certificate first");
     const std::string& key = files.key_file.empty() ? files.cert_file : files.key_file;
     if (SSL_CTX_use_PrivateKey_file(tls, key.c_str(), SSL_FILETYPE_PEM) != 1 || SSL_CTX_check_private_key(tls) != 1)
-        return unusable_file(key, "key-file", "name a readable PEM file with the certificate's key, without a passphrase");
+        return unusable_file(key, "key-file",
+                             "name a readable PEM file with the certificate's key, without a passphrase");
     return context;
 }
 
@@ -92,7 +95,8 @@ std::string take_tls_error(const ssl_st* session) {
     const unsigned long code = ERR_peek_error();
     ERR_clear_error();
     if (session && SSL_get_verify_result(session) != X509_V_OK)
-        return std::string("certificate not accepted: ") + X509_verify_cert_error_string(SSL_get_verify_result(session));
+        return std::string("certificate not accepted: ") +
+               X509_verify_cert_error_string(SSL_get_verify_result(session));
     if (ERR_SYSTEM_ERROR(code)) return std::strerror(ERR_GET_REASON(code));
     const char* const reason = ERR_reason_error_string(code);
     return reason ? reason : "the TLS connection was closed";

@@ -23,18 +23,23 @@ Result<Descriptor> Acceptor::listen(SocketAddress& address) {
         ::getsockname(port.get(), &address.any, &size) == 0)
         return port;
     const int error = errno;
-    return Error(error == EADDRINUSE ? ErrorKind::unavailable : ErrorKind::misconfigured, "cannot listen on " + address.text(),
-                 std::strerror(error), "choose another address with --listen or gateway.listen");
+    return Error(error == EADDRINUSE ? ErrorKind::unavailable : ErrorKind::misconfigured,
+                 "cannot listen on " + address.text(), std::strerror(error),
+                 "choose another address with --listen or gateway.listen");
 }
 
 Acceptor::Acceptor(Descriptor port, std::span<const std::unique_ptr<Worker>> workers)
     : port_(std::move(port)),
       workers_(workers),
-      readable_(workers[0]->loop, Event::Kind::readable, port_.get(),
-                [](int, short, void* self) {
-                    for (int i = 0; i < accepts_per_turn && static_cast<Acceptor*>(self)->accept_one();) ++i;
-                }, this),
-      pause_(workers[0]->loop, Event::Kind::timer, -1, [](int, short, void* self) { static_cast<Acceptor*>(self)->readable_.enable(); }, this) {
+      readable_(
+          workers[0]->loop, Event::Kind::readable, port_.get(),
+          [](int, short, void* self) {
+              for (int i = 0; i < accepts_per_turn && static_cast<Acceptor*>(self)->accept_one();) ++i;
+          },
+          this),
+      pause_(
+          workers[0]->loop, Event::Kind::timer, -1,
+          [](int, short, void* self) { static_cast<Acceptor*>(self)->readable_.enable(); }, this) {
     readable_.enable();
 }
 
@@ -50,7 +55,8 @@ bool Acceptor::accept_one() noexcept {
     Descriptor descriptor(::accept4(port_.get(), &peer.any, &size, SOCK_NONBLOCK | SOCK_CLOEXEC));
     if (descriptor.get() < 0) {
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {
-            shared.connection_log.write({}, {}, "cannot accept a connection: no descriptor or memory is left; raise the open file limit");
+            shared.connection_log.write(
+                {}, {}, "cannot accept a connection: no descriptor or memory is left; raise the open file limit");
             readable_.disable();
             pause_.enable_after(accept_pause);
         }
@@ -67,9 +73,8 @@ bool Acceptor::accept_one() noexcept {
         return true;
     }
     try {
-        worker.loop.inbox()->post([&worker, accepted = std::make_shared<Descriptor>(std::move(descriptor)), peer, over_limit] {
-            worker.serve(std::move(*accepted), peer, over_limit);
-        });
+        worker.loop.inbox()->post([&worker, accepted = std::make_shared<Descriptor>(std::move(descriptor)), peer,
+                                   over_limit] { worker.serve(std::move(*accepted), peer, over_limit); });
     } catch (const std::bad_alloc&) {
         --shared.connections;
     }

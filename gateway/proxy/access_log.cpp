@@ -39,7 +39,9 @@ void append_member(std::string& line, std::string_view name, std::string_view te
 std::string_view trace_id_of(std::string_view traceparent) {
     base::next_piece(traceparent, '-');
     const auto id = base::next_piece(traceparent, '-');
-    return id.size() == 32 && std::ranges::all_of(id, [](char c) { return base::hex_value(c) >= 0; }) ? id : std::string_view();
+    return id.size() == 32 && std::ranges::all_of(id, [](char c) { return base::hex_value(c) >= 0; })
+               ? id
+               : std::string_view();
 }
 
 std::string access_line(const AccessEntry& entry) {
@@ -115,8 +117,9 @@ AccessLog::~AccessLog() {
 Result<Descriptor> AccessLog::open(const std::string& target) {
     if (target == "none" || target == "off" || target == "false") return Descriptor();
     Descriptor file(target == "stdout" || target == "-" ? ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0)
-                    : target == "stderr" ? ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0)
-                                        : ::open(target.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0640));
+                    : target == "stderr"
+                        ? ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, 0)
+                        : ::open(target.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0640));
     if (file.get() >= 0) return file;
     return Error(ErrorKind::misconfigured, "cannot open the access log " + target, std::strerror(errno),
                  "set gateway.access-log to stdout, none or a writable file");

@@ -10,7 +10,8 @@ namespace nebis::gateway {
 Client::Client(Worker& owner, Descriptor descriptor, const SocketAddress& from)
     : worker(owner),
       waiter(owner.loop),
-      socket(owner.loop, std::move(descriptor), owner.setup->tls ? accept_session(owner.setup->tls) : TlsSession(nullptr, nullptr), false),
+      socket(owner.loop, std::move(descriptor),
+             owner.setup->tls ? accept_session(owner.setup->tls) : TlsSession(nullptr, nullptr), false),
       address(from),
       peer(from.host()) {
     socket.set_waiter(&waiter);
@@ -50,9 +51,11 @@ const http::Cors* Client::cors() const noexcept {
 }
 
 void Client::send(Response response) {
-    if (const http::Cors* rules = cors(); rules && outcome != "preflight") rules->add_headers(request.value("Origin"), response);
+    if (const http::Cors* rules = cors(); rules && outcome != "preflight")
+        rules->add_headers(request.value("Origin"), response);
     status = response.status;
-    if (const Header* id = worker.shared.access_log.enabled() ? http::find_header(response.headers, "X-Request-Id") : nullptr)
+    if (const Header* id =
+            worker.shared.access_log.enabled() ? http::find_header(response.headers, "X-Request-Id") : nullptr)
         request_id = id->value;
     std::string& out = socket.output();
     if (out.empty())
@@ -65,7 +68,11 @@ void Client::send(Response response) {
 Response Client::problem(std::string_view word, std::string detail) const {
     std::string id(request_id.empty() ? http::sane_request_id(request.value("X-Request-Id")) : request_id);
     const bool retryable = word == "overloaded" || word == "unavailable" || word == "upstream-unreachable";
-    Response response = http::problem_response({.word = word, .detail = std::move(detail), .request_id = id.empty() ? http::random_request_id() : std::move(id), .retry_after = retryable ? 1 : 0}, setup->presentation);
+    Response response = http::problem_response({.word = word,
+                                                .detail = std::move(detail),
+                                                .request_id = id.empty() ? http::random_request_id() : std::move(id),
+                                                .retry_after = retryable ? 1 : 0},
+                                               setup->presentation);
     if (route && route->stripe) to_stripe_error(response);
     return response;
 }

@@ -17,7 +17,8 @@ bool spells_any(std::string_view name, const std::vector<std::string>& names) no
 /// and it has already answered `Expect`.
 bool is_replaced_when_protected(const Client& client, std::string_view name) noexcept {
     return is_spelling_of(name, client.setup->key_header) || is_spelling_of(name, "Idempotency-Key") ||
-           is_spelling_of(name, "X-Idempotency-Key") || is_spelling_of(name, "Accept-Encoding") || is_spelling_of(name, "Expect");
+           is_spelling_of(name, "X-Idempotency-Key") || is_spelling_of(name, "Accept-Encoding") ||
+           is_spelling_of(name, "Expect");
 }
 
 void append_forwarding_fields(std::string& out, const Client& client) {
@@ -55,10 +56,14 @@ void append_request_head(std::string& out, const Client& client, const Upstream&
                          std::string_view protection) {
     const Head& request = client.request;
     out.append(request.method).append(1, ' ').append(request.target).append(" HTTP/1.1\r\n");
-    append_field(out, "Host", !upstream.host_header.empty() ? upstream.host_header : request.host.empty() ? endpoint.authority : request.host);
+    append_field(out, "Host",
+                 !upstream.host_header.empty() ? upstream.host_header
+                 : request.host.empty()        ? endpoint.authority
+                                               : request.host);
     for (const Field& field : request.fields) {
         if (is_withheld(client, field.name) || base::equal_ignoring_case(field.name, "X-Forwarded-For")) continue;
-        if (protection.empty() || !is_replaced_when_protected(client, field.name)) append_field(out, field.name, field.value);
+        if (protection.empty() || !is_replaced_when_protected(client, field.name))
+            append_field(out, field.name, field.value);
     }
     append_forwarding_fields(out, client);
     out += protection;
@@ -79,10 +84,15 @@ void append_response_head(Client& client, const Head& response, Framing framing,
     const bool is_final = response.status >= 200;
     const http::Cors* cors = is_final && client.route && client.route->protects ? client.cors() : nullptr;
     std::string& out = client.socket.output();
-    out.append("HTTP/1.1 ").append(std::to_string(response.status)).append(1, ' ').append(response.reason).append("\r\n");
+    out.append("HTTP/1.1 ")
+        .append(std::to_string(response.status))
+        .append(1, ' ')
+        .append(response.reason)
+        .append("\r\n");
     for (const Field& field : response.fields) {
         if (cors && http::is_cors_header(field.name)) continue;
-        if (is_protected && (spells_any(field.name, client.setup->reserved_headers) || is_spelling_of(field.name, client.route->presentation->replayed_header)))
+        if (is_protected && (spells_any(field.name, client.setup->reserved_headers) ||
+                             is_spelling_of(field.name, client.route->presentation->replayed_header)))
             continue;
         append_field(out, field.name, field.value);
     }
@@ -97,7 +107,8 @@ void append_response_head(Client& client, const Head& response, Framing framing,
         append_field(out, "Upgrade", response.upgrade);
     } else if (is_final) {
         if (framing == Framing::chunked) out += "Transfer-Encoding: chunked\r\n";
-        if (response.content_length && response.status != 204) append_field(out, "Content-Length", std::to_string(*response.content_length));
+        if (response.content_length && response.status != 204)
+            append_field(out, "Content-Length", std::to_string(*response.content_length));
         if (framing == Framing::until_close) client.keep_alive = false;
         if (!client.decide_keep_alive())
             out += "Connection: close\r\n";
@@ -111,10 +122,12 @@ void append_response_head(Client& client, const Head& response, Framing framing,
 void append_last_chunk(std::string& out, std::string_view trailer, const Client* from) {
     out += "0\r\n";
     for (const Field& field : parse_trailer(trailer)) {
-        const bool frames = is_spelling_of(field.name, "Content-Length") || is_spelling_of(field.name, "Transfer-Encoding") || is_spelling_of(field.name, "Host");
+        const bool frames = is_spelling_of(field.name, "Content-Length") ||
+                            is_spelling_of(field.name, "Transfer-Encoding") || is_spelling_of(field.name, "Host");
         // A proxy in front does not check trailers, so even its identity headers are removed here.
-        const bool withheld = from && (is_withheld(*from, field.name) || spells_any(field.name, from->setup->trusted_headers) ||
-                                       is_spelling_of(field.name, from->setup->key_header));
+        const bool withheld =
+            from && (is_withheld(*from, field.name) || spells_any(field.name, from->setup->trusted_headers) ||
+                     is_spelling_of(field.name, from->setup->key_header));
         if (!frames && !withheld) append_field(out, field.name, field.value);
     }
     out += "\r\n";

@@ -17,7 +17,8 @@ std::string Shared::metrics() const {
     family("buffered_bytes", "gauge", "Bodies of protected requests in memory.");
     sample(buffered_bytes);
     family("requests_total", "counter", "Requests by the class of their response.");
-    for (std::size_t i = 0; i < responses.size(); ++i) sample(responses[i], "class", i == 0 ? "none" : std::to_string(i) + "xx");
+    for (std::size_t i = 0; i < responses.size(); ++i)
+        sample(responses[i], "class", i == 0 ? "none" : std::to_string(i) + "xx");
     family("upstream_failures_total", "counter", "Requests that got no complete response from the upstream.");
     constexpr std::array kinds{"unreachable", "broken", "broken_reused", "timeout"};
     for (std::size_t i = 0; i < kinds.size(); ++i) sample(upstream_failures[i], "kind", kinds[i]);

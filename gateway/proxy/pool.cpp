@@ -12,7 +12,9 @@ constexpr std::chrono::minutes learned_lifetime(1);
 
 }  // namespace
 
-Pool::Pool(Loop& loop) : timer_(loop, Event::Kind::timer, -1, [](int, short, void* self) { static_cast<Pool*>(self)->sweep(); }, this) {}
+Pool::Pool(Loop& loop)
+    : timer_(
+          loop, Event::Kind::timer, -1, [](int, short, void* self) { static_cast<Pool*>(self)->sweep(); }, this) {}
 
 bool Pool::List::usable(const Idle& one, Time now) {
     if (one.socket->ended()) {
@@ -38,8 +40,8 @@ std::unique_ptr<Socket> Pool::take(const Endpoint& endpoint, bool verify) {
     return nullptr;
 }
 
-void Pool::put(const std::shared_ptr<const Upstream>& upstream, const Endpoint& endpoint, std::unique_ptr<Socket> socket,
-               std::optional<std::chrono::seconds> announced) {
+void Pool::put(const std::shared_ptr<const Upstream>& upstream, const Endpoint& endpoint,
+               std::unique_ptr<Socket> socket, std::optional<std::chrono::seconds> announced) {
     Clock::duration limit = upstream->idle;
     if (announced) limit = std::min(limit, Clock::duration(*announced) / 2);
     if (limit.count() == 0) return;

@@ -14,8 +14,8 @@ void to_stripe_error(Response& problem) {
     const auto parsed = boost::json::parse(problem.body);
     const std::string_view type = parsed.at("type").as_string();
     std::string code(type.substr(type.rfind(':') + 1));
-    const bool about_key = code == "in-progress" || code == "mismatch" || code == "outcome-unknown" || code == "other-credential" ||
-                           code == "duplicate" || code == "done-not-stored";
+    const bool about_key = code == "in-progress" || code == "mismatch" || code == "outcome-unknown" ||
+                           code == "other-credential" || code == "duplicate" || code == "done-not-stored";
     if (code == "in-progress") code = "idempotency_key_in_use";
     std::ranges::replace(code, '-', '_');
 

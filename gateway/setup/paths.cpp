@@ -60,16 +60,19 @@ Result<PathPattern> PathPattern::parse(std::string_view text) {
                      "write a path such as /orders, /orders/{id}/pay or /api/**");
     };
     if (!text.starts_with('/')) return invalid("does not begin with /");
-    if (text.find_first_of("?#; \\") != std::string_view::npos) return invalid("has a character that a path pattern cannot have");
+    if (text.find_first_of("?#; \\") != std::string_view::npos)
+        return invalid("has a character that a path pattern cannot have");
     PathPattern pattern;
     std::string_view rest = text;
     for (auto part = next_segment(rest); !part.empty(); part = next_segment(rest)) {
-        if (!pattern.segments_.empty() && pattern.segments_.back().kind == Kind::rest) return invalid("continues after **");
+        if (!pattern.segments_.empty() && pattern.segments_.back().kind == Kind::rest)
+            return invalid("continues after **");
         const bool braced = part.size() > 2 && part.starts_with('{') && part.ends_with('}');
         const auto name = braced ? part.substr(1, part.size() - 2) : part.substr(1);
         if (part == "**") {
             pattern.segments_.push_back({Kind::rest, {}});
-        } else if (part == "*" || ((braced || part.starts_with(':')) && name.find_first_of("*{}:.") == std::string_view::npos)) {
+        } else if (part == "*" ||
+                   ((braced || part.starts_with(':')) && name.find_first_of("*{}:.") == std::string_view::npos)) {
             pattern.segments_.push_back({Kind::one, std::string(name)});
         } else if (part.find_first_of("*{}<>") != std::string_view::npos || part == "." || part == "..") {
             return invalid("has a segment that is neither a name, {name}, * nor **");
@@ -84,8 +87,10 @@ bool PathPattern::matches(std::string_view path, std::vector<Header>* parameters
     for (const Segment& segment : segments_) {
         if (segment.kind == Kind::rest) return true;
         const auto part = next_segment(path);
-        if (part.empty() || (segment.kind == Kind::literal && !base::equal_ignoring_case(part, segment.text))) return false;
-        if (parameters && segment.kind == Kind::one && !segment.text.empty()) parameters->push_back({segment.text, std::string(part)});
+        if (part.empty() || (segment.kind == Kind::literal && !base::equal_ignoring_case(part, segment.text)))
+            return false;
+        if (parameters && segment.kind == Kind::one && !segment.text.empty())
+            parameters->push_back({segment.text, std::string(part)});
     }
     return next_segment(path).empty();
 }

@@ -44,8 +44,12 @@ void Router::add(std::span<const Route> routes, const Section& gateway) {
     };
     for (auto a = entries_.begin(); a != entries_.end(); ++a)
         for (auto b = entries_.begin(); b != a; ++b)
-            if ((a->route != b->route || a->issues_token != b->issues_token) && a->host == b->host && a->pattern->equivalent_to(*b->pattern) && share_a_method(*a, *b))
-                gateway.below("routes." + a->route->name).refuse(a->issues_token ? "token-path" : "paths", "matches the same requests as the route '" + b->route->name + "'", "give them different paths, methods or hosts");
+            if ((a->route != b->route || a->issues_token != b->issues_token) && a->host == b->host &&
+                a->pattern->equivalent_to(*b->pattern) && share_a_method(*a, *b))
+                gateway.below("routes." + a->route->name)
+                    .refuse(a->issues_token ? "token-path" : "paths",
+                            "matches the same requests as the route '" + b->route->name + "'",
+                            "give them different paths, methods or hosts");
     std::ranges::stable_sort(entries_, [&](const Entry& a, const Entry& b) {
         if (host_rank(a.host) != host_rank(b.host)) return host_rank(a.host) > host_rank(b.host);
         if (a.pattern->more_specific_than(*b.pattern)) return true;
@@ -55,7 +59,8 @@ void Router::add(std::span<const Route> routes, const Section& gateway) {
 
 Match Router::find_exactly(std::string_view host, std::string_view method, std::string_view path) const {
     for (const Entry& entry : entries_)
-        if (entry.allows(method) && (entry.host.empty() || host_matches(entry.host, host)) && entry.pattern->matches(path))
+        if (entry.allows(method) && (entry.host.empty() || host_matches(entry.host, host)) &&
+            entry.pattern->matches(path))
             return {.route = entry.route, .pattern = entry.pattern, .issues_token = entry.issues_token};
     return {};
 }

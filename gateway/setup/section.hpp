@@ -15,7 +15,8 @@ namespace nebis::gateway {
 /// **Errors**: the readers in this folder throw `IdempotentException`, and `load_setup` returns its error.
 class Section {
 public:
-    Section(const Configuration& configuration, std::string path) : configuration_(configuration), path_(std::move(path)) {}
+    Section(const Configuration& configuration, std::string path)
+        : configuration_(configuration), path_(std::move(path)) {}
 
     const Configuration& configuration() const noexcept { return configuration_; }
     Section below(std::string_view key) const { return {configuration_, path(key)}; }
@@ -29,7 +30,10 @@ public:
     std::chrono::milliseconds millis(std::string_view key) const { return std::chrono::milliseconds(number(key)); }
 
     [[noreturn]] void refuse(std::string_view key, std::string_view message, std::string hint = {}) const {
-        throw IdempotentException(configuration_.error_at(has(key) ? path(key) : path_, has(key) || key.empty() ? std::string(message) : std::string(key) + ": " + std::string(message), std::move(hint)));
+        throw IdempotentException(configuration_.error_at(
+            has(key) ? path(key) : path_,
+            has(key) || key.empty() ? std::string(message) : std::string(key) + ": " + std::string(message),
+            std::move(hint)));
     }
     /// Returns the value, or refuses `key`. Without `key`, the error's code names it.
     template <class T>

@@ -20,11 +20,13 @@ void read_endpoint(std::string_view url, Endpoint& endpoint, const Section& sect
         url.remove_prefix(end + 3);
     }
     if (url.ends_with('/')) url.remove_suffix(1);
-    if (url.find('@') != std::string_view::npos) section.refuse(key, "the URL must not contain a user or password", hint);
+    if (url.find('@') != std::string_view::npos)
+        section.refuse(key, "the URL must not contain a user or password", hint);
     if (url.find_first_of("/?#") != std::string_view::npos)
         section.refuse(key, "the URL must not have a path, because each request's path is forwarded unchanged", hint);
     const bool only_port = url.starts_with(':') || base::parse_port(url) != 0;
-    endpoint.authority = only_port ? "127.0.0.1:" + std::string(url.substr(url.starts_with(':') ? 1 : 0)) : std::string(url);
+    endpoint.authority =
+        only_port ? "127.0.0.1:" + std::string(url.substr(url.starts_with(':') ? 1 : 0)) : std::string(url);
     const auto parts = split_host_port(endpoint.authority);
     if (!parts || parts->port == 0) section.refuse(key, "the URL has no valid host and port", hint);
     endpoint.host = parts->host;
@@ -51,7 +53,8 @@ std::shared_ptr<const Upstream> read_upstream(const Section& gateway, const std:
         if (section.has(host) && !http::valid_authority(section.text(host))) section.refuse(host, "is not a host name");
     upstream->ca_file = section.text("ca-file");
     if (std::ranges::any_of(upstream->endpoints, &Endpoint::tls))
-        upstream->tls = section.checked(client_context({section.text("cert-file"), section.text("key-file"), upstream->ca_file}));
+        upstream->tls =
+            section.checked(client_context({section.text("cert-file"), section.text("key-file"), upstream->ca_file}));
     else if (section.has("cert-file") || section.has("server-name"))
         place.refuse(key, "the upstream has TLS settings, but no URL uses TLS", "write https://");
     upstream->connect_timeout = section.millis("connect-timeout-millis");
