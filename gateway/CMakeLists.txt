@@ -6,6 +6,7 @@ add_library(nebis_gateway STATIC
     proxy/acceptor.cpp proxy/access_log.cpp proxy/attempt.cpp proxy/client.cpp proxy/connect.cpp proxy/forwarding.cpp
     proxy/metrics.cpp proxy/pool.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
 )
+nebis_position_independent_(nebis_gateway)
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_gateway PUBLIC Nebis::http
                                     PRIVATE nebis_flags CURL::libcurl OpenSSL::SSL OpenSSL::Crypto event_core)

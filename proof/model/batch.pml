@@ -85,7 +85,7 @@ proctype instance(byte me) {
     :: d_step { place[me] < KEYS && wanted(me, key_at(me, place[me])) && !held[key_at(me, place[me])] ->
         held[key_at(me, place[me])] = me;
         place[me]++ }
-    // code: drivers/stores/postgres/session.cpp Session::write
+    // code: drivers/stores/postgres/session.cpp Session::write_batch
     // code: src/runtime/backend/store_client.cpp StoreClient::send
     :: d_step { place[me] == KEYS ->
         if :: held[0] == me -> serve(0); hear(0); held[0] = NOBODY :: else -> skip fi;
