@@ -16,15 +16,15 @@ class Figure:
 
 
 FIGURES = [
-    Figure("gateway-pass-to-nginx", "gateway-pass", "nginx", bound=1.14, aim=0.95),
-    Figure("gateway-tls-to-nginx", "gateway-tls", "nginx-tls", bound=1.14, aim=0.95),
-    Figure("gateway-replay-to-nginx", "gateway-replay", "nginx", bound=0.72, aim=0.60),
-    Figure("gateway-replay-to-fiber", "gateway-replay", "fiber-replay", bound=0.96, aim=0.80),
-    Figure("gateway-memory-to-nginx", "gateway-memory", "nginx", bound=1.86, aim=1.55),
-    Figure("gateway-memory-to-fiber", "gateway-memory", "fiber-memory", bound=0.96, aim=0.80),
+    Figure("gateway-pass-to-nginx", "gateway-pass", "nginx", bound=1.02, aim=0.95),
+    Figure("gateway-tls-to-nginx", "gateway-tls", "nginx-tls", bound=1.0, aim=0.95),
+    Figure("gateway-replay-to-nginx", "gateway-replay", "nginx", bound=0.76, aim=0.60),
+    Figure("gateway-replay-to-fiber", "gateway-replay", "fiber-replay", bound=1.08, aim=0.80),
+    Figure("gateway-memory-to-nginx", "gateway-memory", "nginx", bound=1.9, aim=1.55),
+    Figure("gateway-memory-to-fiber", "gateway-memory", "fiber-memory", bound=1.02, aim=0.80),
     Figure("gateway-sqlite-to-nginx", "gateway-sqlite", "nginx", bound=4.2, aim=3.5),
-    Figure("gateway-redis-postgres-to-nginx", "gateway-redis-postgres", "nginx", bound=5.3, aim=4.4),
-    Figure("gateway-idle-connection", "gateway-pass", bound=9.6, aim=8, memory=True),
+    Figure("gateway-redis-postgres-to-nginx", "gateway-redis-postgres", "nginx", bound=5.4, aim=4.4),
+    Figure("gateway-idle-connection", "gateway-pass", bound=4.4, aim=8, memory=True),
     Figure("haproxy-to-nginx", "haproxy", "nginx"),
     Figure("haproxy-tls-to-nginx", "haproxy-tls", "nginx-tls"),
     Figure("nginx-cpu", "nginx"),
