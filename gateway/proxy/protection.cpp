@@ -121,13 +121,18 @@ bool is_rolled_out(const Client& client, const Request& request) {
     return (digest[0] * 256U + digest[1]) * 100 / 65536 < route.enforce_percent;
 }
 
-/// The job tells whether the record behind a mismatch was made with another credential.
-std::function<bool()> credential_job(const Client& client, Request request) {
-    return [engine = client.worker.shared.engine, operation = client.route->operation, request = std::move(request)] {
+/// The job returns the problem that is behind a mismatch: "mismatch", "other-credential", or "in-progress" if the key
+/// is free and only the lock of its last attempt is not released yet.
+std::function<std::string_view()> mismatch_job(const Client& client, Request request) {
+    const bool may_correct = client.route->allows_corrections;
+    return [engine = client.worker.shared.engine, operation = client.route->operation, request = std::move(request),
+            may_correct]() -> std::string_view {
         const auto record = engine.inspect(operation, request).value();
-        if (!record) throw std::runtime_error("the record has expired");
-        return !base::constant_time_equal(base::as_text(std::span(record->request_hash.digest).last(binding_bytes)),
-                                          std::string_view(request.binding).substr(0, binding_bytes));
+        if (!record || (record->status == RecordStatus::fail && may_correct)) return "in-progress";
+        const bool same =
+            base::constant_time_equal(base::as_text(std::span(record->request_hash.digest).last(binding_bytes)),
+                                      std::string_view(request.binding).substr(0, binding_bytes));
+        return same ? "mismatch" : "other-credential";
     };
 }
 
@@ -205,13 +210,16 @@ Task<bool> protect(Client& client, const Match& match) {
     if (answer->outcome == Outcome::mismatch && !caller.binding.empty()) {
         request = engine_request(client, match);
         apply_identity(request, caller, client);
-        auto lookup = client.run_blocking(credential_job(client, std::move(request)));
-        const std::optional<bool> is_other = co_await lookup;
+        auto lookup = client.run_blocking(mismatch_job(client, std::move(request)));
+        const std::optional<std::string_view> problem = co_await lookup;
         // A mismatch tells the client to use a new key, so it is never a guess.
-        if (is_other != false) {
-            client.outcome = is_other ? "other_credential" : "unavailable";
+        if (problem == "in-progress") {
+            answer->outcome = Outcome::in_progress;
+            answer->message.clear();
+        } else if (problem != "mismatch") {
+            client.outcome = problem ? "other_credential" : "unavailable";
             client.request_id = answer->request_id;
-            client.refuse(is_other ? "other-credential" : "unavailable");
+            client.refuse(problem.value_or("unavailable"));
             co_return true;
         }
     }

@@ -196,6 +196,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
                        "enable lock-renew and raise lock-renew.max-expire-millis");
     route.max_recorded_bytes =
         std::max(std::stoull(keys.text("max-response-bytes")), std::stoull(keys.text("max-spilled-bytes")));
+    route.allows_corrections = keys.text("corrected-requests") == "allow";
     route.enabled = keys.text("enforcement") != "off";
     route.observes = keys.text("enforcement") == "observe";
     route.enforce_percent = section.number("enforce-percent");

@@ -36,6 +36,7 @@ struct Route {
     bool needs_quoted_key = false;
     bool enabled = true;
     bool observes = false;
+    bool allows_corrections = false;  ///< another request may take a key that was released
     bool has_resolver = false;
     bool stripe = false;
     // These need the engine.

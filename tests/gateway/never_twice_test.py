@@ -28,7 +28,7 @@ class Failures(GatewayTest):
         self.assert_problem(self.get(), 502, "upstream-unreachable")
         self.assertEqual(self.failures("unreachable"), 2)
         self.service.listen()
-        self.assert_fresh(self.post())
+        self.assert_fresh(self.settled())
 
     def test_reset_after_reading(self):
         self.start(store="sqlite")

@@ -141,7 +141,7 @@ class CredentialBound(GatewayTest):
         self.answer(401)
         self.assert_fresh(self.post("k1", b"{}", BOB), 401)
         self.answer(201, b"for Ada")
-        first = self.assert_fresh(self.post(headers=ADA))
+        first = self.assert_fresh(self.settled(headers=ADA))  # the lock is released just after the response
         self.assert_replay(self.post(headers=ADA), first)
         self.assert_problem(self.post("k1", b"{}", BOB), 409, "other-credential")
 
