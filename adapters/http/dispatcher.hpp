@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/handler_pool.hpp"
 #include "failure_log.hpp"
 #include "nebis/http.hpp"
-#include "net/handler_pool.hpp"
 #include "net/request_sink.hpp"
 #include "router.hpp"
 
@@ -22,7 +22,7 @@ public:
     Router& router() noexcept { return router_; }
     const Engine& engine() const noexcept { return engine_; }
     const ServerOptions& options() const noexcept { return options_; }
-    HandlerPool& pool() noexcept { return pool_; }
+    base::HandlerPool& pool() noexcept { return pool_; }
     /// From now on `health` says that no more should come.
     void stopping(bool yes) noexcept { stopping_.store(yes, std::memory_order_relaxed); }
     bool stopping() const noexcept { return stopping_.load(std::memory_order_relaxed); }
@@ -50,7 +50,7 @@ private:
     FailureLog principal_failures_{engine_, telemetry::Level::error, "the principal callback failed"};
     FailureLog connection_failures_{engine_, telemetry::Level::warn, "an HTTP connection failed"};
     Router router_;
-    HandlerPool pool_;
+    base::HandlerPool pool_;
     std::atomic<bool> stopping_ = false;
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/handler_pool.hpp"
 #include "failure_log.hpp"
-#include "net/handler_pool.hpp"
 #include "proxy/access_log.hpp"
 
 #include <array>
@@ -24,7 +24,7 @@ struct Shared {
     std::string metrics() const;
 
     /// For calls that block: name lookups, forward-auth, JWK sets, resolvers and record lookups.
-    const std::shared_ptr<http::HandlerPool> blocking = std::make_shared<http::HandlerPool>(128);
+    const std::shared_ptr<base::HandlerPool> blocking = std::make_shared<base::HandlerPool>(128);
     /// Requests that wait for such a call. Above the limit they are refused, so that a slow service causes no long
     /// queue.
     std::atomic<std::size_t> blocked_requests{0};

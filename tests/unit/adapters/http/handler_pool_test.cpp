@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "net/handler_pool.hpp"
+#include "base/handler_pool.hpp"
 
 #include <gtest/gtest.h>
 
@@ -17,6 +17,7 @@
 namespace nebis::http {
 namespace {
 
+using base::HandlerPool;
 using namespace std::chrono_literals;
 
 TEST(HttpHandlerPool, blocking_handlers_run_beside_each_other_up_to_the_bound) {

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/engine.hpp"
+#include "nebis/handler.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
 
-namespace nebis::http {
+namespace nebis::base {
 
 /// The threads that handlers run on. They are made when there is work and none is idle, up to `max_threads`; beyond
-/// that tasks queue. The server bounds the queue: each connection has one request in hand.
+/// that tasks queue. The owner bounds the queue.
 ///
 /// **Threads**: `post` from any. **Lifetime**: the destructor lets queued tasks run and joins; from a task of its own
 /// it doesn't wait.
@@ -32,4 +32,4 @@ private:
     std::shared_ptr<State> state_;
 };
 
-}  // namespace nebis::http
+}  // namespace nebis::base

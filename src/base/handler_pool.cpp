@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "handler_pool.hpp"
+#include "base/handler_pool.hpp"
 
 #include "base/this_thread.hpp"
 
@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace nebis::http {
+namespace nebis::base {
 
 struct HandlerPool::State : std::enable_shared_from_this<State> {
     explicit State(std::size_t most) : max_threads(std::max<std::size_t>(1, most)) {}
@@ -41,7 +41,7 @@ struct HandlerPool::State : std::enable_shared_from_this<State> {
             try {
                 task();
             } catch (...) {
-                if (base::thread_is_ending()) lose_this_thread();
+                if (thread_is_ending()) lose_this_thread();
                 throw;
             }
             task = nullptr;  // what it holds is let go of outside the lock, and before it counts as done
@@ -116,4 +116,4 @@ bool HandlerPool::idle_within(std::chrono::milliseconds time) const {
     return state_->quiet.wait_for(lock, time, [this] { return state_->running == 0 && state_->tasks.empty(); });
 }
 
-}  // namespace nebis::http
+}  // namespace nebis::base
