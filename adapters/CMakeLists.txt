@@ -1,1 +1,7 @@
 add_subdirectory(http)
+if(NEBIS_WITH_GRPC)
+    add_subdirectory(grpc)
+endif()
+if(NEBIS_WITH_COAP)
+    add_subdirectory(coap)
+endif()

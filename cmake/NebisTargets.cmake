@@ -148,6 +148,28 @@ function(nebis_fuzz name)
     endif()
 endfunction()
 
+# nebis_protobuf(<target> <proto> [MESSAGES_ONLY]): compiles a .proto file and its gRPC services into a target, which
+# includes them as "<name>.pb.h" and "<name>.grpc.pb.h". The generated sources join the target's unity batch, so that
+# gRPC's headers are read once.
+function(nebis_protobuf target proto)
+    cmake_path(GET proto STEM name)
+    cmake_path(ABSOLUTE_PATH proto)
+    cmake_path(GET proto PARENT_PATH folder)
+    set(out "${CMAKE_CURRENT_BINARY_DIR}/${target}_proto")
+    file(MAKE_DIRECTORY "${out}")
+    set(sources "${out}/${name}.pb.cc")
+    set(services "")
+    if(NOT ARGN STREQUAL "MESSAGES_ONLY")
+        list(APPEND sources "${out}/${name}.grpc.pb.cc")
+        set(services "--grpc_out=${out}" "--plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin>")
+    endif()
+    list(TRANSFORM sources REPLACE "cc$" "h" OUTPUT_VARIABLE headers)
+    add_custom_command(OUTPUT ${sources} ${headers} DEPENDS "${proto}" VERBATIM
+        COMMAND protobuf::protoc "-I${folder}" "--cpp_out=${out}" "--python_out=${out}" ${services} "${proto}")
+    target_sources(${target} PRIVATE ${sources})
+    target_include_directories(${target} SYSTEM PRIVATE "${out}")
+endfunction()
+
 # nebis_finish(): the steps that need every target; the last line of the root CMakeLists.txt.
 function(nebis_finish)
     foreach(kind IN ITEMS sanitize race parser coverage fuzz)  # the targets of the build presets

@@ -5,6 +5,12 @@ add_subdirectory(04_asio_coroutine)
 add_subdirectory(order_service)
 add_subdirectory(gateway)
 add_subdirectory(guide)
+if(NEBIS_WITH_GRPC)
+    add_subdirectory(grpc)
+endif()
+if(NEBIS_WITH_COAP)
+    add_subdirectory(coap)
+endif()
 
 # The tutorial is a project of its own that calls find_package(Nebis). An empty package leaves it this build's targets.
 set(Nebis_DIR "${CMAKE_CURRENT_BINARY_DIR}/empty_package")
