@@ -75,6 +75,22 @@ foreach(driver IN LISTS _nebis_drivers)
     endif()
 endforeach()
 
+# ---- message consumers. AUTO is their default everywhere, because nothing else needs them.
+foreach(broker IN ITEMS KAFKA RABBITMQ)
+    set(NEBIS_WITH_${broker} AUTO CACHE STRING "The consumer for it: ON, OFF, or AUTO: if its library is installed")
+    set_property(CACHE NEBIS_WITH_${broker} PROPERTY STRINGS ON OFF AUTO)
+endforeach()
+if(NEBIS_WITH_KAFKA)
+    find_library(NEBIS_RDKAFKA rdkafka)
+    find_path(NEBIS_RDKAFKA_INCLUDE librdkafka/rdkafka.h)
+    nebis_needs_(librdkafka-dev FOUND NEBIS_RDKAFKA NEBIS_RDKAFKA_INCLUDE UNLESS NEBIS_WITH_KAFKA)
+endif()
+if(NEBIS_WITH_RABBITMQ)
+    find_library(NEBIS_RABBITMQ rabbitmq)
+    find_path(NEBIS_RABBITMQ_INCLUDE amqp.h)
+    nebis_needs_(librabbitmq-dev FOUND NEBIS_RABBITMQ NEBIS_RABBITMQ_INCLUDE UNLESS NEBIS_WITH_RABBITMQ)
+endif()
+
 # ---- what else is built
 option(NEBIS_BUILD_APPS "Build the program nebis" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_BUILD_CONFORMANCE "Build the conformance suites for drivers" ${PROJECT_IS_TOP_LEVEL})

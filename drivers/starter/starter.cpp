@@ -5,6 +5,7 @@
 #include "nebis/engine.hpp"
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
+#include "nebis/messaging_settings.hpp"
 
 #include <utility>
 
@@ -38,6 +39,7 @@ Drivers standard_drivers() {
     for (const char* lock : {"etcd", "redis", "zookeeper"}) drivers.gate_keys[lock];
     memory::add_to(drivers);
     local::add_to(drivers);
+    messaging::add_to(drivers);
 #ifdef NEBIS_WITH_ETCD
     etcd::add_to(drivers);
 #endif

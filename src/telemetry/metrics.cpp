@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/metrics.hpp"
 
+#include "telemetry/consumer_metrics.hpp"
 #include "telemetry/lease_rule.hpp"
 
 #include <prometheus/metric_family.h>
@@ -14,12 +15,18 @@
 
 namespace nebis::telemetry {
 
+/// What `Metrics::operation` allocates.
+struct OperationEntry : OperationMetrics {
+    std::atomic<bool> consumes{false};
+    ConsumerMetrics consumer;
+};
+
 struct Metrics::State {
     std::string version;
     std::string instance_name;
     InstanceMetrics instance;
     mutable std::mutex mutex;  // guards the maps, not what is in them
-    std::map<std::string, std::unique_ptr<OperationMetrics>, std::less<>> operations;
+    std::map<std::string, std::unique_ptr<OperationEntry>, std::less<>> operations;
     std::map<std::string, std::unique_ptr<StoreMetrics>, std::less<>> stores;
 };
 
@@ -47,6 +54,7 @@ constexpr Words<QuotaDecision> quota_words{"counted", "known", "refused"};
 constexpr Words<FilterDecision> filter_words{"skipped", "asked"};
 constexpr Words<StoreOp> op_words{"begin", "finish", "renew", "find", "recover", "clean", "enter", "leave", "other"};
 constexpr Words<StoreResult> result_words{"ok", "unavailable", "maybe_applied", "failed"};
+constexpr Words<MessageAction> action_words{"acknowledged", "retried", "parked"};
 constexpr Words<Part> part_words{"request", "response"};
 
 static_assert(static_cast<int>(RequestOutcome::fresh) == static_cast<int>(Outcome::fresh) &&
@@ -275,6 +283,34 @@ std::vector<Row> operation_rows() {
     };
 }
 
+template <class Get>
+auto per_consumer(Get get) {
+    return per_operation([get](MetricFamily& family, const LabelList& labels, const OperationEntry& entry) {
+        if (entry.consumes) get(family, labels, entry.consumer);
+    });
+}
+
+std::vector<Row> consumer_rows() {
+    using C = ConsumerMetrics;
+    const auto field = [](auto member) {
+        return per_consumer(
+            [member](MetricFamily& family, const LabelList& labels, const C& m) { sample(family, labels, m.*member); });
+    };
+    return {
+        counter("nebis_messages_total", "operation, action",
+                "Messages that a consumer acknowledged, delayed for a retry, or parked as dead letters.",
+                per_consumer([](MetricFamily& family, const LabelList& labels, const C& m) {
+                    sample_by(family, labels, "action", action_words, m.messages);
+                })),
+        gauge("nebis_messages_held", "operation", "Messages that consumers have received and not yet finished.",
+              field(&C::held)),
+        gauge("nebis_consumers_connected", "operation", "Consumers that are connected to their broker.",
+              field(&C::connected)),
+        counter("nebis_broker_errors_total", "operation", "Lost connections and failed calls to a broker.",
+                field(&C::broker_errors)),
+    };
+}
+
 std::vector<Row> store_rows() {
     using S = StoreMetrics;
     return {
@@ -350,7 +386,7 @@ std::vector<Row> instance_rows() {
 const std::vector<Row>& all_rows() {
     static const std::vector<Row> all = [] {
         std::vector<Row> joined;
-        for (auto part : {operation_rows(), store_rows(), instance_rows()})
+        for (auto part : {operation_rows(), consumer_rows(), store_rows(), instance_rows()})
             joined.insert(joined.end(), part.begin(), part.end());
         return joined;
     }();
@@ -384,6 +420,11 @@ Metrics::~Metrics() = default;
 
 OperationMetrics& Metrics::operation(std::string_view name) {
     return find_or_make(state_->mutex, state_->operations, name);
+}
+ConsumerMetrics& consumer_metrics(Metrics& metrics, std::string_view operation) {
+    auto& entry = static_cast<OperationEntry&>(metrics.operation(operation));
+    entry.consumes = true;
+    return entry.consumer;
 }
 StoreMetrics& Metrics::store(std::string_view name) { return find_or_make(state_->mutex, state_->stores, name); }
 InstanceMetrics& Metrics::instance() noexcept { return state_->instance; }

@@ -5,6 +5,7 @@
 #include "nebis/gateway.hpp"
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
+#include "nebis/messaging_settings.hpp"
 #include "nebis/mysql.hpp"
 #include "nebis/postgres.hpp"
 #include "nebis/redis.hpp"
@@ -54,6 +55,7 @@ int main(int argc, char** argv) {
     nebis::redis::add_store_to(drivers);
     nebis::zookeeper::add_to(drivers);
     nebis::gateway::add_to(drivers);
+    nebis::messaging::add_to(drivers);
     const std::map<std::string, std::string> pages{
         {"reference/configuration.md", nebis::config::reference_page(drivers)},
         {"nebis.schema.json", nebis::config::json_schema(drivers)},

@@ -2,9 +2,11 @@
 #include "nebis/engine.hpp"
 
 #include "config/load.hpp"
+#include "nebis/adapter_setting.hpp"
 #include "nebis/configuration.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/engine/core.hpp"
+#include "telemetry/consumer_metrics.hpp"
 
 #include <utility>
 
@@ -163,6 +165,16 @@ Result<DriverSettings> Engine::data_source(std::string_view driver, std::string_
                          std::string(driver) + "'",
                      {}, "open the Database of that driver, or name another data source");
     return DriverSettings{wanted, settings.defaults.table, found->second.values};
+}
+
+std::vector<std::string> adapter_setting(const Engine& engine, std::string_view path) {
+    const auto& values = engine.core()->context()->settings.adapter_values;
+    const auto written = values.find(path);
+    return written == values.end() ? std::vector<std::string>{} : written->second.items;
+}
+
+telemetry::ConsumerMetrics& telemetry::consumer_metrics(const Engine& engine, std::string_view operation) {
+    return consumer_metrics(engine.core()->context()->telemetry->metrics, operation);
 }
 
 telemetry::EngineLog telemetry::log_of(const Engine& engine) noexcept {

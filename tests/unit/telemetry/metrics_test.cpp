@@ -2,6 +2,8 @@
 // S39: what is counted and how it is shown.
 #include "telemetry/metrics.hpp"
 
+#include "telemetry/consumer_metrics.hpp"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -39,6 +41,7 @@ void fill(Metrics& metrics) {
     auto& primary = metrics.store("primary");
     primary.clock_skew_millis.set(0);
     primary.cleanup_lag_millis.set(0);
+    consumer_metrics(metrics, "pay");
 }
 
 TEST(Metrics, S39_names_follow_the_naming_rules) {

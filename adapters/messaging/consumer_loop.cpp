@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "consumer_loop.hpp"
+
+#include "held_messages.hpp"
+#include "telemetry/consumer_metrics.hpp"
+#include "telemetry/log_limit.hpp"
+#include "telemetry/telemetry.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <mutex>
+#include <random>
+#include <thread>
+
+namespace nebis::messaging {
+namespace {
+
+class ConsumerLoop final : public Inbox {
+public:
+    ConsumerLoop(Consumer::State& consumer, const std::function<bool()>& stopping)
+        : consumer_(consumer),
+          settings_(consumer.settings),
+          stopping_(stopping),
+          metrics_(telemetry::consumer_metrics(consumer.processor.engine(), consumer.processor.operation().name())) {}
+
+    ~ConsumerLoop() override {
+        {
+            const std::lock_guard lock(mutex_);
+            draining_ = true;
+        }
+        work_.notify_all();
+        for (std::thread& worker : workers_) worker.join();
+        disconnect();
+    }
+
+    Result<void> run() {
+        for (std::size_t i = 0; i < settings_.threads; ++i) workers_.emplace_back([this] { work(); });
+        bool first = true;
+        for (std::uint32_t failures = 0; !stopping_(); ++failures) {
+            auto source = consumer_.make_source();
+            Result<void> result = source->connect();
+            if (result) {
+                first = false;
+                const auto since = Clock::now();
+                result = serve(std::move(source));
+                disconnect();
+                if (result) break;
+                if (Clock::now() - since > settings_.retry.max_delay) failures = 0;
+            } else if (first && result.error().kind() == ErrorKind::misconfigured) {
+                return result;
+            }
+            source.reset();
+            report(result.error());
+            back_off(failures);
+        }
+        return {};
+    }
+
+    std::size_t room() const override { return room_ - std::min(room_, arrived_.size()); }
+    void add(Delivery delivery) override { arrived_.push_back(std::move(delivery)); }
+
+    void revoke(std::uint64_t order_group) override {
+        std::erase_if(arrived_, [&](const Delivery& one) { return one.message.order_group == order_group; });
+        const std::lock_guard lock(mutex_);
+        held_.revoke(order_group);
+    }
+
+    void report(const Error& error) override {
+        metrics_.broker_errors.add();
+        const std::string detail = error.detail().empty() ? error.message() : error.message() + ": " + error.detail();
+        log({.level = telemetry::Level::warn,
+             .message = "a call to the broker failed, and will be repeated",
+             .error_kind = to_string(error.kind()),
+             .detail = detail,
+             .hint = error.hint()});
+    }
+
+    void set_connected(bool connected) override {
+        if (std::exchange(connected_, connected) == connected) return;
+        consumer_.connections += connected ? 1 : -1;
+        metrics_.connected.add(connected ? 1 : -1);
+        if (connected) log({.message = "the consumer is connected"});
+    }
+
+private:
+    using Clock = HeldMessages::Clock;
+    using Stage = HeldMessages::Stage;
+
+    /// How soon the loop notices a stop, and a parking that is due again.
+    static constexpr std::chrono::milliseconds tick{100};
+    /// Batches are sized to take about this long, which bounds a drain and the time that a claim waits for its handler.
+    static constexpr std::chrono::duration<double> batch_time{1.0};
+
+    void log(telemetry::Event event) {
+        event.operation = consumer_.processor.operation().name();
+        event.store = settings_.name;
+        if (log_limit_.admit(event)) telemetry::log_of(consumer_.processor.engine()).log.write(event);
+    }
+
+    /// The delay is random, so that the consumers of a restarted broker do not return all at once.
+    void back_off(std::uint32_t failures) {
+        const auto longest = settings_.retry.delay(failures);
+        const auto until = Clock::now() + longest * std::uniform_real_distribution(0.5, 1.0)(random_);
+        while (!stopping_() && Clock::now() < until) std::this_thread::sleep_for(std::min(tick, longest));
+    }
+
+    /// Returns an error if the connection failed, and nothing after a drain.
+    Result<void> serve(std::unique_ptr<Source> source) {
+        std::unique_lock lock(mutex_);
+        source_ = std::move(source);
+        lock.unlock();
+        set_connected(true);
+        for (;;) {
+            const bool stop = stopping_();
+            lock.lock();
+            draining_ = draining_ || stop;
+            const bool drained = draining_ && running_ == 0;
+            const auto decided = held_.decided(Clock::now());
+            lock.unlock();
+            if (auto sent = send(decided); !sent || drained) return sent;
+            if (auto polled = source_->poll(*this, tick); !polled) return polled;
+            if (arrived_.empty()) continue;
+            lock.lock();
+            for (Delivery& delivery : arrived_) held_.add(std::move(delivery));
+            show_held();
+            lock.unlock();
+            arrived_.clear();
+            work_.notify_all();
+        }
+    }
+
+    /// Carries out the decisions. Only this thread changes an entry in the stage `decided`.
+    Result<void> send(const HeldMessages::Entries& decided) {
+        std::vector<const Delivery*> finished;
+        std::vector<Stage> stages;
+        // After one failure the other parkings wait too, so that their time limits do not add up.
+        bool parking_works = true;
+        for (const auto& entry : decided) {
+            const Decision& decision = entry->decision;
+            Stage stage = Stage::gone;
+            if (decision.action == Action::retry_later) {
+                if (!source_->put_back(entry->delivery, decision.delay)) stage = Stage::waiting;
+            } else if (decision.action == Action::acknowledge || (parking_works = parking_works && park(*entry))) {
+                finished.push_back(&entry->delivery);
+            } else {
+                stage = Stage::decided;
+            }
+            stages.push_back(stage);
+        }
+        if (!finished.empty())
+            if (auto acknowledged = source_->acknowledge(finished); !acknowledged) return acknowledged;
+        const std::lock_guard lock(mutex_);
+        for (std::size_t i = 0; i < decided.size(); ++i) {
+            HeldMessages::Entry& entry = *decided[i];
+            entry.stage = stages[i];
+            if (entry.stage == Stage::gone) continue;
+            entry.due = Clock::now() +
+                        (entry.stage == Stage::waiting ? entry.decision.delay : settings_.retry.delay(entry.delays));
+            ++entry.delays;
+            entry.failures += entry.decision.failure ? 1 : 0;
+        }
+        if (!decided.empty()) {
+            held_.sweep();
+            work_.notify_all();
+        }
+        show_held();
+        room_ = draining_ ? 0 : settings_.prefetch - std::min(settings_.prefetch, held_.size());
+        return {};
+    }
+
+    bool park(const HeldMessages::Entry& entry) {
+        const auto parked =
+            source_->park(entry.delivery, consumer_.processor.parked_headers(entry.delivery.message, entry.decision));
+        if (!parked) report(parked.error());
+        return parked.has_value();
+    }
+
+    void disconnect() {
+        set_connected(false);
+        arrived_.clear();
+        std::unique_lock lock(mutex_);
+        held_.clear();
+        show_held();
+        const std::unique_ptr<Source> closing = std::move(source_);
+        lock.unlock();  // closing may take long
+    }
+
+    void show_held() {
+        const auto held = static_cast<std::int64_t>(held_.size());
+        metrics_.held.add(held - std::exchange(shown_held_, held));
+    }
+
+    void work() {
+        std::size_t limit = 1;
+        std::unique_lock lock(mutex_);
+        while (!draining_ && !stopping_()) {
+            const auto start = Clock::now();
+            auto next = start + std::chrono::hours(1);
+            // A share of what is there, so that the other threads get some.
+            const std::size_t share = (held_.size() + settings_.threads - 1) / settings_.threads;
+            const auto batch = held_.take_batch(std::min(limit, share), start, next);
+            if (batch.empty()) {
+                work_.wait_until(lock, next);
+                continue;
+            }
+            ++running_;
+            lock.unlock();
+            std::vector<Decision> decisions = process(batch);
+            const double fitting = static_cast<double>(batch.size()) * (batch_time / (Clock::now() - start));
+            limit = static_cast<std::size_t>(std::clamp(fitting, 1.0, static_cast<double>(settings_.batch_size)));
+            lock.lock();
+            --running_;
+            held_.decide(batch, std::move(decisions));
+            if (source_) source_->wake();
+        }
+    }
+
+    std::vector<Decision> process(const HeldMessages::Entries& batch) const {
+        try {
+            std::vector<Try> tries;
+            tries.reserve(batch.size());
+            for (const auto& entry : batch) tries.push_back({&entry->delivery.message, entry->delays, entry->failures});
+            return consumer_.processor.process(tries);
+        } catch (const std::bad_alloc&) {
+            return {batch.size(), Decision{.reason = "unavailable", .delay = settings_.retry.max_delay}};
+        }
+    }
+
+    Consumer::State& consumer_;
+    const Settings& settings_;
+    const std::function<bool()>& stopping_;
+    telemetry::ConsumerMetrics& metrics_;
+
+    // Only for the thread that talks to the broker.
+    telemetry::LogLimit log_limit_;
+    std::minstd_rand random_{std::random_device{}()};
+    std::vector<Delivery> arrived_;
+    std::size_t room_ = 0;
+    bool connected_ = false;
+    std::vector<std::thread> workers_;
+
+    std::mutex mutex_;
+    std::condition_variable work_;
+    std::unique_ptr<Source> source_;  ///< the mutex guards the pointer, so that workers can call `wake`
+    HeldMessages held_;
+    std::int64_t shown_held_ = 0;
+    std::size_t running_ = 0;
+    bool draining_ = false;
+};
+
+}  // namespace
+
+Result<void> consume(Consumer::State& consumer, const std::function<bool()>& stopping) {
+    return ConsumerLoop(consumer, stopping).run();
+}
+
+}  // namespace nebis::messaging

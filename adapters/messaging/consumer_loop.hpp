@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/messaging.hpp"
+
+#include <atomic>
+
+namespace nebis::messaging {
+
+struct Consumer::State {
+    Processor processor;
+    Settings settings;
+    MakeSource make_source;
+    std::atomic<bool> stopped{false};
+    std::atomic<int> connections{0};
+};
+
+/// Talks to the broker on this thread, and runs batches on worker threads, until `stopping` returns true.
+/// All these threads call `stopping`.
+Result<void> consume(Consumer::State& consumer, const std::function<bool()>& stopping);
+
+}  // namespace nebis::messaging

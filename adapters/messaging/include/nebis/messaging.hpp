@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/engine.hpp"
+#include "nebis/messaging_settings.hpp"  // IWYU pragma: export
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// Idempotent message consumers. `Processor` decides what to do with a message, and needs no broker. `Consumer` is the
+/// loop around it that the adapters for Kafka, RabbitMQ and RocketMQ return. See docs/guide/messaging.md.
+namespace nebis::messaging {
+
+/// The headers that a parked message gets.
+inline constexpr std::string_view reason_header = "nebis-reason";
+inline constexpr std::string_view detail_header = "nebis-detail";
+inline constexpr std::string_view operation_header = "nebis-operation";
+inline constexpr std::string_view position_header = "nebis-position";
+
+/// A message of any broker. The request hash covers only `body` and its media type.
+struct Message {
+    /// The producer's id of the message. It is the key, unless there is an `Idempotency-Key` header or a key rule.
+    std::string id = {};
+    std::string body = {};
+    std::vector<Header> headers = {};
+    std::string content_type = {};  ///< if it is empty or generic, JSON and XML are recognised by their first character
+    /// The broker's own fields, such as "topic" or "routing-key". A key expression reads them, and `id`, from
+    /// `#parameters`.
+    std::vector<Header> parameters = {};
+    std::string position = {};  ///< where the message was read, for people; never part of the key
+    /// Messages with the same value other than 0 are handled in order, as those of one partition must be.
+    std::uint64_t order_group = 0;
+
+    /// Returns the last header of that name in any letter case; empty if there is none.
+    std::string_view header(std::string_view name) const noexcept;
+    std::string_view parameter(std::string_view name) const noexcept;
+    /// Returns the scalar at a JSON pointer of the body. **Errors**: as `Request::text`.
+    Result<std::string> text(std::string_view json_pointer) const;
+};
+
+/// The code that runs once for each message: `void(const Message&)`, or `atomic(db, body)` with a body
+/// `void(const Message&, Tx)`. Both may take `Execution&` as a last argument. Exceptions mean what error.hpp says.
+class MessageHandler {
+public:
+    template <class Fn>
+    requires std::invocable<Fn&, const Message&> || std::invocable<Fn&, const Message&, Execution&> MessageHandler(
+        Fn fn) {  // NOLINT: implicit on purpose
+        run_ = [body = std::make_shared<Fn>(std::move(fn))](const Message& message, void*, Execution& execution) {
+            call(*body, execution, message);
+        };
+    }
+    template <class Tx, class Body>
+    MessageHandler(Atomic<Tx, Body> atomic) : runner_(std::move(atomic.runner)) {  // NOLINT: implicit on purpose
+        run_ = [body = std::make_shared<Body>(std::move(atomic.body))](const Message& message, void* transaction,
+                                                                       Execution& execution) {
+            call(*body, execution, message, static_cast<Tx>(transaction));
+        };
+    }
+
+    void operator()(const Message& message, void* transaction, Execution& execution) const {
+        run_(message, transaction, execution);
+    }
+    const std::shared_ptr<TransactionRunner>& runner() const noexcept { return runner_; }  ///< null unless atomic
+
+private:
+    template <class Fn, class... Args>
+    static void call(Fn& fn, Execution& execution, const Args&... args) {
+        // A returned `false` or error would be ignored, and the message acknowledged.
+        constexpr bool takes_execution = std::invocable<Fn&, const Args&..., Execution&>;
+        using Returned =
+            typename std::conditional_t<takes_execution, std::invoke_result<Fn&, const Args&..., Execution&>,
+                                        std::invoke_result<Fn&, const Args&...>>::type;
+        static_assert(std::is_void_v<Returned>,
+                      "nebis: a message handler returns void, and throws to report a failure");
+        if constexpr (takes_execution)
+            fn(args..., execution);
+        else
+            fn(args...);
+    }
+
+    std::shared_ptr<TransactionRunner> runner_;
+    std::function<void(const Message&, void* transaction, Execution&)> run_;
+};
+
+enum class Action : std::uint8_t {
+    acknowledge,  ///< the outcome is durable
+    retry_later,  ///< process the message again after `delay`; do not acknowledge it
+    dead_letter,  ///< store `parked_headers` and the message for an operator, and then acknowledge it
+};
+
+/// What to do with a message.
+struct Decision {
+    Action action = Action::retry_later;
+    /// Empty for `acknowledge`. For `retry_later`: "in-progress", "unavailable", "failed", "outcome-unknown" or
+    /// "order". For `dead_letter`: "key-missing", "invalid", "mismatch", "rejected", "outcome-unknown", "poison" or
+    /// "damaged".
+    std::string_view reason = {};
+    std::string detail = {};  ///< valid UTF-8 of at most 1,000 bytes; may hold the text of the handler's exception
+    std::chrono::milliseconds delay{0};
+    bool failure = false;  ///< this try counts towards `max-attempts`
+};
+
+/// A message with the counts that a consumer loop keeps for it. A loop that keeps none leaves them 0: the delay then
+/// grows, and a failing message is parked, by the attempt number of the record.
+struct Try {
+    const Message* message = nullptr;
+    std::uint32_t delays = 0;    ///< earlier decisions `retry_later`
+    std::uint32_t failures = 0;  ///< those of them that had `failure` set
+};
+
+/// Runs messages through the engine, and turns its answers into decisions. **Threads**: safe if the handler is.
+class Processor {
+public:
+    /// Registers the operation. `group` names the consumer group or queue; each group has its own keys.
+    /// **Errors**: those of `Engine::operation`, and `misconfigured` for an empty group or `mode: mark`.
+    static Result<Processor> make(const Engine& engine, std::string group, Policy policy, MessageHandler handler,
+                                  RetryRules retry = {});
+
+    /// Begins and finishes the messages together, and runs their handlers in order on this thread. If a message is not
+    /// finished, the later ones of its `order_group` do not run and get the reason "order".
+    std::vector<Decision> process(std::span<const Try> batch) const;
+    std::vector<Decision> process(std::span<const Message> batch) const;
+    Decision process(const Message& message) const;
+
+    /// Returns the request that stands for a message, for `Engine::inspect`, `settle` and `purge`.
+    Request request(const Message& message) const;
+    /// Returns the headers to add to a dead letter.
+    std::vector<Header> parked_headers(const Message& message, const Decision& decision) const;
+
+    const Engine& engine() const noexcept;
+    const Operation& operation() const noexcept;
+
+    struct State;
+
+private:
+    explicit Processor(std::shared_ptr<const State> state) : state_(std::move(state)) {}
+
+    std::shared_ptr<const State> state_;
+};
+
+class Source;
+
+/// What `Consumer::resend_parked` did.
+struct ResendReport {
+    std::size_t finished = 0;  ///< handled, or found to be done, and removed
+    std::size_t kept = 0;      ///< still parked
+};
+
+/// Consumes one topic or queue. A cheap, copyable handle. **Threads**: safe.
+class Consumer {
+public:
+    using MakeSource = std::function<std::unique_ptr<Source>()>;
+    using Filter = std::function<bool(const Message&)>;
+
+    /// For adapters; see messaging_source.hpp. It connects only when it is used.
+    Consumer(Processor processor, Settings settings, MakeSource make_source);
+
+    /// Consumes until `stop`, SIGTERM or SIGINT. Then it finishes the running batch and gives the other messages back
+    /// to the broker. A second signal ends the process. Several consumers may run at once, each on its own thread.
+    /// **Errors**: `misconfigured` if the first connection is refused for a reason that an operator must fix, such as a
+    /// wrong password. After any other failure it reconnects.
+    Result<void> run() const;
+    /// The same, for a program that handles signals itself.
+    Result<void> run_until_stopped() const;
+    /// Makes `run` return, also one that is called later. Does not wait.
+    void stop() const;
+    bool connected() const noexcept;
+
+    // These work on the messages that are parked when they start. They use their own connection, and do not need `run`.
+    // **Errors**: those of the broker.
+
+    /// Shows each parked message to `visit`. The headers `nebis-reason` and `nebis-detail` say why it is parked.
+    Result<void> list_parked(const std::function<void(const Message&)>& visit) const;
+    /// Sends parked messages to this consumer's handler again, through the engine, and removes those that finish. A
+    /// message whose record is still UNKNOWN does not run. No other consumer group sees them.
+    Result<ResendReport> resend_parked(const Filter& chosen = {}) const;
+    /// Deletes the chosen parked messages, and returns their number.
+    Result<std::size_t> discard_parked(const Filter& chosen) const;
+    /// Sets the outcome of a message whose record is UNKNOWN. Returns false if it is not. See `Engine::settle`.
+    Result<bool> settle(const Message& message, Resolution::Kind outcome, std::string_view reason) const;
+
+    const Processor& processor() const noexcept;
+
+    struct State;
+
+private:
+    std::shared_ptr<State> state_;
+};
+
+}  // namespace nebis::messaging

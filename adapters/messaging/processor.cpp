@@ -1,0 +1,358 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/ascii.hpp"
+#include "base/exception_info.hpp"
+#include "base/number.hpp"
+#include "base/utf8.hpp"
+#include "nebis/messaging.hpp"
+#include "telemetry/consumer_metrics.hpp"
+#include "telemetry/log_limit.hpp"
+#include "telemetry/telemetry.hpp"
+
+#include <algorithm>
+#include <unordered_map>
+
+namespace nebis::messaging {
+
+struct Processor::State {
+    Engine engine;
+    Operation operation;
+    std::string group;
+    MessageHandler handler;
+    RetryRules retry;
+    telemetry::ConsumerMetrics& metrics;
+    mutable telemetry::LogLimit log_limit = {};
+};
+
+namespace {
+
+using std::chrono::milliseconds;
+
+/// A message whose record has this many attempts beyond `max-attempts` is taken to crash its consumers. The allowance
+/// is for attempts that ended without a run of the handler.
+constexpr std::uint32_t crash_allowance = 16;
+
+std::string content_type_of(const Message& message) {
+    std::string_view type = message.content_type;
+    type = base::trim(base::next_piece(type, ';'));
+    if (!type.empty() && type != "text/plain" && type != "application/octet-stream") return message.content_type;
+    std::string_view body = message.body;
+    if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
+    body = base::trim(body);
+    if (body.starts_with('{') || body.starts_with('[')) return "application/json";
+    return body.starts_with('<') ? "application/xml" : "application/octet-stream";
+}
+
+std::string short_utf8(std::string_view text) {
+    constexpr std::size_t longest = 996;
+    std::string out;
+    while (!text.empty() && out.size() < longest) {
+        const std::size_t length = static_cast<unsigned char>(text.front()) < 0x80 ? 1 : base::utf8_sequence(text);
+        out += length == 0 ? std::string_view("?") : text.substr(0, length);
+        text.remove_prefix(std::max<std::size_t>(length, 1));
+    }
+    return out;
+}
+
+std::string failure_text(const std::exception_ptr& failure) {
+    const base::Thrown thrown = base::describe(failure);
+    return thrown.type + ": " + thrown.text;
+}
+
+Decision park_for(std::string_view reason, std::string_view detail) {
+    return {.action = Action::dead_letter, .reason = reason, .detail = short_utf8(detail)};
+}
+
+/// An operator sends this message again, so its record's earlier attempts do not count.
+bool is_resent(const Message& message) { return !message.header(reason_header).empty(); }
+
+/// One call of `Processor::process`. The engine starts its handlers in order, on one thread.
+class Batch {
+public:
+    Batch(const Processor& processor, const Processor::State& state, std::span<const Try> tries)
+        : state_(state), tries_(tries), steps_(tries.size(), Step::none) {
+        items_.reserve(tries.size());
+        for (const Try& one : tries) items_.push_back({processor.request(*one.message)});
+    }
+
+    std::vector<Decision> run() {
+        const auto answers =
+            state_.engine.run_batch(state_.operation, items_, [this](std::size_t i) { return handler_of(i); });
+        std::vector<Decision> decisions;
+        decisions.reserve(answers.size());
+        for (std::size_t i = 0; i < answers.size(); ++i) decisions.push_back(decide(i, answers[i]));
+        return decisions;
+    }
+
+private:
+    enum class Step : std::uint8_t { none, ran, applied, out_of_turn, crashes };
+
+    /// Checks the order before the transaction opens, and sees whether the transaction commits.
+    class WatchedRunner final : public TransactionRunner {
+    public:
+        WatchedRunner(Batch& batch, std::size_t index)
+            : batch_(batch), index_(index), runner_(batch.state_.handler.runner()) {}
+        bool serves(const Store& store) const noexcept override { return runner_->serves(store); }
+        AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override {
+            AtomicReport report;
+            try {
+                batch_.admit(index_, execution);
+            } catch (const NotExecuted&) {
+                report.failure = std::current_exception();
+                return report;
+            }
+            report = runner_->run(claim, execution, body, deadline);
+            if (report.kind == AtomicReport::Kind::committed) batch_.steps_[index_] = Step::applied;
+            return report;
+        }
+
+    private:
+        Batch& batch_;
+        std::size_t index_;
+        std::shared_ptr<TransactionRunner> runner_;
+    };
+
+    const Message& message(std::size_t i) const { return *tries_[i].message; }
+
+    Handler handler_of(std::size_t i) {
+        if (state_.handler.runner()) {
+            return Handler::atomic(std::make_shared<WatchedRunner>(*this, i),
+                                   [this, i](const Request&, void* transaction, Execution& execution) {
+                                       steps_[i] = Step::ran;
+                                       state_.handler(message(i), transaction, execution);
+                                       return Response{200, {}, {}, false};
+                                   });
+        }
+        return {[this, i](const Request&, Execution& execution) {
+            admit(i, execution);
+            steps_[i] = Step::ran;
+            state_.handler(message(i), nullptr, execution);
+            if (state_.operation.mode() != Mode::hooked) steps_[i] = Step::applied;
+            return Response{200, {}, {}, false};
+        }};
+    }
+
+    /// Throws `NotExecuted` if the handler must not run, which releases the record.
+    void admit(std::size_t i, const Execution& execution) {
+        if (!in_turn(i)) {
+            steps_[i] = Step::out_of_turn;
+            throw NotExecuted("an earlier message of the partition is not finished");
+        }
+        if (execution.attempt() > state_.retry.max_attempts + crash_allowance && !is_resent(message(i))) {
+            steps_[i] = Step::crashes;
+            throw NotExecuted("the message was begun too often without an end, so it may be crashing its consumers");
+        }
+        // The process was paused, or the store failed, while earlier handlers ran. The key may have another owner.
+        if (execution.fencing_token() != 0 && !execution.holds_lease()) {
+            steps_[i] = Step::out_of_turn;
+            throw NotExecuted("the lease ended before the handler started");
+        }
+    }
+
+    bool in_turn(std::size_t i) {
+        const std::uint64_t group = message(i).order_group;
+        if (group == 0) return true;
+        for (std::size_t& next = unchecked_[group]; next < i; ++next)
+            if (message(next).order_group == group && !is_over(next)) return false;
+        return true;
+    }
+
+    /// The batch's answers arrive only at its end, so a message whose handler did not run is looked up.
+    bool is_over(std::size_t i) {
+        if (steps_[i] != Step::none) return steps_[i] == Step::applied;
+        const auto id = state_.engine.trace_id(state_.operation, items_[i].request);
+        if (!id) return id.error().kind() == ErrorKind::rejected_input;
+        if (trace_ids_.empty()) trace_ids_.resize(items_.size());
+        for (std::size_t other = 0; other < items_.size(); ++other) {
+            if (steps_[other] != Step::applied || message(other).body != message(i).body) continue;
+            if (trace_ids_[other].empty())
+                if (auto own = state_.engine.trace_id(state_.operation, items_[other].request))
+                    trace_ids_[other] = *own;
+            if (trace_ids_[other] == *id) return true;
+        }
+        const auto record = state_.engine.inspect(state_.operation, items_[i].request);
+        if (record && *record && is_terminal((*record)->status)) return true;
+        steps_[i] = Step::ran;  // so that it is looked up only once
+        return false;
+    }
+
+    Decision later(std::size_t i, std::string_view reason, const Answer& answer) const {
+        const RetryRules& retry = state_.retry;
+        Decision decision{.reason = reason, .delay = retry.delay(tries_[i].delays)};
+        // For "in progress", `retry_after` is the rest of the lease, and the owner usually finishes long before that.
+        if (answer.outcome != Outcome::in_progress)
+            decision.delay = std::min(std::max(decision.delay, answer.retry_after), retry.max_delay);
+        if (answer.error) decision.detail = short_utf8(answer.error->text());
+        return decision;
+    }
+
+    Decision failed(std::size_t i, const Answer& answer) const {
+        std::uint32_t failures = tries_[i].failures + 1;
+        // The record also counts the times that an ordered message had to wait for its turn.
+        const std::uint32_t spare = message(i).order_group != 0 ? crash_allowance / 2 : 0;
+        if (!is_resent(message(i)) && answer.attempt > spare) failures = std::max(failures, answer.attempt - spare);
+        const std::string text = failure_text(answer.failure);
+        if (failures >= state_.retry.max_attempts) {
+            const auto record = state_.engine.inspect(state_.operation, items_[i].request);
+            const bool unknown = record && *record && (*record)->status == RecordStatus::unknown;
+            return park_for(unknown ? "outcome-unknown" : "poison", text);
+        }
+        return {.reason = "failed",
+                .detail = short_utf8(text),
+                .delay = state_.retry.delay(std::max(failures - 1, tries_[i].delays)),
+                .failure = true};
+    }
+
+    Decision unknown(std::size_t i, const Answer& answer) const {
+        // With `on-unknown: ask`, the resolver may know later.
+        if (answer.retry_after.count() == 0 || tries_[i].failures + 1 >= state_.retry.max_attempts)
+            return park_for("outcome-unknown", answer.failure ? failure_text(answer.failure) : answer.message);
+        Decision decision = later(i, "outcome-unknown", answer);
+        decision.failure = true;
+        return decision;
+    }
+
+    Decision finished(std::size_t i, const Answer& answer) const {
+        if (answer.failure && !answer.rejected) {
+            // A copy that shares the answer of an earlier message of the batch has not failed itself.
+            return answer.handler_ran && !answer.joined ? failed(i, answer) : later(i, "in-progress", answer);
+        }
+        if (!answer.recorded && !answer.unprotected) return later(i, "unavailable", answer);
+        if (answer.rejected) return park_for("rejected", answer.response.body);
+        return {.action = Action::acknowledge};
+    }
+
+    Decision decide(std::size_t i, const Answer& answer) const {
+        if (steps_[i] == Step::out_of_turn) return {.reason = "order"};
+        if (steps_[i] == Step::crashes && answer.failure) return park_for("poison", failure_text(answer.failure));
+        const ErrorKind kind = answer.error ? answer.error->kind() : ErrorKind::unavailable;
+        switch (answer.outcome) {
+            case Outcome::fresh:
+            case Outcome::replayed: return finished(i, answer);
+            case Outcome::duplicate: return {.action = Action::acknowledge};
+            case Outcome::in_progress:
+            case Outcome::fenced_off: return later(i, "in-progress", answer);
+            case Outcome::mismatch: return park_for("mismatch", "the key was used for a message with another body");
+            case Outcome::outcome_unknown: return unknown(i, answer);
+            case Outcome::unavailable:
+            case Outcome::refused: break;
+        }
+        if (kind == ErrorKind::corrupt) return park_for("damaged", answer.error->text());
+        if (kind == ErrorKind::rejected_input)
+            return park_for(answer.error->code() == "key-missing" ? "key-missing" : "invalid", answer.error->text());
+        if (answer.error && answer.error->code() == "key-generator-failed")
+            return park_for("invalid", answer.error->text());
+        return later(i, "unavailable", answer);
+    }
+
+    const Processor::State& state_;
+    std::span<const Try> tries_;
+    std::vector<BatchItem> items_;
+    std::vector<Step> steps_;
+    std::vector<std::string> trace_ids_;  ///< computed when first needed
+    std::unordered_map<std::uint64_t, std::size_t>
+        unchecked_;  ///< by order group: the first index not known to be over
+};
+
+/// A consumer's defaults replace the general settings, which are usually meant for calls with a waiting client.
+void set_consumer_defaults(Policy& policy, const Engine& engine) {
+    if (policy.key == KeyRule() && !policy.key_generator)
+        policy.key = "#headers['Idempotency-Key'] ?: #parameters['id']";
+    if (!policy.key_required) policy.key_required = true;
+    if (!policy.scope) policy.scope = Scope::caller;
+    if (!policy.on_duplicate) policy.on_duplicate = OnDuplicate::refuse;
+    if (!policy.on_finished) policy.on_finished = OnFinished::replay;
+    if (!policy.on_store_failure) policy.on_store_failure = OnStoreFailure::deny;
+    if (!policy.lease_max) {
+        const auto general = base::parse_number<std::int64_t>(engine.setting("lock-renew.max-expire-millis"));
+        policy.lease_max = std::max({milliseconds(std::chrono::minutes(30)), milliseconds(general.value_or(0)),
+                                     policy.lease.value_or(milliseconds(0))});
+    }
+}
+
+void count_decision(const Processor::State& state, const Message& message, const Decision& decision) {
+    if (decision.reason == "order") return;
+    state.metrics.messages[static_cast<telemetry::MessageAction>(decision.action)].add();
+    if (decision.action != Action::dead_letter) return;
+    telemetry::Event event{.level = telemetry::Level::warn,
+                           .message = "a message is parked",
+                           .operation = state.operation.name(),
+                           .outcome = decision.reason,
+                           .detail = message.position,
+                           .hint = "its header nebis-detail says more; see docs/guide/messaging.md"};
+    if (state.log_limit.admit(event)) telemetry::log_of(state.engine).log.write(event);
+}
+
+}  // namespace
+
+std::string_view Message::header(std::string_view name) const noexcept {
+    for (auto one = headers.rbegin(); one != headers.rend(); ++one)
+        if (base::equal_ignoring_case(one->name, name)) return one->value;
+    return {};
+}
+
+std::string_view Message::parameter(std::string_view name) const noexcept {
+    for (const Header& one : parameters)
+        if (one.name == name) return one.value;
+    return {};
+}
+
+Result<std::string> Message::text(std::string_view json_pointer) const {
+    return Request{.content_type = content_type_of(*this), .body = body, .headers = headers}.text(json_pointer);
+}
+
+Result<Processor> Processor::make(const Engine& engine, std::string group, Policy policy, MessageHandler handler,
+                                  RetryRules retry) {
+    const auto refuse = [&](const char* what, const char* hint) {
+        return Error(ErrorKind::misconfigured, "operation '" + policy.operation + "': " + what, {}, hint);
+    };
+    if (group.empty()) return refuse("the consumer has no group or queue", "name it; each has its own keys");
+    set_consumer_defaults(policy, engine);
+    // Registration looks only at the kind of handler.
+    const Handler kind = handler.runner()
+                             ? Handler::atomic(handler.runner(), [](const auto&, void*, auto&) { return Response{}; })
+                             : Handler([](const Request&, Execution&) { return Response{}; });
+    auto operation = engine.operation(policy, kind);
+    if (!operation) return std::move(operation).error();
+    if (operation->mode() == Mode::mark)
+        return refuse("`mode: mark` would lose a message whose consumer crashes", "use `execute` or `atomic`");
+    auto& metrics = telemetry::consumer_metrics(engine, operation->name());
+    return Processor(std::shared_ptr<const State>(
+        new State{engine, *std::move(operation), std::move(group), std::move(handler), retry, metrics}));
+}
+
+std::vector<Decision> Processor::process(std::span<const Try> batch) const {
+    std::vector<Decision> decisions = Batch(*this, *state_, batch).run();
+    for (std::size_t i = 0; i < batch.size(); ++i) count_decision(*state_, *batch[i].message, decisions[i]);
+    return decisions;
+}
+
+std::vector<Decision> Processor::process(std::span<const Message> batch) const {
+    std::vector<Try> tries;
+    tries.reserve(batch.size());
+    for (const Message& message : batch) tries.push_back({&message});
+    return process(tries);
+}
+
+Decision Processor::process(const Message& message) const { return process(std::span(&message, 1)).front(); }
+
+Request Processor::request(const Message& message) const {
+    Request request{.content_type = content_type_of(message),
+                    .body = message.body,
+                    .headers = message.headers,
+                    .principal = state_->group,
+                    .parameters = message.parameters};
+    if (!message.id.empty()) request.parameters.push_back({"id", message.id});
+    return request;
+}
+
+std::vector<Header> Processor::parked_headers(const Message& message, const Decision& decision) const {
+    return {{std::string(reason_header), std::string(decision.reason)},
+            {std::string(detail_header), decision.detail},
+            {std::string(operation_header), state_->operation.name()},
+            {std::string(position_header), message.position}};
+}
+
+const Engine& Processor::engine() const noexcept { return state_->engine; }
+const Operation& Processor::operation() const noexcept { return state_->operation; }
+
+}  // namespace nebis::messaging

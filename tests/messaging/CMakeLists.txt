@@ -1,0 +1,28 @@
+# The cases and the chaos run that every broker's consumer passes. A broker's program defines what broker.hpp declares.
+add_library(nebis_messaging_suite OBJECT chaos.cpp fixture.cpp main.cpp suite.cpp)
+target_compile_options(nebis_messaging_suite PRIVATE $<$<CONFIG:Debug>:-O0>)
+target_link_libraries(nebis_messaging_suite PRIVATE nebis_flags
+                      PUBLIC Nebis::starter Nebis::messaging Nebis::sqlite nebis_test_servers GTest::gmock GTest::gtest)
+
+# nebis_broker_test(<broker> SOURCES <cpp>... LINK <library>...): the test <broker>_test, whose cases share one server,
+# and the long test <broker>.chaos.
+function(nebis_broker_test broker)
+    cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES;LINK")
+    nebis_test(${broker}_test SOURCES ${arg_SOURCES} LINK nebis_messaging_suite ${arg_LINK}
+               LABELS integration TOGETHER TIMEOUT 400 PROCESSORS 2)
+    nebis_script_test(${broker}.chaos COMMAND ${broker}_test --chaos 10000 LABELS long TIMEOUT 1200 PROCESSORS 2)
+endfunction()
+
+# The brokers are libraries of their own, because the benchmarks use them too.
+if(TARGET Nebis::kafka)
+    add_library(nebis_test_kafka STATIC kafka_broker.cpp)
+    target_include_directories(nebis_test_kafka PUBLIC "${Nebis_SOURCE_DIR}/adapters/kafka")
+    target_link_libraries(nebis_test_kafka PRIVATE nebis_flags PUBLIC Nebis::kafka nebis_test_servers rdkafka)
+    nebis_broker_test(kafka SOURCES kafka_test.cpp LINK nebis_test_kafka)
+endif()
+if(TARGET Nebis::rabbitmq)
+    add_library(nebis_test_rabbitmq STATIC rabbitmq_broker.cpp)
+    target_include_directories(nebis_test_rabbitmq PUBLIC "${Nebis_SOURCE_DIR}/adapters/rabbitmq")
+    target_link_libraries(nebis_test_rabbitmq PRIVATE nebis_flags PUBLIC Nebis::rabbitmq nebis_test_servers rabbitmq)
+    nebis_broker_test(rabbitmq SOURCES rabbitmq_test.cpp LINK nebis_test_rabbitmq)
+endif()

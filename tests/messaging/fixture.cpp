@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "messaging/fixture.hpp"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+namespace nebis::test {
+
+std::string write_configuration(const TemporaryFolder& folder, const std::string& broker_settings) {
+    std::ofstream(folder.file("nebis.yaml"))
+        << "nebis:\n  idempotent:\n    datasources:\n      primary: {driver: sqlite, path: " << folder.file("nebis.db")
+        << ", create-schema: true}\n    brokers:\n      test: {" << broker_settings
+        << ", retry: {max-attempts: 3, min-delay-millis: 20, max-delay-millis: 300}}\n";
+    return folder.file("nebis.yaml");
+}
+
+Engine open_engine(const std::string& file, std::vector<std::string> sets) {
+    return Engine::open(file, {.sets = std::move(sets)}).value();
+}
+
+Route new_route() {
+    static int count = 0;
+    const std::string number = std::to_string(++count);
+    Route route{"orders-" + number, "points-" + number};
+    broker().create(route.topic, {route.group});
+    return route;
+}
+
+messaging::Message points(const std::string& id, int amount) {
+    return {.id = id, .body = R"({"order": ")" + id + R"(", "points": )" + std::to_string(amount) + "}"};
+}
+
+int counted(const Engine& engine, const std::string& action) {
+    const std::string page = engine.metrics();
+    const std::string name = "\nnebis_messages_total{operation=\"points\",action=\"" + action + "\"} ";
+    const auto at = page.find(name);
+    if (at == std::string::npos) throw std::runtime_error("no metric" + name);
+    return static_cast<int>(std::stod(page.substr(at + name.size(), 24)));
+}
+
+std::vector<messaging::Message> parked(const messaging::Consumer& consumer) {
+    std::vector<messaging::Message> found;
+    consumer.list_parked([&](const messaging::Message& message) { found.push_back(message); }).value();
+    return found;
+}
+
+Running::Running(Result<messaging::Consumer> consumer)
+    : consumer_(std::move(consumer).value()), thread_([this] {
+          if (const auto ended = consumer_.run_until_stopped(); !ended) ADD_FAILURE() << ended.error().text();
+      }) {}
+
+Running::~Running() {
+    consumer_.stop();
+    thread_.join();
+}
+
+}  // namespace nebis::test

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "messaging/fixture.hpp"
+#include "messaging/kafka_broker.hpp"
+
+#include <gmock/gmock.h>
+
+#include <fstream>
+
+namespace nebis::test {
+namespace {
+
+using messaging::Message;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class Kafka : public BrokerTest {
+protected:
+    static std::string server_file(const std::string& name) {
+        return std::filesystem::path(kafka_broker().server().ca()).replace_filename(name);
+    }
+    static std::string sasl_server() {
+        return "servers: ['localhost:" + std::to_string(kafka_broker().server().port() + 10000) + "'], ";
+    }
+    static std::string trust() { return "tls: {ca-file: " + server_file("cert.pem"); }
+    static Message in_partition(int partition, const std::string& id) {
+        Message message = points(id);
+        message.order_group = static_cast<std::uint64_t>(partition) + 1;
+        return message;
+    }
+    std::vector<std::int64_t> committed() const { return kafka_broker().committed(route_); }
+};
+
+TEST_F(Kafka, connects_with_sasl_or_a_certificate_and_needs_only_the_documented_rights) {
+    const std::string dead_letter = route_.topic + "." + route_.group + ".dead-letter";
+    kafka_broker().allow(RD_KAFKA_ACL_OPERATION_READ, RD_KAFKA_RESOURCE_GROUP, route_.group);
+    kafka_broker().allow(RD_KAFKA_ACL_OPERATION_READ, RD_KAFKA_RESOURCE_GROUP, route_.group + ".dead-letter");
+    kafka_broker().allow(RD_KAFKA_ACL_OPERATION_READ, RD_KAFKA_RESOURCE_TOPIC, route_.topic);
+    for (const auto right : {RD_KAFKA_ACL_OPERATION_CREATE, RD_KAFKA_ACL_OPERATION_WRITE, RD_KAFKA_ACL_OPERATION_READ})
+        kafka_broker().allow(right, RD_KAFKA_RESOURCE_TOPIC, dead_letter);
+    std::string port;
+    std::ifstream(server_file("mtls-port")) >> port;
+    const std::string login = sasl_server() + trust() + "}, user: app, password: app-secret";
+    int count = 0;
+    for (const std::string& settings :
+         {login, login + ", mechanism: SCRAM-SHA-512",
+          "servers: ['localhost:" + port + "'], " + trust() + ", cert-file: " + server_file("client.pem") +
+              ", key-file: " + server_file("client-key.pem") + "}"}) {
+        engine_ = open_engine(write_configuration(folder_, settings));
+        const auto made = consumer(effects_.handler());
+        ASSERT_TRUE(eventually([&] { return made.value().list_parked([](const Message&) {}).has_value(); }));
+        publish({points("o" + std::to_string(++count)), {.body = "no key"}});
+        {
+            const Running running(made);
+            ASSERT_TRUE(reaches("acknowledged", 1) && reaches("parked", 1)) << settings;
+        }
+        EXPECT_EQ(made->discard_parked([](const Message&) { return true; }).value(), 1U);
+    }
+}
+
+TEST_F(Kafka, a_wrong_setting_ends_the_first_connection_with_its_remedy) {
+    const std::string login = sasl_server() + trust() + "}, user: app, password: ";
+    const std::string refused = refusal(login + "not-this-one");
+    EXPECT_THAT(refused, HasSubstr("check user, password and mechanism under brokers.test"));
+    EXPECT_THAT(refused, testing::Not(HasSubstr("not-this-one")));
+    EXPECT_THAT(refusal(login + "app-secret"), HasSubstr("grant the rights"));
+    EXPECT_THAT(refusal(sasl_server() + "tls: {enabled: true}, user: app, password: app-secret"),
+                HasSubstr("check tls"));
+    const std::string plain = "servers: ['" + kafka_broker().server().address() + "']";
+    EXPECT_THAT(refusal(plain + ", properties: [enable.auto.offset.store=true]"), HasSubstr("unfinished messages"));
+    EXPECT_THAT(refusal(plain + ", properties: [max.poll.records=5]"), HasSubstr("max.poll.records"));
+    route_.topic = "no-such-topic";
+    EXPECT_THAT(refusal(plain), HasSubstr("create the topic"));
+}
+
+TEST_F(Kafka, a_waiting_message_holds_back_its_partition_and_its_offset_but_no_other_partition) {
+    engine_ = open_engine(file_, {"brokers.test.prefetch=16", "brokers.test.retry.max-attempts=100000"});
+    std::vector<Message> messages;
+    std::vector<std::string> expected;
+    for (int i = 0; i < 40; ++i) messages.push_back(in_partition(0, expected.emplace_back("a" + std::to_string(i))));
+    publish(messages);
+    std::atomic<bool> blocked = true;
+    const Running running(consumer([&](const Message& message) {
+        if (message.id == "a3" && blocked) throw NotExecuted("not yet");
+        if (message.id != "b") effects_.add(message.id);
+    }));
+    ASSERT_TRUE(reaches("retried", 2));
+    publish({in_partition(1, "b")});
+    ASSERT_TRUE(eventually([&] { return committed() == std::vector<std::int64_t>{3, 1, 0}; }));
+    EXPECT_THAT(effects_.all(), ElementsAre("a0", "a1", "a2"));
+    blocked = false;
+    ASSERT_TRUE(backlog_is(0));
+    EXPECT_EQ(effects_.all(), expected);
+}
+
+TEST_F(Kafka, partitions_that_move_during_a_handler_are_not_committed_past_it) {
+    for (const std::string strategy : {"range", "cooperative-sticky"}) {
+        route_ = new_route();
+        const std::string file = write_configuration(
+            folder_, "servers: ['" + kafka_broker().server().address() +
+                         "'], threads: 3, properties: [heartbeat.interval.ms=100, partition.assignment.strategy=" +
+                         strategy + "]");
+        engine_ = open_engine(file);
+        const Engine other = open_engine(file);
+        Effects effects;
+        Hold hold;
+        std::atomic<int> held = 0;
+        const Running first(consumer([&](const Message& message) {
+            ++held;
+            hold.wait();
+            effects.add(message.id);
+        }));
+        publish({in_partition(0, "a1"), in_partition(1, "b1"), in_partition(2, "c1")});
+        EXPECT_TRUE(eventually([&] { return held == 3; }));
+        publish({in_partition(0, "a2"), in_partition(1, "b2"), in_partition(2, "c2")});
+        const Running second(subscribe(other, route_, policy_, effects.handler()));
+        EXPECT_TRUE(eventually([&] { return counted(other, "retried") >= 2; })) << strategy;
+        EXPECT_THAT(committed(), ElementsAre(0, 0, 0));
+        EXPECT_TRUE(effects.all().empty());
+        hold.open();
+        ASSERT_TRUE(backlog_is(0));
+        EXPECT_THAT(effects.all(), testing::UnorderedElementsAre("a1", "a2", "b1", "b2", "c1", "c2"));
+    }
+}
+
+TEST_F(Kafka, the_record_key_is_no_id_unless_the_policy_says_so) {
+    const Message keyed{.body = points("o1").body, .parameters = {{"key", "customer-7"}}};
+    const auto event = [](const char* source) {
+        return Message{.body = points("event").body, .headers = {{"ce_id", "1"}, {"ce_source", source}}};
+    };
+    publish({keyed, keyed, event("/north"), event("/north"), event("/south")});
+    {
+        const Running running(consumer(effects_.handler()));
+        ASSERT_TRUE(reaches("parked", 2) && reaches("acknowledged", 3));
+    }
+    EXPECT_THAT(effects_.all(), ElementsAre("event", "event"));
+    const auto by_key =
+        subscribe(engine_, route_, {.operation = "by-key", .key = "#parameters['key']"}, effects_.handler());
+    EXPECT_EQ(by_key.value().resend_parked().value().finished, 2U);
+    EXPECT_THAT(effects_.all(), ElementsAre("event", "event", "o1"));
+}
+
+TEST_F(Kafka, a_record_of_the_largest_size_can_be_parked) {
+    publish({{.body = std::string(999'000, 'x')}});
+    const Running running(consumer(effects_.handler()));
+    std::vector<Message> found;
+    ASSERT_TRUE(eventually([&] { return (found = parked(*running)).size() == 1; }));
+    EXPECT_EQ(found[0].body.size(), 999'000U);
+}
+
+}  // namespace
+}  // namespace nebis::test

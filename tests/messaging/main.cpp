@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+// usage: PROGRAM [GoogleTest's flags] | PROGRAM --chaos MESSAGES
+#include "messaging/fixture.hpp"
+
+#include <gmock/gmock.h>
+
+#include <iostream>
+
+int main(int argc, char** argv) try {
+    const std::vector<std::string> words(argv + 1, argv + argc);
+    if (words.size() == 2 && words[0] == "--chaos") return nebis::test::run_chaos(std::stoi(words[1]));
+    if (words.size() == 3 && words[0] == "--chaos-consumer") return nebis::test::run_chaos_consumer(words[1], words[2]);
+    testing::InitGoogleMock(&argc, argv);
+    return RUN_ALL_TESTS();
+} catch (const std::exception& failure) {
+    std::cerr << failure.what() << '\n';
+    return 1;
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "messaging/fixture.hpp"
+#include "messaging/rabbitmq_broker.hpp"
+#include "support/metric.hpp"
+
+#include <gmock/gmock.h>
+
+#include <array>
+#include <fstream>
+
+namespace nebis::test {
+namespace {
+
+using messaging::Message;
+using rabbitmq::bytes_of;
+using rabbitmq::channel;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+class RabbitMq : public BrokerTest {
+protected:
+    static std::string server_file(const std::string& name) {
+        return std::filesystem::path(rabbitmq_broker().server().ca()).replace_filename(name);
+    }
+    static std::string tls_port() { return std::to_string(rabbitmq_broker().server().port() + 10000); }
+    static void evaluate(const std::string& erlang) {
+        // NOLINTNEXTLINE(cert-env33-c,concurrency-mt-unsafe): the test's own text
+        ASSERT_EQ(std::system((server_file("ctl") + " -q eval '" + erlang + "' >/dev/null").c_str()), 0);
+    }
+    double broker_errors() const {
+        return metric(engine_.metrics(), "nebis_broker_errors_total{operation=\"points\"}");
+    }
+    void declare(const std::string& queue, std::vector<amqp_table_entry_t> arguments) const {
+        const auto admin = rabbitmq_broker().administrator();
+        amqp_queue_delete(admin->get(), channel, bytes_of(queue), 0, 0);
+        amqp_queue_declare(admin->get(), channel, bytes_of(queue), 0, 1, 0, 0,
+                           {static_cast<int>(arguments.size()), arguments.data()});
+        admin->check("declare").value();
+        broker().create(route_.topic, {route_.group});
+    }
+    static amqp_table_entry_t number(std::string_view name, int value) {
+        return {bytes_of(name), {AMQP_FIELD_KIND_I32, {.i32 = value}}};
+    }
+};
+
+TEST_F(RabbitMq, connects_with_tls_and_a_password_or_a_certificate) {
+    const std::string trust = "tls: {ca-file: " + server_file("cert.pem");
+    int count = 0;
+    for (const std::string& login : {"user: app, password: app-secret, " + trust + "}",
+                                     "mechanism: EXTERNAL, " + trust + ", cert-file: " + server_file("client.pem") +
+                                         ", key-file: " + server_file("client-key.pem") + "}"}) {
+        engine_ = open_engine(write_configuration(folder_, "servers: ['localhost:" + tls_port() + "'], " + login));
+        publish({points("o" + std::to_string(++count)), {.body = "no key"}});
+        const Running running(consumer(effects_.handler()));
+        ASSERT_TRUE(reaches("acknowledged", 1) && reaches("parked", 1)) << login;
+    }
+    EXPECT_EQ(broker().backlog({route_.topic, route_.group + ".dead-letter"}), 2U);
+}
+
+TEST_F(RabbitMq, a_wrong_setting_ends_the_first_connection_with_its_remedy) {
+    const std::string plain = "servers: ['" + rabbitmq_broker().server().address() + "'], user: app";
+    const std::string refused = refusal(plain + ", password: not-this-one");
+    EXPECT_THAT(refused, HasSubstr("check user, password and virtual-host under brokers.test"));
+    EXPECT_THAT(refused, testing::Not(HasSubstr("not-this-one")));
+    EXPECT_THAT(refusal(broker().settings() + ", virtual-host: shop"), HasSubstr("virtual host 'shop'"));
+    EXPECT_THAT(refusal("servers: ['amqps://localhost:" + tls_port() + "'], user: app, password: app-secret"),
+                HasSubstr("set tls.ca-file"));
+    EXPECT_THAT(refusal(plain + ", mechanism: scram-sha-256"), HasSubstr("use plain or external"));
+    route_.group = "no-such-queue";
+    EXPECT_THAT(refusal(broker().settings()), HasSubstr("create the queue"));
+}
+
+TEST_F(RabbitMq, a_channel_that_times_out_during_a_handler_is_replaced_and_gets_no_old_tag) {
+    evaluate("application:set_env([{rabbit, [{consumer_timeout, 200}, {channel_tick_interval, 100}]}]).");
+    Hold hold;
+    const Running running(consumer([&](const Message& message) {
+        hold.wait();
+        effects_.add(message.id);
+    }));
+    publish({points("o1")});
+    EXPECT_TRUE(hold.reached());
+    EXPECT_TRUE(eventually([&] { return broker_errors() >= 1; }));
+    evaluate("application:unset_env(rabbit, consumer_timeout).");
+    hold.open();
+    ASSERT_TRUE(reaches("acknowledged", 2));  // the lost delivery and the new one
+    publish({points("o2")});
+    ASSERT_TRUE(eventually([&] { return effects_.all().size() >= 2; }));
+    EXPECT_THAT(effects_.all(), ElementsAre("o1", "o2"));
+    std::ifstream file(server_file("log"));
+    const std::string log{std::istreambuf_iterator<char>(file), {}};
+    EXPECT_THAT(log, testing::Not(HasSubstr("unknown delivery tag")));
+}
+
+TEST_F(RabbitMq, retries_do_not_use_up_the_delivery_limit_of_a_quorum_queue) {
+    declare(route_.group, {rabbitmq::text_entry("x-queue-type", "quorum"), number("x-delivery-limit", 1)});
+    std::atomic<int> runs = 0;
+    const Running running(consumer([&](const Message&) {
+        if (++runs < 3) throw NotExecuted("not yet");
+    }));
+    publish({points("o1")});
+    EXPECT_TRUE(reaches("acknowledged", 1));
+}
+
+TEST_F(RabbitMq, a_message_stays_in_its_queue_while_it_cannot_be_parked) {
+    const std::string dead_letter = route_.group + ".dead-letter";
+    declare(dead_letter, {number("x-max-length", 0), rabbitmq::text_entry("x-overflow", "reject-publish")});
+    publish({{.body = "no key"}, points("o1")});
+    {
+        const Running running(consumer(effects_.handler()));
+        ASSERT_TRUE(reaches("acknowledged", 1));
+        ASSERT_TRUE(eventually([&] { return broker_errors() >= 2; }));
+    }
+    EXPECT_TRUE(backlog_is(1));
+    const Running running(consumer(effects_.handler()));
+    declare(dead_letter, {});
+    EXPECT_TRUE(eventually([&] { return parked(*running).size() == 1; }));
+}
+
+TEST_F(RabbitMq, a_parked_message_neither_expires_nor_loses_its_properties) {
+    std::array headers{number("sequence", -7)};
+    amqp_basic_properties_t properties{};
+    properties._flags =
+        AMQP_BASIC_EXPIRATION_FLAG | AMQP_BASIC_USER_ID_FLAG | AMQP_BASIC_HEADERS_FLAG | AMQP_BASIC_TYPE_FLAG;
+    properties.expiration = bytes_of("600000");
+    properties.user_id = bytes_of("admin");
+    properties.type = bytes_of("paid");
+    properties.headers = {1, headers.data()};
+    rabbitmq_broker().administrator()->publish(route_.group, properties, "").value();
+    const Running running(consumer(effects_.handler()));
+    std::vector<Message> found;
+    ASSERT_TRUE(eventually([&] { return (found = parked(*running)).size() == 1; }));
+    EXPECT_EQ(found[0].header("nebis-expiration"), "600000");
+    EXPECT_EQ(found[0].header("nebis-user-id"), "admin");
+    EXPECT_EQ(found[0].header("sequence"), "-7");
+    EXPECT_EQ(found[0].parameter("type"), "paid");
+    EXPECT_EQ(found[0].parameter("routing-key"), route_.group);
+}
+
+TEST_F(RabbitMq, a_consumer_returns_to_a_queue_that_is_deleted_and_declared_again) {
+    const Running running(consumer(effects_.handler()));
+    ASSERT_TRUE(eventually([&] { return running->connected(); }));
+    declare(route_.group, {});
+    publish({points("o1")});
+    EXPECT_TRUE(reaches("acknowledged", 1));
+}
+
+}  // namespace
+}  // namespace nebis::test
