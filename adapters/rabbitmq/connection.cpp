@@ -91,12 +91,13 @@ Result<void> Connection::log_in(bool heartbeats) {
     const amqp_table_t properties{static_cast<int>(entries.size()), entries.data()};
     const int seconds = heartbeats ? 3 * static_cast<int>(std::max<long>(timeout_.tv_sec, 1)) : 0;
     const std::string host = settings_.virtual_host.empty() ? "/" : settings_.virtual_host;
+    const std::string identity = "certificate";  // the broker ignores it, but the library refuses an empty one
     const auto with = [&](amqp_sasl_method_enum method, const auto&... words) {
         return amqp_login_with_properties(state_, host.c_str(), 0, AMQP_DEFAULT_FRAME_SIZE, seconds, &properties,
                                           method, words.c_str()...);
     };
     const amqp_rpc_reply_t reply = settings_.mechanism == "external"
-                                       ? with(AMQP_SASL_METHOD_EXTERNAL, settings_.user)
+                                       ? with(AMQP_SASL_METHOD_EXTERNAL, identity)
                                        : with(AMQP_SASL_METHOD_PLAIN, settings_.user, settings_.password);
     if (reply.reply_type == AMQP_RESPONSE_LIBRARY_EXCEPTION &&
         reply.library_error == AMQP_STATUS_BROKER_UNSUPPORTED_SASL_METHOD)

@@ -54,7 +54,8 @@ class RabbitMq(Broker):
             "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": f"+S 2 +sbwt none +sbwtdcpu none +sbwtdio none {loopback}",
             "RABBITMQ_CTL_ERL_ARGS": f"+S 1 +sbwt none {loopback}",
             "RABBITMQ_CONFIG_FILE": self.write(
-                "rabbitmq.conf", f"listeners.tcp.1 = {HOST}:{self.port}", f"listeners.ssl.1 = {HOST}:{self.port + 10000}",
+                "rabbitmq.conf", f"listeners.tcp.1 = {HOST}:{self.port}",
+                f"listeners.ssl.1 = {HOST}:{self.port + 10000}",
                 f"ssl_options.cacertfile = {self.ca}", f"ssl_options.certfile = {self.ca}",
                 f"ssl_options.keyfile = {self.key}", "ssl_options.verify = verify_peer",
                 "ssl_options.fail_if_no_peer_cert = false", "ssl_cert_login_from = common_name",
@@ -108,7 +109,8 @@ class Kafka(Broker):
             "transaction.state.log.replication.factor=1", "transaction.state.log.min.isr=1",
             "transaction.state.log.num.partitions=1",
             # Small and quick: groups form at once, and a killed node or consumer is soon missed.
-            "num.network.threads=1", "num.io.threads=2", "background.threads=2", "log.cleaner.dedupe.buffer.size=2097152",
+            "num.network.threads=1", "num.io.threads=2", "background.threads=2",
+            "log.cleaner.dedupe.buffer.size=2097152",
             "group.initial.rebalance.delay.ms=0", "group.min.session.timeout.ms=1000",
             "broker.heartbeat.interval.ms=500", "broker.session.timeout.ms=6000")
         self.tool([*self.java, "kafka.tools.StorageTool", "format", "-t", "bmViaXMtdGVzdC1rYWZrYQ", "-c", self.settings,
