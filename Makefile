@@ -134,6 +134,10 @@ bench-gateway:  ## the gateway's CPU time for a request, beside nginx, haproxy a
 	$(call BUILD,release) --target nebis
 	bench/gateway/run --json build/bench-gateway.json $(ARGS)
 
+bench-adapters: deps  ## each adapter's rate, beside the same without Nebis and the engine alone (ARGS='kafka --rounds 3')
+	$(call BUILD,release) --target bench_adapters
+	bench/adapters/run build/release/bin $(ARGS)
+
 coverage: deps  ## lines and branches of src/protocol and src/identify
 	@tools/coverage $(JOBS)
 

@@ -33,3 +33,8 @@ target_include_directories(nebis-bench-engines PRIVATE "${Nebis_SOURCE_DIR}/driv
                            "${Nebis_SOURCE_DIR}/tests")
 target_include_directories(nebis-bench-engines SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 set_property(SOURCE engines/postgres_floor.cpp PROPERTY INCLUDE_DIRECTORIES "${Nebis_SOURCE_DIR}/drivers/stores/postgres")
+
+# `make bench-adapters` uses the servers and brokers of the tests.
+if(NEBIS_BUILD_TESTS)
+    add_subdirectory(adapters)
+endif()

@@ -163,8 +163,11 @@ Error Client::error(const std::string& doing, rd_kafka_resp_err_t code, const ch
         case RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART:
             return make(ErrorKind::misconfigured, "create the topic").with_code("topic-missing");
         case RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION: return make(ErrorKind::misconfigured, "correct the topic's name");
-        case RD_KAFKA_RESP_ERR__AUTHENTICATION:
-            return make(ErrorKind::misconfigured, "check user, password and mechanism" + keys);
+        case RD_KAFKA_RESP_ERR__AUTHENTICATION: {
+            const bool old_scram = text.find("SCRAM") != std::string::npos && rd_kafka_version() < 0x02060100;
+            return make(ErrorKind::misconfigured, "check user, password and mechanism" + keys +
+                                                      (old_scram ? "; SCRAM with Kafka 4 needs librdkafka 2.6.1" : ""));
+        }
         case RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED:
         case RD_KAFKA_RESP_ERR_GROUP_AUTHORIZATION_FAILED:
         case RD_KAFKA_RESP_ERR_POLICY_VIOLATION:

@@ -1,3 +1,6 @@
+nebis_test(messaging_test SOURCES consumer_test.cpp processor_test.cpp settings_test.cpp
+           LINK Nebis::starter Nebis::messaging Nebis::sqlite LABELS unit)
+
 # The cases and the chaos run that every broker's consumer passes. A broker's program defines what broker.hpp declares.
 add_library(nebis_messaging_suite OBJECT chaos.cpp fixture.cpp main.cpp suite.cpp)
 target_compile_options(nebis_messaging_suite PRIVATE $<$<CONFIG:Debug>:-O0>)
@@ -25,4 +28,9 @@ if(TARGET Nebis::rabbitmq)
     target_include_directories(nebis_test_rabbitmq PUBLIC "${Nebis_SOURCE_DIR}/adapters/rabbitmq")
     target_link_libraries(nebis_test_rabbitmq PRIVATE nebis_flags PUBLIC Nebis::rabbitmq nebis_test_servers rabbitmq)
     nebis_broker_test(rabbitmq SOURCES rabbitmq_test.cpp LINK nebis_test_rabbitmq)
+    if(TARGET example_messaging)
+        add_dependencies(rabbitmq_test example_messaging)
+        target_compile_definitions(rabbitmq_test PRIVATE NEBIS_HAS_EXAMPLE)
+        target_link_libraries(rabbitmq_test PRIVATE nebis_source_dir)
+    endif()
 endif()

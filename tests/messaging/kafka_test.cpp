@@ -40,11 +40,16 @@ TEST_F(Kafka, connects_with_sasl_or_a_certificate_and_needs_only_the_documented_
     std::string port;
     std::ifstream(server_file("mtls-port")) >> port;
     const std::string login = sasl_server() + trust() + "}, user: app, password: app-secret";
+    std::vector<std::string> accepted{login, "servers: ['localhost:" + port + "'], " + trust() +
+                                                 ", cert-file: " + server_file("client.pem") +
+                                                 ", key-file: " + server_file("client-key.pem") + "}"};
+    const std::string scram = login + ", mechanism: SCRAM-SHA-512";
+    if (rd_kafka_version() >= 0x02060100)
+        accepted.push_back(scram);
+    else
+        EXPECT_THAT(refusal(scram), HasSubstr("SCRAM with Kafka 4 needs librdkafka 2.6.1"));
     int count = 0;
-    for (const std::string& settings :
-         {login, login + ", mechanism: SCRAM-SHA-512",
-          "servers: ['localhost:" + port + "'], " + trust() + ", cert-file: " + server_file("client.pem") +
-              ", key-file: " + server_file("client-key.pem") + "}"}) {
+    for (const std::string& settings : accepted) {
         engine_ = open_engine(write_configuration(folder_, settings));
         const auto made = consumer(effects_.handler());
         ASSERT_TRUE(eventually([&] { return made.value().list_parked([](const Message&) {}).has_value(); }));

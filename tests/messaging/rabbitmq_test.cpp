@@ -144,5 +144,16 @@ TEST_F(RabbitMq, a_consumer_returns_to_a_queue_that_is_deleted_and_declared_agai
     EXPECT_TRUE(reaches("acknowledged", 1));
 }
 
+#ifdef NEBIS_HAS_EXAMPLE
+TEST_F(RabbitMq, the_example_prints_what_it_promises) {
+    const std::string examples = NEBIS_SOURCE_DIR "/examples/";
+    const std::string program = std::filesystem::canonical("/proc/self/exe").replace_filename("example_messaging");
+    const std::string command = "NEBIS_TEST_RABBITMQ=" + rabbitmq_broker().server().address() + " '" + examples +
+                                "expect' '" + examples + "messaging' '" + examples + "messaging/show' '" + program +
+                                "'";
+    EXPECT_EQ(std::system(command.c_str()), 0);  // NOLINT(cert-env33-c,concurrency-mt-unsafe): the test's own text
+}
+#endif
+
 }  // namespace
 }  // namespace nebis::test

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Adds a customer's points once for each order, however often the order's message arrives.
+// usage: example_messaging rabbitmq|kafka [parked]
+#include <nebis/kafka.hpp>
+#include <nebis/nebis.hpp>
+#include <nebis/rabbitmq.hpp>
+
+#include <iostream>
+#include <string>
+#include <vector>
+
+namespace {
+
+// [handler]
+void add_points(const nebis::messaging::Message& message) {
+    const auto points = message.text("/points");
+    if (!points) throw nebis::Rejected("the order has no points");
+    std::cout << "added " << *points << " points" << std::endl;
+}
+// [/handler]
+
+nebis::messaging::Consumer on_rabbitmq(const nebis::Engine& engine) {
+    // [rabbitmq]
+    auto consumer = nebis::rabbitmq::consumer(engine, {.queue = "points"}, {.operation = "addPoints"}, add_points);
+    // [/rabbitmq]
+    return consumer.value();
+}
+
+nebis::messaging::Consumer on_kafka(const nebis::Engine& engine) {
+    // [kafka]
+    auto consumer =
+        nebis::kafka::consumer(engine, {.topic = "orders", .group = "points"}, {.operation = "addPoints"}, add_points);
+    // [/kafka]
+    return consumer.value();
+}
+
+void review(const nebis::messaging::Consumer& consumer) {
+    // [parked]
+    const auto show = [](const nebis::messaging::Message& message) {
+        std::cout << message.header("nebis-reason") << ": " << message.body << '\n';
+    };
+    consumer.list_parked(show).value();
+    const auto report = consumer.resend_parked().value();
+    std::cout << report.finished << " finished, " << report.kept << " still parked\n";
+    // [/parked]
+}
+
+}  // namespace
+
+int main(int argc, char** argv) try {
+    const std::vector<std::string> words(argv + 1, argv + argc);
+    if (words.empty() || (words[0] != "rabbitmq" && words[0] != "kafka")) {
+        std::cerr << "usage: example_messaging rabbitmq|kafka [parked]\n";
+        return 2;
+    }
+    const auto engine = nebis::Engine::open("nebis.yaml").value();
+    const auto consumer = words[0] == "kafka" ? on_kafka(engine) : on_rabbitmq(engine);
+    if (words.back() == "parked")
+        review(consumer);
+    else
+        consumer.run().value();
+} catch (const std::exception& failure) {
+    std::cerr << failure.what() << '\n';
+    return 1;
+}

@@ -1,0 +1,9 @@
+nebis:
+  idempotent:
+    brokers:
+      rabbitmq:
+        servers: ["${BROKER}"]
+        user: app
+        password: app-secret
+      kafka:
+        servers: ["${BROKER}"]

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "messaging/without_broker.hpp"
+#include "nebis/sqlite.hpp"
+
+#include <gmock/gmock.h>
+
+#include <future>
+
+namespace nebis::messaging {
+namespace {
+
+using testing::ElementsAre;
+
+class MessageProcessor : public testing::Test {
+protected:
+    Processor make(MessageHandler handler, Policy policy = {.operation = "points"}) const {
+        return Processor::make(engine_, "group", std::move(policy), std::move(handler), {.max_attempts = 3}).value();
+    }
+    MessageHandler recorder() {
+        return [this](const Message& message) { ran_.push_back(message.id); };
+    }
+    static Message ordered(const std::string& id, std::uint64_t group = 1) {
+        return {.id = id, .body = "{}", .order_group = group};
+    }
+    static std::string word(const Decision& decision) {
+        if (decision.action == Action::acknowledge) return "ack";
+        return (decision.action == Action::dead_letter ? "park " : "later ") + std::string(decision.reason);
+    }
+    static std::vector<std::string> words(const Processor& processor, const std::vector<Message>& batch) {
+        std::vector<std::string> found;
+        for (const Decision& decision : processor.process(batch)) found.push_back(word(decision));
+        return found;
+    }
+
+    test::TemporaryFolder folder_;
+    Engine engine_ = test::sqlite_engine(folder_).value();
+    std::vector<std::string> ran_;
+};
+
+TEST_F(MessageProcessor, a_redelivery_matches_whatever_the_broker_adds_or_the_producer_calls_json) {
+    const Processor processor = make(recorder());
+    EXPECT_THAT(
+        words(processor, {{.id = "订单-1", .body = R"({"a": 1, "b": 2})", .content_type = "application/json"},
+                          {.id = "订单-1",
+                           .body = "\xEF\xBB\xBF {\"b\":2,\"a\":1.0}",
+                           .headers = {{"x-delivery-count", "3"}, {"traceparent", "00-1"}},
+                           .content_type = "text/plain; charset=utf-8",
+                           .parameters = {{"topic", "orders-retry"}},
+                           .position = "orders-retry/0@5"},
+                          {.id = "other", .body = R"({"a":1,"b":2})", .headers = {{"idempotency-key", "订单-1"}}}}),
+        ElementsAre("ack", "ack", "ack"));
+    EXPECT_THAT(ran_, ElementsAre("订单-1"));
+}
+
+TEST_F(MessageProcessor, any_bytes_are_a_body_and_a_bad_key_is_parked) {
+    EXPECT_THAT(words(make(recorder()), {{.id = "a"},
+                                         {.id = "b", .body = std::string("{\0\xff", 3)},
+                                         {.id = "c", .body = "<order"},
+                                         {.id = " ", .body = "{}"},
+                                         {.id = std::string(5000, 'k')},
+                                         {.id = "d", .body = std::string(std::size_t{20} << 20U, 'x')}}),
+                ElementsAre("ack", "ack", "ack", "park key-missing", "park invalid", "park invalid"));
+}
+
+TEST_F(MessageProcessor, general_settings_neither_merge_groups_nor_let_a_message_run_without_a_key) {
+    const Engine engine = test::sqlite_engine(folder_, "scope: public, key-required: false").value();
+    for (const char* group : {"first", "second"}) {
+        const auto processor = Processor::make(engine, group, {.operation = "points"}, recorder()).value();
+        EXPECT_THAT(words(processor, {{.id = "a"}, {}}), ElementsAre("ack", "park key-missing"));
+    }
+    EXPECT_THAT(ran_, ElementsAre("a", "a"));
+}
+
+TEST_F(MessageProcessor, mark_mode_and_an_empty_group_are_refused) {
+    EXPECT_THAT(Processor::make(engine_, "g", {.operation = "m", .mode = Mode::mark}, recorder()).error().text(),
+                testing::HasSubstr("would lose a message"));
+    EXPECT_THAT(Processor::make(engine_, "", {.operation = "m"}, recorder()).error().text(),
+                testing::HasSubstr("no group"));
+}
+
+TEST_F(MessageProcessor, a_loop_without_counts_gets_growing_delays_and_then_a_dead_letter) {
+    const Processor processor = make([](const Message&) { throw NotExecuted(std::string(5000, 'x')); });
+    const Message message{.id = "a"};
+    EXPECT_EQ(processor.process(message).delay.count(), 500);
+    EXPECT_EQ(processor.process(message).delay.count(), 1000);
+    const Decision last = processor.process(message);
+    EXPECT_EQ(word(last), "park poison");
+    EXPECT_LE(last.detail.size(), 1000U);
+}
+
+TEST_F(MessageProcessor, a_message_that_was_begun_too_often_is_parked_without_a_run_until_it_is_sent_again) {
+    const Processor processor = make(recorder());
+    Message message{.id = "a"};
+    const Handler dies([](const Request&, Execution&) -> Response { throw NotExecuted("as after a crash"); });
+    for (int i = 0; i < 19; ++i) engine_.run(processor.operation(), processor.request(message), dies);
+    const Decision decision = processor.process(message);
+    EXPECT_EQ(word(decision), "park poison");
+    EXPECT_TRUE(ran_.empty());
+    message.headers = processor.parked_headers(message, decision);
+    EXPECT_EQ(word(processor.process(message)), "ack");
+}
+
+TEST_F(MessageProcessor, a_failure_holds_back_only_its_own_order_group) {
+    const Processor processor = make([this](const Message& message) {
+        if (message.id == "a2") throw NotExecuted("not yet");
+        ran_.push_back(message.id);
+    });
+    EXPECT_THAT(words(processor, {ordered("a1"), ordered("a2"), ordered("b1", 2), ordered("a3"), ordered("b2", 2)}),
+                ElementsAre("ack", "later failed", "ack", "later order", "ack"));
+    EXPECT_THAT(ran_, ElementsAre("a1", "b1", "b2"));
+}
+
+TEST_F(MessageProcessor, copies_and_dead_letters_hold_back_nothing) {
+    const Processor processor = make(recorder());
+    words(processor, {ordered("old")});
+    EXPECT_THAT(words(processor, {ordered("old"), ordered("a"), ordered("a"), ordered(""), ordered("b")}),
+                ElementsAre("ack", "ack", "ack", "park key-missing", "ack"));
+    EXPECT_THAT(ran_, ElementsAre("old", "a", "b"));
+}
+
+TEST_F(MessageProcessor, a_message_that_runs_elsewhere_holds_back_its_order_group) {
+    std::promise<void> started, finish;
+    const auto elsewhere =
+        Processor::make(test::sqlite_engine(folder_).value(), "group", {.operation = "points"}, [&](const Message&) {
+            started.set_value();
+            finish.get_future().wait();
+        }).value();
+    auto first = std::async(std::launch::async, [&] { return elsewhere.process(ordered("a")); });
+    started.get_future().wait();
+    const Processor processor = make(recorder());
+    EXPECT_THAT(words(processor, {ordered("a"), ordered("b")}), ElementsAre("later in-progress", "later order"));
+    finish.set_value();
+    EXPECT_EQ(word(first.get()), "ack");
+    EXPECT_THAT(words(processor, {ordered("a"), ordered("b")}), ElementsAre("ack", "ack"));
+    EXPECT_THAT(ran_, ElementsAre("b"));
+}
+
+TEST_F(MessageProcessor, an_atomic_message_whose_commit_fails_holds_back_its_order_group) {
+    struct FailsOnce final : TransactionRunner {
+        explicit FailsOnce(std::shared_ptr<TransactionRunner> runner) : real(std::move(runner)) {}
+        bool serves(const Store& store) const noexcept override { return real->serves(store); }
+        AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override {
+            if (!std::exchange(fails, false)) return real->run(claim, execution, body, deadline);
+            body(nullptr);
+            AtomicReport report;
+            report.error = Error(ErrorKind::unavailable, "the commit failed");
+            return report;
+        }
+        std::shared_ptr<TransactionRunner> real;
+        bool fails = true;
+    };
+    for (const Claim claim : {Claim::before, Claim::inside}) {
+        ran_.clear();
+        auto handler = sqlite::atomic(sqlite::Database::open(engine_).value(),
+                                      [this](const Message& message, sqlite3*) { ran_.push_back(message.id); });
+        handler.runner = std::make_shared<FailsOnce>(handler.runner);
+        const Processor processor =
+            make(handler, {.operation = claim == Claim::inside ? "in" : "before", .claim = claim});
+        EXPECT_THAT(words(processor, {ordered("a"), ordered("b")}), ElementsAre("later unavailable", "later order"));
+        EXPECT_THAT(words(processor, {ordered("a"), ordered("b")}), ElementsAre("ack", "ack"));
+        EXPECT_THAT(ran_, ElementsAre("a", "a", "b"));
+    }
+}
+
+TEST_F(MessageProcessor, a_handler_keeps_its_lease_beyond_the_general_maximum) {
+    const Engine engine =
+        test::sqlite_engine(folder_, "lock-expire-millis: 2s, lock-renew: {max-expire-millis: 2s}").value();
+    const auto slow = [](const Message&, Execution& execution) {
+        const auto beyond = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+        while (execution.deadline() <= beyond) {
+            execution.check();
+            std::this_thread::sleep_for(std::chrono::milliseconds(10));
+        }
+    };
+    EXPECT_EQ(word(Processor::make(engine, "g", {.operation = "slow"}, slow).value().process(Message{.id = "a"})),
+              "ack");
+}
+
+}  // namespace
+}  // namespace nebis::messaging
