@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "messaging/without_broker.hpp"
 #include "nebis/sqlite.hpp"
+#include "support/eventually.hpp"
 
 #include <gmock/gmock.h>
 
@@ -98,6 +99,20 @@ TEST_F(MessageProcessor, a_message_that_was_begun_too_often_is_parked_without_a_
     EXPECT_TRUE(ran_.empty());
     message.headers = processor.parked_headers(message, decision);
     EXPECT_EQ(word(processor.process(message)), "ack");
+}
+
+TEST_F(MessageProcessor, a_message_is_not_acknowledged_before_its_result_is_stored) {
+    const auto writer = sqlite::Database(folder_.file("nebis.db")).borrow(Deadline::max()).value();
+    const auto sql = [&](const char* text) { return sqlite3_exec(writer.get(), text, nullptr, nullptr, nullptr) == 0; };
+    const Processor processor = make([&](const Message& message) {
+        ran_.push_back(message.id);
+        ASSERT_TRUE(test::eventually([&] { return sql("BEGIN IMMEDIATE"); }));
+    });
+    const Message message{.id = "a"};
+    EXPECT_EQ(word(processor.process(message)), "later unavailable");
+    ASSERT_TRUE(sql("ROLLBACK"));
+    EXPECT_TRUE(test::eventually([&] { return word(processor.process(message)) == "ack"; }));
+    EXPECT_THAT(ran_, ElementsAre("a"));
 }
 
 TEST_F(MessageProcessor, a_failure_holds_back_only_its_own_order_group) {
