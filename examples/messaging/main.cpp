@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adds a customer's points once for each order, however often the order's message arrives.
-// usage: example_messaging rabbitmq|kafka [parked]
+// usage: example_messaging rabbitmq|kafka|rocketmq [parked]
 #include <nebis/kafka.hpp>
 #include <nebis/nebis.hpp>
 #include <nebis/rabbitmq.hpp>
+#include <nebis/rocketmq.hpp>
 
 #include <iostream>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -34,6 +36,14 @@ nebis::messaging::Consumer on_kafka(const nebis::Engine& engine) {
     return consumer.value();
 }
 
+nebis::messaging::Consumer on_rocketmq(const nebis::Engine& engine) {
+    // [rocketmq]
+    auto consumer = nebis::rocketmq::consumer(engine, {.topic = "orders", .group = "points", .tags = "paid"},
+                                              {.operation = "addPoints"}, add_points);
+    // [/rocketmq]
+    return consumer.value();
+}
+
 void review(const nebis::messaging::Consumer& consumer) {
     // [parked]
     const auto show = [](const nebis::messaging::Message& message) {
@@ -49,12 +59,14 @@ void review(const nebis::messaging::Consumer& consumer) {
 
 int main(int argc, char** argv) try {
     const std::vector<std::string> words(argv + 1, argv + argc);
-    if (words.empty() || (words[0] != "rabbitmq" && words[0] != "kafka")) {
-        std::cerr << "usage: example_messaging rabbitmq|kafka [parked]\n";
+    const std::map<std::string, decltype(&on_kafka)> brokers{
+        {"rabbitmq", on_rabbitmq}, {"kafka", on_kafka}, {"rocketmq", on_rocketmq}};
+    if (words.empty() || !brokers.contains(words[0])) {
+        std::cerr << "usage: example_messaging rabbitmq|kafka|rocketmq [parked]\n";
         return 2;
     }
     const auto engine = nebis::Engine::open("nebis.yaml").value();
-    const auto consumer = words[0] == "kafka" ? on_kafka(engine) : on_rabbitmq(engine);
+    const auto consumer = brokers.at(words[0])(engine);
     if (words.back() == "parked")
         review(consumer);
     else

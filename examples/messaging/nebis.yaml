@@ -7,3 +7,7 @@ nebis:
         password: app-secret
       kafka:
         servers: ["${BROKER}"]
+      rocketmq:
+        servers: ["${BROKER}"]
+        user: app
+        password: app-secret

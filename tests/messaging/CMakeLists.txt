@@ -34,3 +34,12 @@ if(TARGET Nebis::rabbitmq)
         target_link_libraries(rabbitmq_test PRIVATE nebis_source_dir)
     endif()
 endif()
+if(TARGET Nebis::rocketmq)
+    add_library(nebis_test_rocketmq STATIC rocketmq_broker.cpp)
+    target_include_directories(nebis_test_rocketmq PUBLIC "${Nebis_SOURCE_DIR}/adapters/rocketmq")
+    target_include_directories(nebis_test_rocketmq SYSTEM PUBLIC
+                               "${Nebis_BINARY_DIR}/adapters/rocketmq/nebis_transport_rocketmq_proto")
+    target_link_libraries(nebis_test_rocketmq PRIVATE nebis_flags
+                          PUBLIC Nebis::rocketmq nebis_test_servers protobuf::libprotobuf)
+    nebis_broker_test(rocketmq SOURCES rocketmq_test.cpp LINK nebis_test_rocketmq ZLIB::ZLIB)
+endif()

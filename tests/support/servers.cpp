@@ -18,7 +18,7 @@ namespace nebis::test {
 
 namespace {
 
-constexpr std::chrono::seconds longest_wait{90};
+constexpr std::chrono::seconds longest_wait{300};  // RocketMQ's first start includes its download
 
 }  // namespace
 

@@ -20,7 +20,7 @@ struct ServerError : std::runtime_error {
 /// One server, or one group, of a kind that `tools/servers --help` lists: "redis", "postgres-tls", …
 ///
 /// **Errors**: all calls throw `ServerError`; uncaught in a test, that fails the test with its sentence.
-/// **Time**: no call waits longer than 90 s. **Threads**: one at a time.
+/// **Time**: no call waits longer than 300 s. **Threads**: one at a time.
 class Server {
 public:
     /// Starts one of its own; durable unless `quick`. `clocks`: each member has a wall clock of its own, see `clock`.

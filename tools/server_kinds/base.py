@@ -105,6 +105,7 @@ class Server:
     death_signal = signal.SIGKILL
     stop_signal = signal.SIGTERM
     tls = False
+    start_seconds = START_SECONDS
 
     def __init__(self, name, base, quick):
         self.name, self.quick, self.process = name, quick, None
@@ -201,7 +202,7 @@ class Server:
                                             env=self.environment(), **self.identity())
 
     def await_ready(self):
-        until = time.monotonic() + START_SECONDS
+        until = time.monotonic() + self.start_seconds
         while time.monotonic() < until:
             if self.process.poll() is not None:
                 break

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "messages.hpp"
+
+#define ZLIB_CONST
+#include <zlib.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+
+namespace nebis::rocketmq {
+namespace {
+
+// Values of Apache's enums.
+constexpr int encoding_compressed = 2;
+constexpr int type_normal = 1;
+
+/// A normal topic refuses a message with a group, so a dead letter has it as a property.
+constexpr const char* group_property = "nebis-message-group";
+
+/// Clients of the gRPC API compress with gzip, and older ones with zlib. The proxy calls both GZIP.
+std::optional<std::string> body_of(const wire::Message& message) {
+    if (message.system().body_encoding() != encoding_compressed) return message.body();
+    constexpr std::size_t largest = std::size_t{16} << 20U;
+    constexpr int detect_format = 32;
+    z_stream stream{};
+    if (inflateInit2(&stream, MAX_WBITS + detect_format) != Z_OK) throw std::bad_alloc();
+    const std::unique_ptr<z_stream, decltype(&inflateEnd)> end(&stream, &inflateEnd);
+    stream.next_in = reinterpret_cast<const Bytef*>(message.body().data());
+    stream.avail_in = static_cast<uInt>(message.body().size());
+    std::string body;
+    std::array<char, 16384> piece{};
+    int result = Z_OK;
+    while (result == Z_OK && body.size() <= largest) {
+        stream.next_out = reinterpret_cast<Bytef*>(piece.data());
+        stream.avail_out = piece.size();
+        result = inflate(&stream, Z_NO_FLUSH);
+        body.append(piece.data(), piece.size() - stream.avail_out);
+    }
+    return result == Z_STREAM_END ? std::optional(std::move(body)) : std::nullopt;
+}
+
+/// Sorted, because some producers keep them in a set.
+std::string keys_of(const wire::Message& message) {
+    std::vector<std::string_view> keys(message.system().keys().begin(), message.system().keys().end());
+    std::sort(keys.begin(), keys.end());
+    std::string joined;
+    for (const std::string_view key : keys) joined.append(joined.empty() ? "" : " ").append(key);
+    return joined;
+}
+
+/// The proxy refuses a property with a control character. `text` is UTF-8.
+std::string without_controls(std::string text) {
+    for (std::size_t i = 0; i < text.size(); ++i) {
+        const auto byte = static_cast<unsigned char>(text[i]);
+        if (byte < 0x20 || byte == 0x7F) text[i] = ' ';
+        if (byte == 0xC2 && static_cast<unsigned char>(text[i + 1]) < 0xA0) text.replace(i, 2, " ");
+    }
+    return text;
+}
+
+}  // namespace
+
+messaging::Message message_of(const wire::Message& received, const std::string& topic) {
+    const auto& system = received.system();
+    auto body = body_of(received);
+    messaging::Message message{.position = topic + '/' + system.message_id()};
+    for (const auto& [name, value] : received.properties())
+        if (body || name.starts_with("nebis-")) message.headers.push_back({name, value});
+    if (!body) return message;
+
+    message.body = *std::move(body);
+    const std::string keys = keys_of(received);
+    message.id = keys;
+    // A tag cannot contain '|', so the last one is the separator.
+    if (!keys.empty() && (!system.tag().empty() || keys.find('|') != keys.npos)) message.id += '|' + system.tag();
+    message.parameters = {{"topic", topic}, {"message-id", system.message_id()}};
+    const std::string group(system.message_group().empty() ? message.header(group_property) : system.message_group());
+    for (Header parameter : {Header{"tag", system.tag()}, Header{"keys", keys}, Header{"message-group", group}})
+        if (!parameter.value.empty()) message.parameters.push_back(std::move(parameter));
+    if (!system.message_group().empty()) message.order_group = std::hash<std::string>()(system.message_group()) | 1U;
+    return message;
+}
+
+wire::Message dead_letter_of(const wire::Message& received, const std::vector<Header>& added) {
+    wire::Message letter;
+    letter.set_body(received.body());
+    *letter.mutable_system() = received.system();
+    letter.mutable_system()->clear_receipt_handle();
+    letter.mutable_system()->clear_message_group();
+    letter.mutable_system()->set_message_type(type_normal);
+    auto& properties = *letter.mutable_properties();
+    for (const auto& [name, value] : received.properties())
+        properties[without_controls(name)] = without_controls(value);
+    // The proxy passes these system properties on as if they were the producer's, and would act on them again.
+    for (const char* name : {"__SHARDINGKEY", "__CRC32#"}) properties.erase(name);
+    if (const std::string& group = received.system().message_group(); !group.empty())
+        properties[group_property] = group;
+    for (const auto& [name, value] : added) properties[name] = without_controls(value);
+    if (!added.empty() && !body_of(received)) {
+        properties[std::string(messaging::reason_header)] = "invalid";
+        properties[std::string(messaging::detail_header)] =
+            "the compressed body is not gzip or zlib, or exceeds 16 MiB";
+    }
+    return letter;
+}
+
+}  // namespace nebis::rocketmq
