@@ -5,6 +5,26 @@
 #include <array>
 
 namespace nebis::kafka {
+namespace {
+
+/// The broker forgets an unused group's offset after a week, and removed messages would then be parked again.
+Result<void> delete_records(const Client& client, const Offsets& before) {
+    const std::unique_ptr<rd_kafka_DeleteRecords_t, Destroy<rd_kafka_DeleteRecords_destroy>> request(
+        rd_kafka_DeleteRecords_new(before.get()));
+    const Queue replies(rd_kafka_queue_new(client.get()));
+    rd_kafka_DeleteRecords_t* list = request.get();
+    rd_kafka_DeleteRecords(client.get(), &list, 1, nullptr, replies.get());
+    const Event reply(rd_kafka_queue_poll(replies.get(), client.timeout()));
+    auto code = reply ? rd_kafka_event_error(reply.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT;
+    if (code == 0) {
+        const auto* done = rd_kafka_DeleteRecords_result_offsets(rd_kafka_event_DeleteRecords_result(reply.get()));
+        code = done->cnt == 1 ? done->elems->err : RD_KAFKA_RESP_ERR__BAD_MSG;
+    }
+    if (code != 0) return client.error("delete records of the topic '" + std::string(before->elems->topic) + "'", code);
+    return {};
+}
+
+}  // namespace
 
 Result<int> DeadLetters::ensure_topic(Client& client) const {
     const std::string& name = subscription_.dead_letter;
@@ -107,7 +127,8 @@ Result<void> DeadLetters::review_partition(Client& reader, int partition,
     for (;;) {
         const Fetched record(rd_kafka_consumer_poll(reader.get(), reader.timeout()));
         if (!record) return reader.error(doing, RD_KAFKA_RESP_ERR__TIMED_OUT);
-        if (record->err == RD_KAFKA_RESP_ERR__PARTITION_EOF || (record->err == 0 && record->offset >= end)) return {};
+        if (record->err == RD_KAFKA_RESP_ERR__PARTITION_EOF || (record->err == 0 && record->offset >= end))
+            return place->elems->offset > first ? delete_records(reader, place) : Result<void>();
         if (record->err != 0) return reader.error(doing, record->err, rd_kafka_message_errstr(record.get()));
         messaging::Message message = message_of(*record, subscription_.topic);
         message.position = message.header(messaging::position_header);

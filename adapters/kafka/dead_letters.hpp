@@ -6,8 +6,8 @@
 
 namespace nebis::kafka {
 
-/// The topic of parked messages. Kafka cannot delete one record, so the parked messages are those after the offset of
-/// the group `<group>.dead-letter`. To remove one, the kept messages before it are appended again.
+/// The topic of parked messages. Kafka can delete only a prefix of a partition, so to remove a message, the kept ones
+/// before it are appended again. The offset of the group `<group>.dead-letter` records how far a review has come.
 class DeadLetters {
 public:
     DeadLetters(const messaging::Settings& settings, const Subscription& subscription)

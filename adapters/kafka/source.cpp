@@ -195,7 +195,7 @@ private:
         if (!reachable_) {
             // librdkafka reconnects by itself, but does not report it.
             const rd_kafka_metadata_t* metadata = nullptr;
-            reachable_ = rd_kafka_metadata(client_.get(), 0, nullptr, &metadata, 500) == 0;
+            reachable_ = rd_kafka_metadata(client_.get(), 0, nullptr, &metadata, client_.timeout() / 4) == 0;
             if (reachable_) rd_kafka_metadata_destroy(metadata);
             inbox_->set_connected(reachable_);
         } else if (const Offsets offsets = finished_prefixes(false); offsets->cnt > 0) {

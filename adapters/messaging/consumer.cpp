@@ -4,6 +4,15 @@
 #include "signals.hpp"
 
 namespace nebis::messaging {
+namespace {
+
+/// The others were refused because of a record, and would run if that has expired since.
+bool may_run_again(const Message& message) {
+    const std::string_view reason = message.header(reason_header);
+    return reason != "mismatch" && reason != "rejected";
+}
+
+}  // namespace
 
 Consumer::Consumer(Processor processor, Settings settings, MakeSource make_source)
     : state_(new State{std::move(processor), std::move(settings), std::move(make_source)}) {}
@@ -31,8 +40,8 @@ Result<void> Consumer::list_parked(const std::function<void(const Message&)>& vi
 Result<ResendReport> Consumer::resend_parked(const Filter& chosen) const {
     ResendReport report;
     auto reviewed = state_->make_source()->review_parked([&](const Message& message) {
-        const bool finished =
-            (!chosen || chosen(message)) && processor().process(message).action == Action::acknowledge;
+        const bool finished = (chosen ? chosen(message) : may_run_again(message)) &&
+                              processor().process(message).action == Action::acknowledge;
         ++(finished ? report.finished : report.kept);
         return finished;
     });

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "nebis/kafka.hpp"
+
 #include "messaging/fixture.hpp"
 #include "messaging/kafka_broker.hpp"
 
@@ -35,7 +37,8 @@ TEST_F(Kafka, connects_with_sasl_or_a_certificate_and_needs_only_the_documented_
     kafka_broker().allow(RD_KAFKA_ACL_OPERATION_READ, RD_KAFKA_RESOURCE_GROUP, route_.group);
     kafka_broker().allow(RD_KAFKA_ACL_OPERATION_READ, RD_KAFKA_RESOURCE_GROUP, route_.group + ".dead-letter");
     kafka_broker().allow(RD_KAFKA_ACL_OPERATION_READ, RD_KAFKA_RESOURCE_TOPIC, route_.topic);
-    for (const auto right : {RD_KAFKA_ACL_OPERATION_CREATE, RD_KAFKA_ACL_OPERATION_WRITE, RD_KAFKA_ACL_OPERATION_READ})
+    for (const auto right : {RD_KAFKA_ACL_OPERATION_CREATE, RD_KAFKA_ACL_OPERATION_WRITE, RD_KAFKA_ACL_OPERATION_DELETE,
+                             RD_KAFKA_ACL_OPERATION_READ})
         kafka_broker().allow(right, RD_KAFKA_RESOURCE_TOPIC, dead_letter);
     std::string port;
     std::ifstream(server_file("mtls-port")) >> port;
@@ -142,6 +145,9 @@ TEST_F(Kafka, the_record_key_is_no_id_unless_the_policy_says_so) {
         subscribe(engine_, route_, {.operation = "by-key", .key = "#parameters['key']"}, effects_.handler());
     EXPECT_EQ(by_key.value().resend_parked().value().finished, 2U);
     EXPECT_THAT(effects_.all(), ElementsAre("event", "event", "o1"));
+    // A group without an offset finds them no more either.
+    const kafka::Subscription fresh{route_.topic, "fresh", route_.topic + "." + route_.group + ".dead-letter", "test"};
+    EXPECT_TRUE(parked(kafka::consumer(engine_, fresh, policy_, effects_.handler()).value()).empty());
 }
 
 TEST_F(Kafka, a_record_of_the_largest_size_can_be_parked) {

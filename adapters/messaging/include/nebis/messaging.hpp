@@ -177,7 +177,8 @@ public:
     /// Shows each parked message to `visit`. The headers `nebis-reason` and `nebis-detail` say why it is parked.
     Result<void> list_parked(const std::function<void(const Message&)>& visit) const;
     /// Sends parked messages to this consumer's handler again, through the engine, and removes those that finish. A
-    /// message whose record is still UNKNOWN does not run. No other consumer group sees them.
+    /// message whose record is still UNKNOWN does not run. No other consumer group sees them. Without a filter it
+    /// leaves out those parked as "mismatch" or "rejected".
     Result<ResendReport> resend_parked(const Filter& chosen = {}) const;
     /// Deletes the chosen parked messages, and returns their number.
     Result<std::size_t> discard_parked(const Filter& chosen) const;
