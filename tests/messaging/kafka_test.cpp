@@ -84,6 +84,7 @@ TEST_F(Kafka, a_waiting_message_holds_back_its_partition_and_its_offset_but_no_o
     engine_ = open_engine(file_, {"brokers.test.prefetch=16", "brokers.test.retry.max-attempts=100000"});
     std::vector<Message> messages;
     std::vector<std::string> expected;
+    messages.reserve(40);
     for (int i = 0; i < 40; ++i) messages.push_back(in_partition(0, expected.emplace_back("a" + std::to_string(i))));
     publish(messages);
     std::atomic<bool> blocked = true;

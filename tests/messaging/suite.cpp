@@ -20,6 +20,7 @@ using AnyBroker = BrokerTest;
 
 TEST_F(AnyBroker, copies_of_a_message_have_one_effect_and_are_all_acknowledged) {
     std::vector<Message> messages;
+    messages.reserve(600);
     for (int i = 0; i < 600; ++i) messages.push_back(points("o" + std::to_string(i < 300 ? i / 2 : i % 200)));
     publish(messages);
     {
@@ -175,6 +176,7 @@ TEST_F(AnyBroker, an_atomic_handler_that_fails_leaves_nothing_and_runs_again) {
 TEST_F(AnyBroker, sigterm_finishes_the_running_message_and_gives_the_others_back) {
     engine_ = open_engine(file_, {"brokers.test.prefetch=4"});
     std::vector<Message> messages;
+    messages.reserve(20);
     for (int i = 0; i < 20; ++i) messages.push_back(points("o" + std::to_string(i)));
     publish(messages);
     Hold hold;
