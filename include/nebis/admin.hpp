@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/admin_store.hpp"
+#include "nebis/analysis.hpp"
+#include "nebis/engine.hpp"
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// What operators do with the records of a fleet: list, find, settle and purge. `nebis records` and the dashboard use it.
+namespace nebis {
+
+/// Why a record is or was UNKNOWN.
+struct UnknownCause {
+    /// "exception", "upstream-failure", "lost-owner", or "unrecorded" if the handler ended but left no note.
+    std::string kind;
+    std::string exception_type = {};
+    std::string detail = {};  ///< without keys, credentials and bodies, as in the log
+    std::string request_id = {};
+    std::string method = {};
+    std::string path = {};
+};
+
+/// A record as an operator sees it.
+struct RecordView {
+    std::string id;  ///< 16 hex digits; `key_hash` in the log
+    Record record;   ///< has its bodies only if `Admin::show` returned it
+    /// False if the store has only a digest of the tenant, the caller and the key; these three are empty then.
+    bool readable = false;
+    std::string tenant, caller, key;
+    std::string data_source, table;
+    bool archived = false;
+    bool has_resolver = false;
+    std::optional<UnknownCause> cause;
+    std::string bodies_error;  ///< why `show` could not read the bodies, such as a missing seal key
+};
+
+struct RecordFilter {
+    std::string operation = {};
+    std::vector<RecordStatus> statuses = {};
+    StoreMillis from = 0, to = 0;  ///< see RecordQuery
+    bool oldest_first = false;
+    bool archive = false;
+    std::string cursor = {};  ///< `RecordPage::next` of the same filter
+    std::size_t limit = 50;   ///< 1 to 1,000
+};
+
+struct RecordPage {
+    std::vector<RecordView> records;
+    std::string next;         ///< the cursor of the next page; empty at the end. It holds no key.
+    std::size_t scanned = 0;  ///< the records that a search has read one by one
+};
+
+/// Who acts, on what, and why.
+struct Action {
+    std::string record_id;
+    std::uint64_t seen_version = 0;                ///< the action is stale if the record has another version
+    std::optional<RecordStatus> seen_status = {};  ///< or another status; settling a record keeps its version
+    std::string actor = {};
+    std::string source = {};
+    std::string reason = {};
+    bool dry_run = false;  ///< check everything, but change nothing and write no audit entry
+};
+
+struct ActionResult {
+    enum class Kind : std::uint8_t {
+        done,
+        stale,      ///< the record is not as the operator saw it; nothing changed
+        undecided,  ///< `ask_again`: the resolver does not know
+        queued,     ///< `ask_again`: no instance has answered yet; one may still do so within a minute
+    };
+    Kind kind = Kind::done;
+    std::optional<RecordView> current;  ///< the record now, without bodies; empty if it is gone
+    /// After a purge, other instances may replay the response from memory for this long.
+    std::chrono::milliseconds cached_for{0};
+};
+
+struct KeyRuleChange {
+    std::string stored, accepted;  ///< digests; equal if there was nothing to accept
+    std::string rule;              ///< the accepted rule in words
+};
+
+/// An optional interface of an OutcomeResolver. `Admin::ask_again` calls it instead of `OutcomeResolver::resolve`.
+class RecordResolver {
+public:
+    virtual ~RecordResolver() = default;
+    virtual Resolution resolve_record(const RecordView& record, Deadline deadline) = 0;
+};
+
+/// Works on all tables that the engine's configuration names or that an instance of the fleet has announced. The audit
+/// table, the search index and the summaries are in the default data source.
+///
+/// **Threads**: safe; a cheap handle. **Time**: every call blocks, for at most a few steps of 5 s each.
+/// **Errors**: the store's; `unsupported` for a store without AdminStore; `admin_tables_missing` before the migration,
+/// except from `list`, `search`, `show`, `operations` and `status`; and `rejected_input` with the code
+/// "record-not-found", "reason-missing", "no-resolver" or "invalid".
+class Admin {
+public:
+    explicit Admin(Engine engine);
+    /// Opens an engine that serves no request and runs no maintenance.
+    static Result<Admin> open(const Configuration& configuration, const Drivers& drivers);
+    const Engine& engine() const noexcept;
+
+    /// Lists records across all tables, by creation time.
+    Result<RecordPage> list(const RecordFilter& filter) const;
+    /// Finds records by key, request id, record id or the `instance` of a problem answer. The first call uses the
+    /// search index, and reads the open and the newest records. If it finds nothing, `next` may be set: pass it as
+    /// `cursor` to read the next part of the tables, for records that the index lacks.
+    Result<RecordPage> search(std::string_view text, std::string_view cursor = {}) const;
+    /// Returns a record with its bodies. It finds what the first call of `search` finds, and what this Admin has listed
+    /// or found recently.
+    Result<RecordView> show(std::string_view record_id) const;
+    /// Adds one page of existing records to the search index. Start with an empty cursor; `records` stays empty.
+    Result<RecordPage> reindex(std::string_view cursor) const;
+
+    /// Sets the outcome of an UNKNOWN record. `resolution.response` is what duplicates get; see `settled_response`.
+    Result<ActionResult> settle(const Action& action, const Resolution& resolution) const;
+    /// Deletes a record and its cached response, so that its key can run again. See `Engine::purge`.
+    Result<ActionResult> purge(const Action& action) const;
+    /// Has the operation's resolver decide an UNKNOWN record: here if this engine has it, else on an instance that does.
+    Result<ActionResult> ask_again(const Action& action) const;
+    /// Makes a changed key rule the fleet's. It is the rule of `policy` if that is given; else the one with which an
+    /// instance was last refused; else the one in the configuration. `action` needs no record.
+    Result<KeyRuleChange> accept_key_rule(const std::string& operation, const Policy* policy,
+                                          const Action& action) const;
+    Result<std::vector<AuditEntry>> audit(const AuditQuery& query) const;
+
+    /// Returns the fleet's figures for the last `range`, of one operation or of all.
+    Result<Stats> stats(std::chrono::milliseconds range, std::string_view operation = {}) const;
+    Result<std::vector<OperationInfo>> operations() const;
+    /// Probes the stores and counts the open records. An unavailable store is reported, and is no error.
+    FleetStatus status() const;
+
+    struct State;
+
+private:
+    std::shared_ptr<State> state_;
+};
+
+/// Builds the response for a record that is settled as happened or refused. Without a status and a body, duplicates
+/// learn only that the request is done. The default status is 200, and the default content type is guessed.
+/// **Errors**: `rejected_input` "invalid" for a bad status, a bad header, or a body that the status cannot have.
+Result<Response> settled_response(std::optional<int> status, std::optional<std::string> body,
+                                  std::vector<Header> headers = {});
+
+/// Reads a status name in any case. **Errors**: `rejected_input` "invalid", with the names.
+Result<RecordStatus> parse_record_status(std::string_view name);
+/// Reads "90s", "15m", "24h" or "7d". **Errors**: `rejected_input` "invalid".
+Result<std::chrono::milliseconds> parse_time_range(std::string_view text);
+/// Reads a time before now ("15m"), a date, or an ISO 8601 time, which is UTC unless it has an offset.
+/// **Errors**: `rejected_input` "invalid".
+Result<StoreMillis> parse_time(std::string_view text);
+/// Returns "2026-01-31T09:30:00.000Z".
+std::string format_time(StoreMillis time);
+
+// The JSON of the admin API and of `-o json`. It is valid UTF-8 whatever the records hold.
+
+/// `bodies`: whether to include the stored request and response.
+std::string to_json(const RecordView& record, bool bodies = false);
+std::string to_json(const ActionResult& result);
+std::string to_json(const AuditEntry& entry);
+std::string to_json(const Stats& stats);
+std::string to_json(const OperationInfo& operation);
+std::string to_json(const FleetStatus& status);
+
+/// A JSON array.
+template <class T>
+std::string to_json(const std::vector<T>& items) {
+    std::string text = "[";
+    for (const T& item : items) text.append(text.size() > 1 ? "," : "").append(to_json(item));
+    return text + "]";
+}
+
+}  // namespace nebis
