@@ -137,11 +137,12 @@ bench-gateway:  ## the gateway's CPU time for a request, beside nginx, haproxy a
 coverage: deps  ## lines and branches of src/protocol and src/identify
 	@tools/coverage $(JOBS)
 
-lint: deps  ## formatting, clang-tidy, ruff, mypy, shellcheck, dependency arrows, headers alone, tables that name tests, hygiene
+lint: deps  ## formatting, clang-tidy, ruff, mypy, ESLint, tsc, shellcheck, dependency arrows, headers alone, tables that name tests, hygiene
 	@tools/lint/all
 
 fmt:       ## format the sources in place, and link the tests that documents name
 	@tools/lint/format --fix
+	@tools/lint/web --fix
 	@tools/lint/links --fix
 
 # With ARGS no package is installed: the caller chooses the drivers and provides their libraries.

@@ -80,6 +80,8 @@ option(NEBIS_BUILD_APPS "Build the program nebis" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_BUILD_CONFORMANCE "Build the conformance suites for drivers" ${PROJECT_IS_TOP_LEVEL})
 cmake_dependent_option(NEBIS_BUILD_GATEWAY "Build `nebis gateway` and `nebis conformance`" ON
                        "NEBIS_BUILD_APPS OR NEBIS_SANITIZE MATCHES fuzzer" OFF)
+cmake_dependent_option(NEBIS_BUILD_DASHBOARD "Embed the dashboard's page; needs Node.js and the npm registry"
+                       ${PROJECT_IS_TOP_LEVEL} "NEBIS_BUILD_APPS;NEBIS_BUILD_GATEWAY" OFF)
 # These use every driver.
 set(_nebis_all "NOT NEBIS_LEFT_OUT")
 cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all};NEBIS_BUILD_GATEWAY" OFF)
@@ -128,6 +130,19 @@ if(NEBIS_BUILD_GATEWAY)
     nebis_needs_(libcurl4-openssl-dev FOUND CURL_FOUND UNLESS NEBIS_BUILD_GATEWAY)
     find_library(NEBIS_LIBEVENT event_core)
     nebis_needs_(libevent-dev FOUND NEBIS_LIBEVENT UNLESS NEBIS_BUILD_GATEWAY)
+endif()
+if(NEBIS_BUILD_DASHBOARD)
+    find_program(NEBIS_NODE node)
+    find_program(NEBIS_NPM npm)
+    set(_nebis_node_version 0)
+    if(NEBIS_NODE)
+        execute_process(COMMAND "${NEBIS_NODE}" -p process.versions.node OUTPUT_VARIABLE _nebis_node_version)
+    endif()
+    if(_nebis_node_version VERSION_LESS 18)
+        unset(NEBIS_NODE CACHE)  # the next run looks again
+        unset(NEBIS_NPM CACHE)
+    endif()
+    nebis_needs_("nodejs (18 or newer) npm" FOUND NEBIS_NODE NEBIS_NPM UNLESS NEBIS_BUILD_DASHBOARD)
 endif()
 
 if(NEBIS_MISSING)

@@ -54,14 +54,25 @@ class Deps(unittest.TestCase):
         patterns = ("running/*", "etc/rc2.d/S*", "etc/systemd/system/*.wants/*")
         return sorted(path.name for pattern in patterns for path in self.root.glob(pattern))
 
-    def test_run_and_install_get_only_libraries_and_a_compiler(self):
+    def test_run_and_install_get_only_libraries_and_build_tools(self):
         for group in ("run", "install"):
             self.machine()
             self.deps(group)
             self.assertLessEqual({"zlib1g-dev", "libboost-json1.81-dev", "libhiredis-dev"}, self.installed())
             self.assertEqual({name for name in self.installed() if not name.endswith("-dev")},
-                             {"g++", "cmake", "ninja-build", "make"})
+                             {"g++", "cmake", "ninja-build", "make", "nodejs", "npm"})
             self.assertEqual("libgtest-dev" in self.installed(), group == "install")
+
+    def test_a_node_from_elsewhere_is_kept_if_it_is_new_enough(self):
+        for version, packages in (("v22.1.0", set()), ("v16.20.2", {"nodejs", "npm"})):
+            self.machine()
+            for folder in (self.root / "bin", Path(f"{self.root}{self.root}/bin")):  # on PATH; on the mock machine
+                folder.mkdir(parents=True, exist_ok=True)
+                for name in ("node", "npm"):
+                    (folder / name).write_text(f"#!/bin/sh\necho {version}\n")
+                    (folder / name).chmod(0o755)
+            self.deps("run")
+            self.assertEqual(self.installed() & {"nodejs", "npm"}, packages)
 
     def test_make_targets_ask_for_their_own_group(self):
         environment = {"PATH": os.environ["PATH"]}
