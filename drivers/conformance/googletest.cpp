@@ -94,6 +94,15 @@ bool register_store(std::string driver, StoreFixture fixture) {
     return true;
 }
 
+bool register_admin_store(const std::string& driver, StoreFixture fixture) {
+    table();
+    const auto shared = std::make_shared<const StoreFixture>(std::move(fixture));
+    for (const StoreCase& one : admin_cases())
+        add_test(
+            "Admin", driver, one.name, [shared, one] { return run_store_case(*shared, one); }, false);
+    return true;
+}
+
 bool register_gate(std::string driver, GateFixture fixture) {
     table();
     const auto shared = std::make_shared<const GateFixture>(std::move(fixture));

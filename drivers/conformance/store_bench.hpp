@@ -98,5 +98,6 @@ std::vector<StoreCase> finish_cases();
 std::vector<StoreCase> upkeep_cases();
 std::vector<StoreCase> batch_cases();
 std::vector<StoreCase> race_cases();
+std::vector<StoreCase> admin_cases();
 
 }  // namespace nebis::conformance

@@ -65,7 +65,7 @@ public:
         auto found = inspect_for(0, *dialect);
         if (!found) return std::move(found).error();
         if (found->status.state == SchemaState::missing) return std::int64_t{0};
-        if (found->status.state == SchemaState::older)
+        if (found->status.state == SchemaState::older && found->status.missing.size() > found->extras)
             return Error(ErrorKind::misconfigured, "the table " + table_ + " does not match the schema of this release",
                          {}, "run `nebis migrate up` first; an incomplete schema cannot be migrated down")
                 .with_code("schema-incomplete");
@@ -95,6 +95,11 @@ private:
 
 std::shared_ptr<Migrations> migrator(std::string table, DialectFactory make_dialect) {
     return std::make_shared<Migrator>(std::move(table), std::move(make_dialect));
+}
+
+void SchemaPlan::note_missing_extra(std::string sentence) {
+    status.missing.push_back(std::move(sentence));
+    ++extras;
 }
 
 void SchemaPlan::note_missing_table(const std::string& name) {

@@ -31,7 +31,10 @@ struct PlannedStep {
 struct SchemaPlan {
     SchemaStatus status;
     std::vector<PlannedStep> steps;
+    std::size_t extras = 0;  ///< how many of `status.missing` no request needs
 
+    /// For an object of admin.sql.
+    void note_missing_extra(std::string sentence);
     void note_missing_table(const std::string& name);
     void note_missing_shared_tables(const SchemaFacts& facts);
     void note_missing_version(const std::string& table);

@@ -3,6 +3,7 @@
 
 #include "payload/response_format.hpp"
 #include "toolkit/backlog.hpp"
+#include "toolkit/record_query.hpp"
 
 #include <chrono>
 #include <limits>
@@ -38,13 +39,8 @@ const Table::Origin* Table::origin_of(const BeginRequest& request, Shard& shard)
     return last = &*origins_.insert(std::move(origin)).first;
 }
 
-Result<Record> Table::record_of(const Row& row, StoreMillis now) {
+Record Table::record_without_bodies(const Row& row, StoreMillis now) {
     Record record;
-    if (!row.response.empty()) {
-        auto response = payload::decode_response(row.response);
-        if (!response) return std::move(response).error();
-        record.response = *std::move(response);
-    }
     record.trace_id = row.trace_id;
     record.operation = row.origin->operation;
     record.status = row.head.status;
@@ -57,11 +53,19 @@ Result<Record> Table::record_of(const Row& row, StoreMillis now) {
     record.create_time = row.create_time;
     record.update_time = row.head.update_time;
     record.instance = row.origin->instance;
-    if (row.extras) {
-        record.request_body = row.extras->request_body;
-        record.outcome_ref = row.extras->outcome_ref;
-    }
+    if (row.extras) record.outcome_ref = row.extras->outcome_ref;
     record.now = now;
+    return record;
+}
+
+Result<Record> Table::record_of(const Row& row, StoreMillis now) {
+    Record record = record_without_bodies(row, now);
+    if (row.extras) record.request_body = row.extras->request_body;
+    if (!row.response.empty()) {
+        auto response = payload::decode_response(row.response);
+        if (!response) return std::move(response).error();
+        record.response = *std::move(response);
+    }
     return record;
 }
 
@@ -270,6 +274,38 @@ std::string Table::key_rule(std::string_view operation, std::string_view digest,
     const auto [at, fresh] = rules_.try_emplace(std::string(operation), digest);
     if (!fresh && accept) at->second = digest;
     return at->second;
+}
+
+std::optional<std::string> Table::stored_key_rule(std::string_view operation) {
+    const std::lock_guard lock(rules_mutex_);
+    const auto at = rules_.find(operation);
+    return at == rules_.end() ? std::nullopt : std::optional(at->second);
+}
+
+Result<std::vector<Record>> Table::list(const RecordQuery& query, Deadline deadline) {
+    std::vector<Record> page;
+    if (query.archive || query.limit == 0) return page;
+    const auto position = [](const Row* row) { return driver::PositionView(row->create_time, row->trace_id); };
+    const StoreMillis now = this->now().millis;
+    std::vector<const Row*> candidates;
+    for (Shard& shard : shards_) {
+        if (std::chrono::steady_clock::now() >= deadline)
+            return Error(ErrorKind::unavailable, "listing the records took too long");
+        const bool full = page.size() == query.limit;
+        std::unique_lock lock(shard.mutex);
+        candidates.clear();
+        for (const Place& place : shard.rows) {
+            const Row* const row = place.row.get();
+            if (full && !driver::listed_before(query, position(row), driver::position_of(page.back()))) continue;
+            if (driver::matches(query, row->origin->operation, row->head.status, position(row)))
+                candidates.push_back(row);
+        }
+        driver::keep_first_page(candidates, query, position);
+        for (const Row* const row : candidates) page.push_back(record_without_bodies(*row, now));
+        lock.unlock();
+        driver::keep_first_page(page, query);
+    }
+    return page;
 }
 
 void Table::changed() {

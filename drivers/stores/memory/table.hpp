@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/admin_store.hpp"
 #include "nebis/backlog.hpp"
 #include "nebis/memory.hpp"
 #include "protocol/record_rules.hpp"
@@ -32,6 +33,9 @@ public:
     Backlog backlog();
     bool purge(std::string_view trace_id, std::uint64_t version);
     std::string key_rule(std::string_view operation, std::string_view digest, bool accept);
+    std::optional<std::string> stored_key_rule(std::string_view operation);
+    /// Reads every row, but locks one shard at a time.
+    Result<std::vector<Record>> list(const RecordQuery& query, Deadline deadline);
 
     protocol::StoreTime now() const;
     bool wait_for_change(Deadline deadline);
@@ -94,6 +98,7 @@ private:
 
     Shard& shard_of(const Key& key) noexcept;
     const Origin* origin_of(const BeginRequest& request, Shard& shard);
+    static Record record_without_bodies(const Row& row, StoreMillis now);
     static Result<Record> record_of(const Row& row, StoreMillis now);
     static Row& insert(Shard& shard, const Key& key);
     static Rows::iterator erase(Shard& shard, Rows::iterator at);

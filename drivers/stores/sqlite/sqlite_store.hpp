@@ -3,6 +3,7 @@
 
 #include "change_watch.hpp"
 #include "file.hpp"
+#include "nebis/admin_store.hpp"
 #include "nebis/key_check.hpp"
 
 #include <atomic>
@@ -11,7 +12,7 @@
 
 namespace nebis::sqlite {
 
-class SqliteStore final : public Store, public KeyCheck {
+class SqliteStore final : public Store, public KeyCheck, public AdminStore {
 public:
     SqliteStore(std::shared_ptr<detail::File> file, std::string table)
         : file_(std::move(file)), table_(std::move(table)) {}
@@ -21,6 +22,7 @@ public:
     Result<void> verify(Deadline deadline) override;
     Result<void> create_schema(Deadline deadline) override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
+    Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override;
     Result<KeyReport> check_key(Deadline deadline) override;
     bool wait_for_change(Deadline deadline) override;
     bool waits_for_this_thread() const noexcept override;
@@ -30,6 +32,8 @@ public:
 
 private:
     Result<std::unique_ptr<Connection>> connect(Deadline deadline) const;
+    /// Connects, after creating the tables if `create-schema` is set and this store has not done so yet.
+    Result<std::unique_ptr<Connection>> ready(Deadline deadline);
 
     std::shared_ptr<detail::File> file_;
     std::string table_;

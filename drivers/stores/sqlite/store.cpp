@@ -55,12 +55,16 @@ Result<void> SqliteStore::create_schema(Deadline deadline) {
     return {};
 }
 
-Result<std::unique_ptr<StoreSession>> SqliteStore::open(Deadline deadline) {
+Result<std::unique_ptr<Connection>> SqliteStore::ready(Deadline deadline) {
     if (file_->options().create_schema && !schema_made_.load()) {
         if (auto made = create_schema(deadline); !made) return std::move(made).error();
         schema_made_ = true;
     }
-    auto connection = connect(deadline);
+    return connect(deadline);
+}
+
+Result<std::unique_ptr<StoreSession>> SqliteStore::open(Deadline deadline) {
+    auto connection = ready(deadline);
     if (!connection) return std::move(connection).error();
     return std::unique_ptr<StoreSession>(std::make_unique<Session>(file_, table_, std::move(*connection)));
 }

@@ -60,5 +60,7 @@ std::vector<std::string> gate_cases();
 /// results at the end. Call it before RUN_ALL_TESTS, for example in the initialiser of a global. Always returns true.
 bool register_store(std::string driver, StoreFixture fixture);
 bool register_gate(std::string driver, GateFixture fixture);
+/// Registers the cases of admin_store.hpp as `Admin_<driver>.<case>`, for a store that implements AdminStore.
+bool register_admin_store(const std::string& driver, StoreFixture fixture);
 
 }  // namespace nebis::conformance

@@ -129,8 +129,9 @@ std::string TableAdoption::value_of(std::string_view name) const {
 SchemaStep TableAdoption::set_aside() const {
     // Index names are unique per file, so the old indexes must go.
     return {"set the table " + table_ + " aside as " + before(),
-            "DROP INDEX IF EXISTS " + table_ + "_lease;\nDROP INDEX IF EXISTS " + table_ + "_expire;\nALTER TABLE " +
-                table_ + " RENAME TO " + before() + ";"};
+            "DROP INDEX IF EXISTS " + table_ + "_lease;\nDROP INDEX IF EXISTS " + table_ +
+                "_expire;\nDROP INDEX IF EXISTS " + table_ + "_listing;\nALTER TABLE " + table_ + " RENAME TO " +
+                before() + ";"};
 }
 
 SchemaStep TableAdoption::copy() const {

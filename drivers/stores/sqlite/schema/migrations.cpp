@@ -4,6 +4,7 @@
 #include "errors.hpp"
 #include "file.hpp"
 #include "schema.hpp"
+#include "schema/admin_schema.hpp"
 #include "schema/adopt_table.hpp"
 #include "sql/migrator.hpp"
 
@@ -114,6 +115,8 @@ private:
         SchemaPlan plan;
         plan.note_missing_table(table_);
         plan.steps.push_back({{"make the tables", schema_sql(table_)}});
+        if (auto admin = plan_admin_schema(plan, connection_.get(), table_, true); !admin)
+            return std::move(admin).error();
         return plan;
     }
 
@@ -162,23 +165,28 @@ private:
             if (!index && index.error().code() != "sqlite-no-index") return std::move(index).error();
             if (!index && !table->needs_copy()) missing.push_back(index.error().message());
         }
-        plan.set_state();
         auto before = query(*connection_, "SELECT 1 FROM sqlite_schema WHERE name = ?1", table->before());
         if (!before) return std::move(before).error();
         if (!before->empty()) plan.note_old_table(table->before());
         auto obstacles = table->obstacles(*connection_);
         if (!obstacles) return std::move(obstacles).error();
         plan.status.obstacles = *std::move(obstacles);
-        if (missing.empty()) return plan;
-        if (table->needs_copy()) plan.steps.push_back({table->set_aside()});
+        if (!missing.empty()) plan_repair(*table, plan);
+        if (auto admin = plan_admin_schema(plan, connection_.get(), table_, table->needs_copy()); !admin)
+            return std::move(admin).error();
+        plan.set_state();
+        return plan;
+    }
+
+    void plan_repair(const TableAdoption& table, SchemaPlan& plan) const {
+        if (table.needs_copy()) plan.steps.push_back({table.set_aside()});
         plan.steps.push_back({{"make what is missing", schema_sql(table_)}});
-        if (table->needs_copy()) plan.steps.push_back({table->copy()});
+        if (table.needs_copy()) plan.steps.push_back({table.copy()});
         // The insert in schema.sql does not overwrite an earlier version.
         const std::string newest = std::to_string(newest_schema);
         plan.steps.push_back(
             {{"record the version", "UPDATE idempotent_meta SET value = " + newest + " WHERE name IN ('schema', '" +
                                         table_ + "/schema') AND value < " + newest + ";"}});
-        return plan;
     }
 
     const Options& options_;

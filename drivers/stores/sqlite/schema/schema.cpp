@@ -2,6 +2,7 @@
 #include "schema.hpp"
 
 #include "errors.hpp"
+#include "schema/admin_schema.hpp"
 #include "sql/schema_text.hpp"
 
 #include <array>
@@ -130,7 +131,9 @@ Result<void> create_schema(Connection& connection, const std::string& table) {
     if (connection.switch_to_write_ahead_log() != SQLITE_OK)
         return error_of(connection.get(), "switch the file to write-ahead logging");
     if (connection.begin_immediate() != SQLITE_OK) return error_of(connection.get(), "create the tables");
-    if (connection.run(schema_sql(table).c_str()) != SQLITE_OK || connection.commit() != SQLITE_OK) {
+    const bool created = connection.run(schema_sql(table).c_str()) == SQLITE_OK;
+    if (created) try_create_admin_schema(connection, table);
+    if (!created || connection.commit() != SQLITE_OK) {
         Error error = error_of(connection.get(), "create the tables");
         connection.rollback();
         return error;

@@ -94,12 +94,14 @@ nebis::conformance::StoreFixture sealed_sqlite(const VirtualClock& clock) {
 
 bool register_all() {
     using nebis::conformance::register_store;
+    nebis::conformance::register_admin_store("memory", memory_with(VirtualClock()));
     register_store("memory", memory_with(VirtualClock()));
     register_store("memory_real_time", {.make = [] { return nebis::memory::store(); }, .not_asked = not_of_memory});
 
     const VirtualClock clock;
     auto sqlite = sqlite_with(nebis::sqlite::Synchronous::normal, clock);
     sqlite.advance = [clock](milliseconds by) { clock.advance(by); };
+    nebis::conformance::register_admin_store("sqlite", sqlite);
     register_store("sqlite", std::move(sqlite));
     register_store("sealed_sqlite", sealed_sqlite(VirtualClock()));
     auto real_time = sqlite_with(nebis::sqlite::Synchronous::full, {});

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/admin_store.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// `AdminSession` for the SQL stores. The session writes the statements; an `AdminDialect` holds the connection and
+/// the few phrases in which the databases differ.
+namespace nebis::driver {
+
+/// One value of a result. The reader knows the column's type and uses either `bytes` or `number`.
+struct SqlCell {
+    std::string bytes;
+    std::int64_t number = 0;
+    bool null = false;
+};
+using SqlRow = std::vector<SqlCell>;
+
+/// A record table or its archive.
+struct ListedTable {
+    std::string name;
+    std::string index;  ///< the name of its list index
+};
+
+enum class Durability : std::uint8_t { relaxed, durable };
+
+/// The phrases have defaults that PostgreSQL and SQLite share.
+class AdminDialect {
+public:
+    virtual ~AdminDialect() = default;
+
+    /// Return SQL that stands for the value. It is valid, any number of times, in the next `read` or `write`.
+    virtual std::string bytes(std::string_view value) = 0;
+    virtual std::string text(std::string_view value) = 0;
+
+    virtual Result<std::vector<SqlRow>> read(const std::string& sql, Deadline deadline) = 0;
+    /// Runs one statement as a transaction. Returns the number of changed rows.
+    virtual Result<std::size_t> write(const std::string& sql, Durability durability, Deadline deadline) = 0;
+
+    virtual Result<bool> has_admin_tables(Deadline deadline) = 0;
+    virtual Result<bool> has_list_index(const ListedTable& table, Deadline deadline) = 0;
+
+    /// The store's clock in milliseconds, as an expression that an index can use.
+    virtual std::string now() const = 0;
+    /// Deletes the `limit` rows of `table` with the lowest expire_time among those that meet `condition`.
+    virtual std::string delete_first(std::string_view table, const std::string& condition, std::size_t limit) const = 0;
+
+    virtual std::string quoted(const std::string& name) const { return '"' + name + '"'; }
+    /// Follows the table's name and makes the planner use its list index.
+    virtual std::string index_hint(const ListedTable&) const { return {}; }
+    /// The condition of the list index; empty if it has all rows. A partial index lacks the PROCESSING rows. The sum
+    /// keeps the planner from proving the condition for any statement that does not repeat it.
+    virtual std::string index_condition() const { return "status + 0 <> 0"; }
+    /// Selects the distinct operations in the list index, with one probe for each.
+    virtual std::string operations_in(const ListedTable& table) const;
+    /// Compares (create_time, trace_id) with two values. `relation` is "<" or ">".
+    virtual std::string beyond(std::string_view relation, const std::string& time, const std::string& trace_id) const;
+    /// Follows an INSERT: if a row with this `key` exists, sets these two columns instead.
+    virtual std::string or_update(std::string_view key, const std::string& first, const std::string& second) const;
+    /// The most search entries in one commit.
+    virtual std::size_t entries_per_commit() const { return 1000; }
+};
+
+struct AdminTables {
+    ListedTable records;
+    std::optional<ListedTable> archive = {};
+    std::chrono::milliseconds archive_keep{0};
+};
+
+std::unique_ptr<AdminSession> admin_session(std::unique_ptr<AdminDialect> dialect, AdminTables tables);
+
+/// Appends `item` to a list that `separator` divides.
+inline void append_item(std::string& list, std::string_view item, std::string_view separator = ", ") {
+    if (!list.empty()) list.append(separator);
+    list.append(item);
+}
+
+/// A number for a LIMIT clause.
+std::string sql_limit(std::size_t limit);
+
+}  // namespace nebis::driver
