@@ -5,13 +5,15 @@
 #include "nebis/analysis.hpp"
 #include "nebis/engine.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-/// What operators do with the records of a fleet: list, find, settle and purge. `nebis records` and the dashboard use it.
+/// What operators do with the records of a fleet: list, find, settle and purge. `nebis records` and the dashboard use
+/// it.
 namespace nebis {
 
 /// Why a record is or was UNKNOWN.
@@ -23,6 +25,8 @@ struct UnknownCause {
     std::string request_id = {};
     std::string method = {};
     std::string path = {};
+
+    std::string summary() const;  ///< one English sentence
 };
 
 /// A record as an operator sees it.
@@ -102,7 +106,9 @@ class Admin {
 public:
     explicit Admin(Engine engine);
     /// Opens an engine that serves no request and runs no maintenance.
-    static Result<Admin> open(const Configuration& configuration, const Drivers& drivers);
+    /// `log` receives its JSON log lines; the default is stderr.
+    static Result<Admin> open(const Configuration& configuration, const Drivers& drivers,
+                              std::function<void(const std::string& line)> log = {});
     const Engine& engine() const noexcept;
 
     /// Lists records across all tables, by creation time.
@@ -121,7 +127,8 @@ public:
     Result<ActionResult> settle(const Action& action, const Resolution& resolution) const;
     /// Deletes a record and its cached response, so that its key can run again. See `Engine::purge`.
     Result<ActionResult> purge(const Action& action) const;
-    /// Has the operation's resolver decide an UNKNOWN record: here if this engine has it, else on an instance that does.
+    /// Has the operation's resolver decide an UNKNOWN record: here if this engine has it, else on an instance that
+    /// does.
     Result<ActionResult> ask_again(const Action& action) const;
     /// Makes a changed key rule the fleet's. It is the rule of `policy` if that is given; else the one with which an
     /// instance was last refused; else the one in the configuration. `action` needs no record.

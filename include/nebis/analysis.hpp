@@ -55,7 +55,7 @@ struct Stats {
     };
     struct Key {
         std::string operation, caller, record_id;
-        std::string key;  ///< empty if the record is gone, or has only a digest of its key
+        std::string key;  ///< empty if the search index does not have it
         std::uint64_t duplicates = 0;
     };
 

@@ -1,3 +1,3 @@
 nebis_core_part(base
-    SOURCES digest.cpp failpoint.cpp fork.cpp futex.cpp owner_id.cpp timer_queue.cpp
+    SOURCES digest.cpp failpoint.cpp fork.cpp futex.cpp json_writer.cpp owner_id.cpp timer_queue.cpp
     LINK OpenSSL::Crypto)

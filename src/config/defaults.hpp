@@ -200,6 +200,14 @@ struct LogSettings {
     bool exception_text = true;  ///< log what() of a handler's exception beside its type
 };
 
+struct ReportingSettings {
+    bool analysis = true;
+    std::chrono::milliseconds interval{5'000};
+    bool search = true;
+    bool canary = false;
+    std::chrono::milliseconds canary_interval{60'000};
+};
+
 struct MessageSettings {
     telemetry::Language language = telemetry::Language::en;
     std::map<std::string, std::string> overrides;  ///< by message id, see telemetry/messages.hpp

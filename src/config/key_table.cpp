@@ -12,6 +12,7 @@ std::vector<Row> operation_rows();
 std::vector<Row> storage_rows();
 std::vector<Row> instance_rows();
 std::vector<Row> cors_and_log_rows();
+std::vector<Row> reporting_rows();
 
 std::span<const Row> table() {
     static const std::vector<Row> rows = [] {
@@ -20,6 +21,7 @@ std::span<const Row> table() {
         for (Row& row : all) row.operation = true;
         std::ranges::move(instance_rows(), std::back_inserter(all));
         std::ranges::move(cors_and_log_rows(), std::back_inserter(all));
+        std::ranges::move(reporting_rows(), std::back_inserter(all));
         return all;
     }();
     return rows;

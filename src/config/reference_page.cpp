@@ -40,6 +40,7 @@ constexpr std::array sections{
     Section{"HTTP and messages", "http.listen", ""},
     Section{"CORS", "http.cors.allowed-origins", "For pages that call the HTTP server from another origin."},
     Section{"Logging", "log.exception-text", ""},
+    Section{"Analysis, search and canary", "analysis.enabled", ""},
 };
 
 constexpr std::string_view introduction = R"(# Configuration

@@ -79,6 +79,7 @@ struct Settings {
     SpillSettings spill;
     HttpSettings http;
     LogSettings log;
+    ReportingSettings reporting;
     MessageSettings messages;
 
     OperationSettings defaults;  ///< built-in < profile < what the configuration says for all operations

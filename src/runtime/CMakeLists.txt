@@ -2,10 +2,11 @@ nebis_core_part(runtime
     SOURCES admission/caller_quota.cpp admission/dry_run_table.cpp admission/key_filter.cpp
             attempt/classify_exception.cpp attempt/coordinator.cpp attempt/execution.cpp attempt/lease_renewer.cpp
             attempt/stored_response.cpp
-            backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
+            backend/admin_client.cpp backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
             call/admit.cpp call/backend_steps.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
             call/delivery.cpp call/handler_steps.cpp call/out_of_resources.cpp call/previous_keys.cpp
-            call/request_log.cpp call/wait_steps.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
+            call/request_log.cpp call/request_report.cpp
+            call/wait_steps.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
             call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp
             call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/parts/unprotected.cpp
             context/handler_checks.cpp context/operation_state.cpp context/shard_map.cpp
@@ -13,5 +14,7 @@ nebis_core_part(runtime
             engine/backends.cpp engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp
             engine/gauges.cpp engine/health.cpp engine/operation_registry.cpp engine/run_batch.cpp
             engine/startup_advice.cpp
-            maintenance/eviction_retries.cpp maintenance/scheduler.cpp
+            maintenance/eviction_retries.cpp maintenance/record_actions.cpp maintenance/scheduler.cpp
+            reporting/canary.cpp reporting/note_store.cpp reporting/operation_note.cpp reporting/questions.cpp
+            reporting/record_notes.cpp reporting/reporter.cpp reporting/summarizer.cpp reporting/summary.cpp
     LINK bloom)

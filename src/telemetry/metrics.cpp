@@ -340,6 +340,21 @@ std::vector<Row> instance_rows() {
                 }),
         counter("nebis_log_dropped_total", "", "Log lines dropped because the log could not keep up.",
                 [](const State& state, MetricFamily& family) { sample(family, {}, state.instance.log_dropped); }),
+        counter("nebis_search_skipped_total", "",
+                "New records left out of the search index because it could not keep up. A search finds them by reading "
+                "the table.",
+                [](const State& state, MetricFamily& family) { sample(family, {}, state.instance.search_skipped); }),
+        counter("nebis_report_failures_total", "", "Failures to store summaries, search entries and notes.",
+                [](const State& state, MetricFamily& family) { sample(family, {}, state.instance.report_failures); }),
+        gauge("nebis_canary_replay_success", "",
+              "1 if the canary's last duplicate got the first response, else 0. Absent while the canary is off.",
+              [](const State& state, MetricFamily& family) { sample(family, {}, state.instance.canary_success); }),
+        gauge("nebis_canary_age_seconds", "", "Time since the canary last ran. Absent while the canary is off.",
+              [](const State& state, MetricFamily& family) {
+                  const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
+                  if (const auto time = state.instance.canary_time.value())
+                      sample(family, {}, seconds(now.time_since_epoch() - std::chrono::milliseconds(*time)));
+              }),
         gauge("nebis_build_info", "version, instance", "Always 1.",
               [](const State& state, MetricFamily& family) {
                   sample(family, {{"version", state.version}, {"instance", state.instance_name}}, 1.0);

@@ -3,6 +3,7 @@
 
 #include "nebis/answer.hpp"
 #include "nebis/store.hpp"
+#include "telemetry/duplicate_counter.hpp"
 #include "telemetry/instruments.hpp"
 
 #include <cstdint>
@@ -88,6 +89,9 @@ struct OperationMetrics {
     Reading unknown_records;
     Reading oldest_processing_millis;
     Reading oldest_unknown_millis;
+    // For summaries only.
+    Counter fresh_unknown;  ///< `fresh` requests whose attempt ended without a known outcome
+    DuplicateCounter duplicates;
 
     /// Count one answered request. The duration is optional: leave it out where reading the clock would cost more than
     /// the answer.
@@ -127,6 +131,10 @@ struct InstanceMetrics {
     By<CacheResult> local_cache;
     By<CacheResult> gate_cache;
     Counter log_dropped;
+    WideCounter search_skipped;
+    Counter report_failures;
+    Reading canary_success;
+    Reading canary_time;  ///< of its last run, in milliseconds since the Unix epoch
 };
 
 /// One row of the table of metrics.

@@ -5,6 +5,7 @@
 #include "telemetry/log.hpp"
 #include "telemetry/messages.hpp"
 #include "telemetry/metrics.hpp"
+#include "telemetry/record_feed.hpp"
 
 #include <memory>
 #include <string>
@@ -23,6 +24,7 @@ struct Telemetry {
     Metrics metrics;
     std::unique_ptr<Log> log = make_silent_log();
     Messages messages;
+    RecordFeed feed{metrics.instance().search_skipped};
 };
 
 /// An adapter's access to the log of an engine. Valid while the engine exists.

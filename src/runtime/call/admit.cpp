@@ -2,6 +2,7 @@
 #include "runtime/call/admit.hpp"
 
 #include "runtime/call/request_log.hpp"
+#include "runtime/call/request_report.hpp"
 #include "runtime/context/handler_checks.hpp"
 
 #include <utility>
@@ -63,6 +64,7 @@ std::optional<Answer> answer_from_cache(EngineContext& engine, OperationState& o
     answer.request_id = identify::request_id_for(request, identity);
     operation.metrics.joined.add();
     operation.metrics.answered(answer);
+    report_duplicate(engine, operation, request, identity.trace_id, answer);
     return answer;
 }
 

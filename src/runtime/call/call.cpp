@@ -5,6 +5,7 @@
 #include "base/owner_id.hpp"
 #include "base/recycling_allocator.hpp"
 #include "runtime/call/request_log.hpp"
+#include "runtime/call/request_report.hpp"
 
 #include <utility>
 
@@ -346,6 +347,7 @@ void Call::end_with(Answer answer) {
 
 void Call::deliver(Answer answer) {
     log_answer(ctx_, result_, answers_, answer);
+    report_answer(ctx_, result_, answers_, answer);
     if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));
     load_spilled_response(*ctx_.engine, answer);
     owned_.emplace<Answer>(std::move(answer));

@@ -70,7 +70,7 @@ public:
         base::Thrown thrown = base::describe(failure);
         event.error_kind = thrown.type;
         if (ctx_.engine->settings.log.exception_text) {
-            hide_secrets(thrown.text);
+            hide_secrets(ctx_, thrown.text);
             event.detail = thrown.text;
         }
         if (result.from_inner_call() && unknown)
@@ -89,17 +89,6 @@ public:
     }
 
 private:
-    void hide_secrets(std::string& text) const {
-        const Request* const request = ctx_.request;
-        if (request) {
-            hide(text, request->body, "[body]");
-            for (const Header& header : request->headers)
-                if (base::holds_credentials(header)) hide(text, header.value, "[credentials]");
-        }
-        hide(text, ctx_.execution.key, "[key]");
-        if (request) hide_body_parts(text, request->body);
-    }
-
     void write(telemetry::Event event) const {
         const std::string key_hash = ctx_.keyed ? telemetry::key_hash(ctx_.execution.trace_id) : "";
         event.operation = *ctx_.operation->name;
@@ -118,6 +107,17 @@ private:
 };
 
 }  // namespace
+
+void hide_secrets(const CallContext& context, std::string& text) {
+    const Request* const request = context.request;
+    if (request) {
+        hide(text, request->body, "[body]");
+        for (const Header& header : request->headers)
+            if (base::holds_credentials(header)) hide(text, header.value, "[credentials]");
+    }
+    hide(text, context.execution.key, "[key]");
+    if (request) hide_body_parts(text, request->body);
+}
 
 void log_answer(const CallContext& context, const AttemptResult& result, const AnswerBuilder& answers,
                 Answer& answer) noexcept {

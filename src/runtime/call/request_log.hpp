@@ -8,6 +8,9 @@
 /// The log lines about single requests.
 namespace nebis::runtime {
 
+/// Replaces the call's key, credentials and body in an exception's text.
+void hide_secrets(const CallContext& context, std::string& text);
+
 /// Logs the handler's exception, an unknown outcome or a store error, if the call had one. Such an answer is given a
 /// request id if it has none.
 void log_answer(const CallContext& context, const AttemptResult& result, const AnswerBuilder& answers,

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "config/settings.hpp"
+#include "runtime/backend/admin_client.hpp"
 #include "runtime/backend/store_client.hpp"
 #include "runtime/duplicates/remote_waiters.hpp"
 
@@ -24,6 +25,7 @@ struct Shard {
     std::shared_ptr<StoreClient> store;
     std::shared_ptr<RemoteWaiters> changes;
     std::vector<std::string> cautions{};
+    std::shared_ptr<AdminClient> admin{};
 };
 
 /// Maps a key to its record table by hash. During a split, a key of the second half of the tables is looked up in the

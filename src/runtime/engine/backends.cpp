@@ -105,6 +105,7 @@ Result<Shard> Backends::table(const std::string& data_source, const std::string&
     for (const std::string& caution : shard.cautions)
         log.write({.level = telemetry::Level::warn, .message = "configuration", .detail = caution});
 
+    shard.admin = std::make_shared<AdminClient>(store);
     shard.store = StoreClient::make(payload::sealed(std::move(store), context_.sealing), data_source,
                                     client_options(settings, source), context_.timers,
                                     ClientMetrics(context_.telemetry, data_source));
@@ -133,7 +134,10 @@ Result<std::vector<Shard>> Backends::shards(const config::OperationSettings& ope
 
 void Backends::stop() {
     for (auto& [clients, waiters] : waiters_) waiters->stop();
-    for (auto& [name, shard] : tables_) shard.store->stop();
+    for (auto& [name, shard] : tables_) {
+        shard.store->stop();
+        shard.admin->close();
+    }
     for (auto& [name, client] : gates_)
         if (client) client->stop();
 }

@@ -7,6 +7,7 @@
 #include "base/this_thread.hpp"
 #include "config/load.hpp"
 #include "nebis/token.hpp"
+#include "runtime/reporting/canary.hpp"
 
 #include <unistd.h>
 
@@ -89,14 +90,33 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
     // Open the default table now, so that a missing schema fails start-up and not the first request.
     auto first = core->components_->backends.table(loaded.defaults.data_source, loaded.defaults.table);
     if (!first) return std::move(first).error();
+    if (auto started = core->start_reporter(*first); !started) return std::move(started).error();
 
     if (core->parts_.options.background) {
         core->context()->renewer.run_in_background();
         core->scheduler().run_in_background();
+        core->reporter().run_in_background();
     }
     for (const std::string& warning : loaded.warnings)
         telemetry->log->write({.level = telemetry::Level::warn, .message = "configuration", .detail = warning});
     return core;
+}
+
+Result<void> Core::start_reporter(const Shard& default_table) {
+    Components& components = *components_;
+    const config::Settings& settings = context()->settings;
+    components.operations.use_notes(components.notes.emplace(default_table.admin, settings.defaults.table));
+    std::shared_ptr<OperationState> canary;
+    if (settings.reporting.canary) {
+        const auto [own_settings, policy] = canary_setup(settings);
+        auto built = components.operations.build_unlisted(own_settings, policy);
+        if (!built) return std::move(built).error();
+        canary = *std::move(built);
+    }
+    components.reporter = std::make_unique<Reporter>(
+        context(), *components.notes, [&registry = components.operations] { return registry.list(); },
+        std::move(canary));
+    return {};
 }
 
 Core::Components::Components(std::shared_ptr<EngineContext> shared, const Engine::Parts& parts)
@@ -134,9 +154,10 @@ bool Core::drain(milliseconds timeout) {
     return context()->drain.close_and_wait(timeout);
 }
 
-/// Stops renewals and maintenance first, so that no new jobs reach the clients. Stops the timers last, because the
-/// queues use them.
+/// Stops reports, renewals and maintenance first, so that no new jobs reach the clients. Stops the timers last, because
+/// the queues use them.
 void Core::Components::stop() {
+    if (reporter) reporter->stop();
     context->renewer.stop();
     scheduler->stop();
     backends.stop();

@@ -6,9 +6,11 @@
 #include "runtime/engine/backends.hpp"
 #include "runtime/engine/operation_registry.hpp"
 #include "runtime/maintenance/scheduler.hpp"
+#include "runtime/reporting/reporter.hpp"
 
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +31,10 @@ public:
 
     const std::shared_ptr<EngineContext>& context() const noexcept { return components_->context; }
     Scheduler& scheduler() noexcept { return *components_->scheduler; }
+    Reporter& reporter() noexcept { return *components_->reporter; }
+    const NoteStore& notes() const noexcept { return *components_->notes; }
+    OperationRegistry& registry() noexcept { return components_->operations; }
+    const Drivers& drivers() const noexcept { return parts_.drivers; }
     bool inherited() const noexcept { return context()->inherited(); }
 
     /// See `OperationRegistry::add`.
@@ -54,10 +60,13 @@ private:
         Backends backends;
         std::unique_ptr<Scheduler> scheduler;
         OperationRegistry operations;
+        std::optional<NoteStore> notes;
+        std::unique_ptr<Reporter> reporter;
         std::shared_ptr<Components> leaked;  ///< points to itself if no thread could be started to stop it
     };
 
     Core() = default;
+    Result<void> start_reporter(const Shard& default_table);
 
     Engine::Parts parts_;
     std::shared_ptr<Components> components_;

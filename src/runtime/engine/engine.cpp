@@ -128,8 +128,9 @@ std::chrono::milliseconds Engine::tick() const {
     if (core_->inherited()) return longest;
     const auto renewals = core_->context()->renewer.tick();
     const auto maintenance = core_->scheduler().tick();
+    const auto reports = core_->reporter().tick();
     const auto now = std::chrono::steady_clock::now();
-    const auto next = std::min({renewals, maintenance, now + longest});
+    const auto next = std::min({renewals, maintenance, reports, now + longest});
     return std::max(milliseconds(0), std::chrono::duration_cast<milliseconds>(next - now));
 }
 

@@ -3,6 +3,7 @@
 
 #include "identify/upgrade.hpp"
 #include "runtime/engine/backends.hpp"
+#include "runtime/reporting/operation_note.hpp"
 
 #include <utility>
 
@@ -39,7 +40,8 @@ std::string inherited_noise_warning(const std::string& operation) {
 
 Result<identify::RuleAgreement> agree_on_key_rule(const EngineContext& context,
                                                   const config::OperationSettings& settings,
-                                                  const identify::IdentifyRules& configured, StoreClient& store) {
+                                                  const identify::IdentifyRules& configured, StoreClient& store,
+                                                  const NoteStore& notes) {
     const bool chosen = settings.default_noise_chosen;
     auto stored =
         agree(context, store, settings.operation, identify::rules_for_new_operation(configured, chosen).digest, false);
@@ -51,6 +53,8 @@ Result<identify::RuleAgreement> agree_on_key_rule(const EngineContext& context,
         if (!stored) return std::move(stored).error();
     }
     if (*stored == ours.digest) return ours;
+    // For `nebis config accept`, which cannot see a rule that is written in code.
+    (void)notes.put({refused_rule_note(settings.operation, {*stored, ours.digest, describe_key_rule(settings)})});
     context.telemetry->log->write({.level = telemetry::Level::error,
                                    .message = "the key rule differs from the fleet's; this operation is not served",
                                    .operation = settings.operation,
@@ -58,8 +62,8 @@ Result<identify::RuleAgreement> agree_on_key_rule(const EngineContext& context,
     return Error(ErrorKind::misconfigured,
                  "the key rule of operation '" + settings.operation + "' differs from the one recorded in the store",
                  "this instance " + ours.digest.substr(0, 16) + ", stored " + stored->substr(0, 16),
-                 "if the change is intended, set operations." + settings.operation +
-                     ".accept-key-rule: " + ours.digest.substr(0, 16))
+                 "if the change is intended, run `nebis config accept '" + settings.operation +
+                     "'`, or set operations." + settings.operation + ".accept-key-rule: " + ours.digest.substr(0, 16))
         .with_code("key-rule-changed");
 }
 
@@ -92,12 +96,12 @@ Result<std::vector<bool>> check_shards(const EngineContext& context, const confi
 }
 
 Result<identify::Identifier> check_key_rule(const EngineContext& context, const config::OperationSettings& settings,
-                                            identify::Identifier configured, StoreClient& store,
+                                            identify::Identifier configured, StoreClient& store, const NoteStore& notes,
                                             std::vector<std::string>& warnings) {
     const bool guarded = context.settings.key_rule_guard;
     // A store that does not outlive its process has no records of another release.
     if (settings.enforcement != Enforcement::enforce || (!guarded && !store.traits().durable)) return configured;
-    auto agreed = guarded ? agree_on_key_rule(context, settings, configured.rules(), store)
+    auto agreed = guarded ? agree_on_key_rule(context, settings, configured.rules(), store, notes)
                           : identify::rules_without_guard(configured.rules(), settings.default_noise_chosen);
     if (!agreed) return std::move(agreed).error();
     if (agreed->inherits_noise) warnings.push_back(inherited_noise_warning(settings.operation));

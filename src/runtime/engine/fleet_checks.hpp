@@ -4,6 +4,7 @@
 #include "identify/identify.hpp"
 #include "runtime/context/engine_context.hpp"
 #include "runtime/context/shard_map.hpp"
+#include "runtime/reporting/note_store.hpp"
 
 #include <string>
 #include <vector>
@@ -19,7 +20,7 @@ Result<std::vector<bool>> check_shards(const EngineContext& context, const confi
 
 /// Checks the key rule. Returns the configured identifier, adjusted to the rule that the store has recorded.
 Result<identify::Identifier> check_key_rule(const EngineContext& context, const config::OperationSettings& settings,
-                                            identify::Identifier configured, StoreClient& store,
+                                            identify::Identifier configured, StoreClient& store, const NoteStore& notes,
                                             std::vector<std::string>& warnings);
 
 }  // namespace nebis::runtime

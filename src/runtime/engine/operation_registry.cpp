@@ -30,6 +30,8 @@ bool same_settings(config::OperationSettings one, config::OperationSettings othe
            });
 }
 
+}  // namespace
+
 Result<identify::Identifier> make_identifier(const config::Settings& global, const config::OperationSettings& settings,
                                              const Drivers& drivers, std::shared_ptr<const TokenService> tokens) {
     identify::IdentifyRules rules;
@@ -58,8 +60,6 @@ Result<identify::Identifier> make_identifier(const config::Settings& global, con
     rules.generator = *std::move(named);
     return identify::Identifier::make(std::move(rules));
 }
-
-}  // namespace
 
 Result<config::OperationSettings> check_operation(const config::Settings& global, const Policy& policy,
                                                   const Drivers& drivers, std::shared_ptr<const TokenService> tokens) {
@@ -118,6 +118,32 @@ Result<OperationRegistry::States> OperationRegistry::replace(const config::Setti
     return states;
 }
 
+Result<std::shared_ptr<OperationState>> OperationRegistry::build_unlisted(const config::Settings& global,
+                                                                          const Policy& policy) {
+    const std::lock_guard one_at_a_time(adding_);
+    return build(global, policy, nullptr);
+}
+
+Result<Shard> OperationRegistry::open_table(const config::TableName& name) {
+    const std::lock_guard one_at_a_time(adding_);
+    return backends_.table(name.data_source, name.table);
+}
+
+Result<std::shared_ptr<GateClient>> OperationRegistry::open_gate(const std::string& name) {
+    if (!name.empty() && !context_.settings.locks.contains(name))
+        return Error(ErrorKind::misconfigured, "there is no lock service '" + name + "'", {},
+                     "use the configuration of the instances, which has the section locks." + name);
+    const std::lock_guard one_at_a_time(adding_);
+    return backends_.gate(name);
+}
+
+OperationRegistry::States OperationRegistry::list() const {
+    States states;
+    const std::lock_guard lock(mutex_);
+    for (const auto& [name, operation] : operations_) states.push_back(operation);
+    return states;
+}
+
 std::shared_ptr<OperationState> OperationRegistry::find(std::string_view name) const {
     const std::lock_guard lock(mutex_);
     const auto found = operations_.find(name);
@@ -168,7 +194,8 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
     auto split = check_shards(context_, *settings, *shards);
     if (!split) return std::move(split).error();
     std::vector<std::string> upgrade_warnings;
-    identifier = check_key_rule(context_, *settings, *std::move(identifier), *shards->front().store, upgrade_warnings);
+    identifier =
+        check_key_rule(context_, *settings, *std::move(identifier), *shards->front().store, *notes_, upgrade_warnings);
     if (!identifier) return std::move(identifier).error();
     auto& metrics = context_.telemetry->metrics.operation(settings->operation);
     auto state = std::make_shared<OperationState>(*std::move(settings), *std::move(identifier), *std::move(redact),

@@ -4,6 +4,7 @@
 #include "runtime/context/handler_checks.hpp"
 #include "runtime/context/operation_state.hpp"
 #include "runtime/engine/backends.hpp"
+#include "runtime/reporting/note_store.hpp"
 
 #include <map>
 #include <memory>
@@ -18,6 +19,9 @@ namespace nebis::runtime {
 /// Resolves the settings of an operation that takes requests, and checks all that needs no store.
 Result<config::OperationSettings> check_operation(const config::Settings& global, const Policy& policy,
                                                   const Drivers& drivers, std::shared_ptr<const TokenService> tokens);
+
+Result<identify::Identifier> make_identifier(const config::Settings& global, const config::OperationSettings& settings,
+                                             const Drivers& drivers, std::shared_ptr<const TokenService> tokens);
 
 /// The registered operations of an engine. **Threads**: safe; hold the mutex for `all` and `append_warnings`.
 class OperationRegistry {
@@ -34,6 +38,15 @@ public:
     Result<std::shared_ptr<OperationState>> add(Policy policy, const HandlerInfo* handler);
     /// Registers all these operations under the settings `global`, or none. One that has not changed keeps its state.
     Result<States> replace(const config::Settings& global, std::span<const Policy> policies);
+    /// Builds an operation for the engine's own use, without registering it.
+    Result<std::shared_ptr<OperationState>> build_unlisted(const config::Settings& global, const Policy& policy);
+    /// Open a record table or a lock service that no registered operation may need.
+    Result<Shard> open_table(const config::TableName& name);
+    Result<std::shared_ptr<GateClient>> open_gate(const std::string& name);
+    /// Call it before the first registration. A refused key rule is noted there.
+    void use_notes(const NoteStore& notes) noexcept { notes_ = &notes; }
+
+    States list() const;
     /// Null if there is no such operation.
     std::shared_ptr<OperationState> find(std::string_view name) const;
     /// The longest lease of the operations that use `store`; the default lease if none does.
@@ -51,6 +64,7 @@ private:
     EngineContext& context_;
     const Drivers& drivers_;
     Backends& backends_;
+    const NoteStore* notes_ = nullptr;
     std::mutex& mutex_;
     std::mutex adding_;  ///< one registration at a time; taken before `mutex_`
     Operations operations_;

@@ -107,6 +107,8 @@ Result<std::size_t> Scheduler::recover(StoreClient& store, const RecoverRequest&
                                          .attempt = record.attempts,
                                          .version = record.version,
                                          .store = store.data_source()});
+        context_->telemetry->feed.add(
+            {.trace_id = record.trace_id, .version = record.version, .witness = "recovery", .kind = "lost-owner"});
         resolve_hooked(store, record);
     }
     return (*rows)->size();

@@ -1,0 +1,287 @@
+// SPDX-License-Identifier: Apache-2.0
+// What an operator changes. Each action is written to the audit table before it starts.
+#include "admin/admin_state.hpp"
+#include "base/ascii.hpp"
+#include "base/json_writer.hpp"
+#include "identify/upgrade.hpp"
+#include "payload/response_size.hpp"
+#include "runtime/maintenance/record_actions.hpp"
+#include "runtime/reporting/questions.hpp"
+#include "runtime/reporting/record_notes.hpp"
+
+#include <thread>
+#include <utility>
+
+namespace nebis {
+namespace admin {
+namespace {
+
+using Kind = ActionResult::Kind;
+
+Result<void> check_reason(const Action& action) {
+    if (base::trim(action.reason).empty())
+        return Error(ErrorKind::rejected_input, "a reason is required for the audit log").with_code("reason-missing");
+    if (action.reason.size() > 2'000) return invalid("the reason has more than 2000 bytes");
+    return {};
+}
+
+/// The audit entry of one action.
+class AuditTrail {
+public:
+    AuditTrail(const runtime::NoteStore& notes, std::string_view verb, const Action& action, std::string operation)
+        : entry(runtime::new_audit_entry(verb, action.actor, action.source, action.reason)),
+          notes_(notes),
+          dry_run_(action.dry_run) {
+        entry.operation = base::valid_text(operation, 255);
+    }
+
+    /// A dry run only checks that the table can be read.
+    Result<void> start() const {
+        if (!dry_run_) return notes_.put_audit(entry);
+        const auto read = notes_.client().run(
+            [](AdminSession& session, Deadline deadline) { return session.audit({.limit = 1}, deadline); });
+        return read ? Result<void>() : read.error();
+    }
+    /// If this write fails, the entry stays "started", and the log has the result.
+    void end(std::string result, std::string_view detail = {}) {
+        entry.result = std::move(result);
+        if (!detail.empty()) entry.detail = base::valid_text(detail, 2'000);
+        if (!dry_run_) (void)notes_.put_audit(entry);
+    }
+    Error fail(Error error) {
+        const bool unsure = error.kind() == ErrorKind::maybe_applied;
+        end(error.code() == "lock-left" ? "done" : unsure ? "uncertain" : "failed", error.text());
+        return error;
+    }
+
+    AuditEntry entry;
+
+private:
+    const runtime::NoteStore& notes_;
+    const bool dry_run_;
+};
+
+/// One action on one record.
+class Change {
+public:
+    static Result<Change> prepare(Admin::State& state, const Action& action) {
+        if (auto checked = check_reason(action); !checked) return std::move(checked).error();
+        auto fleet = state.fleet();
+        if (!fleet) return std::move(fleet).error();
+        auto found = state.locate_id(*fleet, action.record_id);
+        if (!found) return std::move(found).error();
+        if (found->view.archived)
+            return invalid("the record is in the archive, so its key is free already", "no action is needed");
+        const config::Settings& settings = state.core.context()->settings;
+        const auto known = fleet->operations.find(found->view.record.operation);
+        auto operation =
+            known != fleet->operations.end() ? known->second : runtime::OperationNote::of(settings, settings.defaults);
+        return Change{state, action, *std::move(fleet), *std::move(found), std::move(operation)};
+    }
+
+    const Record& record() const noexcept { return found.view.record; }
+
+    runtime::RecordTarget target() const {
+        return {*state.core.context(),
+                found.table.shard.store,
+                nullptr,
+                record().operation,
+                record().trace_id,
+                operation.info.lease.lease,
+                operation.info.retention,
+                operation.info.mode == "atomic"};
+    }
+
+    /// Runs `work`, which ends the trail unless it returns `done` or `stale`, if the record is as the operator saw it.
+    Result<ActionResult> run(std::string_view verb, std::optional<RecordStatus> needed,
+                             const std::function<Result<Kind>(AuditTrail&)>& work) const {
+        const RecordStatus status = record().status;
+        const bool as_seen = record().version == action.seen_version && needed.value_or(status) == status &&
+                             action.seen_status.value_or(status) == status;
+        AuditTrail trail(state.core.notes(), verb, action, record().operation);
+        trail.entry.record_id = found.view.id;
+        trail.entry.version = std::min<std::uint64_t>(action.seen_version, INT64_MAX);
+        trail.entry.detail = "the record was " + std::string(to_string(status));
+        if (auto started = trail.start(); !started) return std::move(started).error();
+        const Result<Kind> kind = !as_seen ? Kind::stale : action.dry_run ? Kind::done : work(trail);
+        if (!kind) return trail.fail(kind.error());
+        if (trail.entry.result == "started") trail.end(*kind == Kind::done ? "done" : "stale");
+
+        ActionResult result{*kind, std::nullopt, {}};
+        if (auto now = state.locate(fleet, record().trace_id); now && *now && !(*now)->view.archived) {
+            result.current = std::move((*now)->view);
+            result.current->record.response.reset();
+            result.current->record.request_body.clear();
+        }
+        return result;
+    }
+
+    /// Gives the record a search entry for its new retention.
+    void index() const {
+        const SearchEntry entry =
+            runtime::search_entry({record().trace_id, found.view.key, runtime::derived_request_id(record()),
+                                   operation.info.retention.count()});
+        (void)state.core.notes().client().run([&](AdminSession& session, Deadline deadline) {
+            return session.add_entries({&entry, 1}, deadline);
+        });
+    }
+
+    Admin::State& state;
+    const Action& action;
+    Fleet fleet;
+    Located found;
+    runtime::OperationNote operation;
+};
+
+Result<Kind> kind_of(const Result<bool>& applied) {
+    if (!applied) return applied.error();
+    return *applied ? Kind::done : Kind::stale;
+}
+
+Result<Kind> await_answer(Admin::State& state, const runtime::Question& question, AuditTrail& trail) {
+    const runtime::NoteStore& notes = state.core.notes();
+    if (auto posted = runtime::post_question(notes, question); !posted) return std::move(posted).error();
+    for (const Deadline deadline = runtime::admin_deadline(); std::chrono::steady_clock::now() < deadline;) {
+        const auto here = state.core.registry().find(question.operation);
+        if (here && here->rules.resolver)
+            (void)runtime::answer_questions(*state.core.context(), notes, [&](std::string_view name) {
+                return name == *here->name ? here : nullptr;
+            });
+        const auto answer = runtime::answer_to(notes, question);
+        if (answer && *answer == "stale") return Kind::stale;
+        if (answer && !answer->empty()) {
+            trail.end("done", "the resolver's answer: " + *answer);
+            return *answer == "undecided" ? Kind::undecided : Kind::done;
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+    trail.end("uncertain", "no instance answered in time; one may still do so within a minute");
+    return Kind::queued;
+}
+
+Result<KeyRuleChange> configured_rule(runtime::Core& core, config::OperationSettings settings, std::string stored) {
+    const runtime::EngineContext& context = *core.context();
+    const auto identifier = runtime::make_identifier(context.settings, settings, core.drivers(), context.tokens);
+    if (!identifier) return identifier.error();
+    auto agreed = identify::rules_for_known_operation(identifier->rules(), settings.default_noise_chosen, stored);
+    return KeyRuleChange{std::move(stored), std::move(agreed.digest), runtime::describe_key_rule(settings)};
+}
+
+}  // namespace
+}  // namespace admin
+
+Result<ActionResult> Admin::settle(const Action& action, const Resolution& resolution) const {
+    if (resolution.kind == Resolution::Kind::dont_know) return admin::invalid("an outcome is required");
+    const auto change = admin::Change::prepare(*state_, action);
+    if (!change) return change.error();
+    const runtime::RecordTarget target = change->target();
+    if (resolution.kind != Resolution::Kind::did_not_happen) {
+        if (!payload::fits_setting(resolution.response, change->operation.max_response_bytes) ||
+            !payload::fits_store(resolution.response, target.store->response_limit()))
+            return admin::invalid("the response is larger than this operation may store",
+                                  "give a smaller body, or none; max-response-bytes is " +
+                                      std::to_string(change->operation.max_response_bytes));
+        if (change->operation.sealed && !target.engine.sealing->on())
+            return Error(ErrorKind::misconfigured, "this operation's responses are sealed, but no seal key is set", {},
+                         "use the configuration of the instances, which has seal.keys");
+    }
+    return change->run(runtime::audit_action(resolution.kind), RecordStatus::unknown, [&](admin::AuditTrail&) {
+        const auto settled = runtime::settle_record(target, change->record(), resolution, action.reason);
+        if (settled && *settled) change->index();
+        return admin::kind_of(settled);
+    });
+}
+
+Result<ActionResult> Admin::purge(const Action& action) const {
+    const auto change = admin::Change::prepare(*state_, action);
+    if (!change) return change.error();
+    runtime::RecordTarget target = change->target();
+    auto gate = state_->core.registry().open_gate(change->operation.lock);
+    if (!gate) return std::move(gate).error();
+    target.gate = *std::move(gate);
+    auto result = change->run("purge", std::nullopt, [&](admin::AuditTrail&) {
+        return admin::kind_of(runtime::purge_record(target, state_->core.scheduler(), action.reason,
+                                                    action.seen_version, change->record().status));
+    });
+    if (!result && result.error().code() == "lock-left")  // this engine may run no maintenance
+        return std::move(result).error().with_hint("the lock expires after one lease");
+    if (result && result->kind == ActionResult::Kind::done && is_terminal(change->record().status))
+        result->cached_for = change->operation.local_cache;
+    return result;
+}
+
+Result<ActionResult> Admin::ask_again(const Action& action) const {
+    const auto change = admin::Change::prepare(*state_, action);
+    if (!change) return change.error();
+    if (!change->operation.info.has_resolver)
+        return Error(ErrorKind::rejected_input, "this operation has no resolver", {},
+                     "find the outcome in your own data, and settle the record")
+            .with_code("no-resolver");
+    return change->run("ask", RecordStatus::unknown, [&](admin::AuditTrail& trail) {
+        const Record& record = change->record();
+        return admin::await_answer(
+            *state_, {trail.entry.id, record.operation, record.trace_id, record.version, trail.entry.reason}, trail);
+    });
+}
+
+Result<KeyRuleChange> Admin::accept_key_rule(const std::string& operation, const Policy* policy,
+                                             const Action& action) const {
+    if (auto checked = admin::check_reason(action); !checked) return std::move(checked).error();
+    runtime::Core& core = state_->core;
+    const config::Settings& global = core.context()->settings;
+    const auto fleet = state_->fleet();
+    if (!fleet) return fleet.error();
+    auto settings = config::resolve(global, policy ? *policy : Policy{.operation = operation});
+    if (!settings) return std::move(settings).error();
+
+    // The rule is stored in the operation's first table.
+    config::TableName first = config::record_tables_of(*settings).front();
+    if (const auto known = fleet->operations.find(operation);
+        !policy && known != fleet->operations.end() && !known->second.info.tables.empty()) {
+        std::string_view name = known->second.info.tables.front();
+        first.data_source = base::next_piece(name, '/');
+        first.table = name;
+    }
+    const auto table = core.registry().open_table(first);
+    if (!table) return table.error();
+    const auto stored = table->admin->run(
+        [&](AdminSession& session, Deadline deadline) { return session.key_rule(operation, deadline); });
+    if (!stored) return stored.error();
+    if (!*stored)
+        return admin::invalid("the store has no key rule for this operation",
+                              "check its name; the first instance that registers an operation stores its rule");
+
+    const auto refused = policy ? std::string() : core.notes().text(runtime::refused_rule_topic, operation);
+    if (!refused) return refused.error();
+    Result<KeyRuleChange> change = runtime::read_refused_rule(*refused);
+    if (change->accepted == **stored) change->stored = **stored;
+    if (change->stored != **stored) {
+        const auto section = global.operations.find(operation);
+        const auto sets_key = [](const auto& entry) {
+            return entry.first.starts_with("key-") && entry.first != "key-required";
+        };
+        if (!policy && (section == global.operations.end() || std::ranges::none_of(section->second, sets_key)))
+            return admin::invalid(
+                "the new key rule is not known, because the configuration does not have it",
+                "start one instance with the new rule; it is refused and leaves the rule for this command");
+        change = admin::configured_rule(core, *std::move(settings), **stored);
+    }
+    if (!change || change->accepted == change->stored) return change;
+
+    admin::AuditTrail trail(core.notes(), "accept-key-rule", action, operation);
+    trail.entry.detail = base::valid_text(
+        change->stored.substr(0, 16) + " to " + change->accepted.substr(0, 16) + ": " + change->rule, 2'000);
+    if (auto started = trail.start(); !started) return std::move(started).error();
+    if (action.dry_run) return change;
+    auto shared = std::make_shared<Result<std::string>>(change->accepted);
+    auto lost = table->store->with_session(runtime::admin_deadline(), [shared, operation, digest = change->accepted](
+                                                                          StoreSession& session, Deadline deadline) {
+        *shared = session.key_rule(operation, digest, true, deadline);
+        return shared->has_value() || !runtime::is_outage(shared->error());
+    });
+    if (lost || !*shared) return trail.fail(lost ? *std::move(lost) : shared->error());
+    trail.end("done");
+    return change;
+}
+
+}  // namespace nebis

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+// The members of Engine that find a record by its request.
+#include "nebis/engine.hpp"
+#include "runtime/engine/core.hpp"
+#include "runtime/maintenance/record_actions.hpp"
+
+#include <utility>
+
+namespace nebis {
+namespace {
+
+using runtime::RecordTarget;
+
+Result<RecordTarget> target_of(const runtime::Core& core, const Operation& operation, const Request& request) {
+    if (core.inherited()) return base::forked_error();
+    const runtime::OperationState& state = *operation.state();
+    identify::Identification who(state.identifier, request);
+    auto identity = who.key();
+    if (!identity) return std::move(identity).error();
+    if (!identity->keyed)
+        return Error(ErrorKind::rejected_input, "the request has no key, so there is no record")
+            .with_code("key-missing");
+    // A record under a key of the previous release is the one that answers this request.
+    for (identify::Identity& previous : who.previous_identities(*identity)) {
+        auto target = RecordTarget::of(*core.context(), state, std::move(previous.trace_id));
+        auto record = runtime::find_record(*target.store, target.trace_id);
+        if (!record) return std::move(record).error();
+        if (!*record || (is_final((*record)->status) && (*record)->expire_time <= (*record)->now)) continue;
+        if (state.identifier.hash_under_previous_key(request, **record)) return target;
+    }
+    return RecordTarget::of(*core.context(), state, std::move(identity->trace_id));
+}
+
+/// These calls also work on stores without an audit table, so the entry is written afterwards, and may be missing.
+void audit_if_possible(runtime::Core& core, const RecordTarget& target, std::string_view action, std::uint64_t version,
+                       std::string_view reason) {
+    AuditEntry entry = runtime::new_audit_entry(action, core.context()->instance, "engine", reason);
+    entry.operation = target.operation;
+    entry.record_id = telemetry::key_hash(target.trace_id);
+    entry.version = version;
+    entry.result = "done";
+    (void)core.notes().put_audit(entry);
+}
+
+}  // namespace
+
+Result<std::string> Engine::trace_id(const Operation& operation, const Request& request) const {
+    if (core_->inherited()) return base::forked_error();
+    auto identity = identify::Identification(operation.state()->identifier, request).key();
+    if (!identity) return std::move(identity).error();
+    return std::move(identity->trace_id);
+}
+
+Result<std::optional<Record>> Engine::inspect(const Operation& operation, const Request& request) const {
+    const auto target = target_of(*core_, operation, request);
+    if (!target) return target.error();
+    return runtime::find_record(*target->store, target->trace_id);
+}
+
+Result<bool> Engine::settle(const Operation& operation, const Request& request, const Resolution& resolution,
+                            std::string_view reason, std::optional<std::uint64_t> seen_version) const {
+    if (reason.empty())
+        return Error(ErrorKind::rejected_input, "settling a record requires a reason for the audit log");
+    const auto target = target_of(*core_, operation, request);
+    if (!target) return target.error();
+    const auto seen = runtime::find_record(*target->store, target->trace_id);
+    if (!seen) return seen.error();
+    if (!*seen || seen_version.value_or((*seen)->version) != (*seen)->version) return false;
+    auto settled = runtime::settle_record(*target, **seen, resolution, reason);
+    if (settled && *settled)
+        audit_if_possible(*core_, *target, runtime::audit_action(resolution.kind), (*seen)->version, reason);
+    return settled;
+}
+
+Result<bool> Engine::purge(const Operation& operation, const Request& request, std::string_view reason,
+                           std::optional<std::uint64_t> seen_version) const {
+    if (reason.empty()) return Error(ErrorKind::rejected_input, "purging a record requires a reason for the audit log");
+    const auto target = target_of(*core_, operation, request);
+    if (!target) return target.error();
+    auto purged = runtime::purge_record(*target, core_->scheduler(), reason, seen_version);
+    if (purged ? *purged : purged.error().code() == "lock-left")
+        audit_if_possible(*core_, *target, "purge", seen_version.value_or(0), reason);
+    return purged;
+}
+
+}  // namespace nebis

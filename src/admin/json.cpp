@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+// The JSON of the admin API and of `-o json`.
+#include "base/ascii.hpp"
+#include "base/digest.hpp"
+#include "base/json_writer.hpp"
+#include "base/utf8.hpp"
+#include "nebis/admin.hpp"
+
+#include <algorithm>
+
+namespace nebis {
+namespace {
+
+using base::JsonObject;
+
+std::string status_word(RecordStatus status) {
+    std::string word(to_string(status));
+    std::ranges::transform(word, word.begin(), base::lower);
+    return word;
+}
+
+std::string text_or_null(bool known, std::string_view text) { return known ? base::json_string(text) : "null"; }
+
+void add_body(JsonObject& json, std::string_view body) {
+    constexpr std::size_t max_bytes = 1 << 20;
+    const bool is_text = base::valid_text(body) == body;
+    std::string shown = is_text ? base::valid_text(body, max_bytes) : base::to_base64url(body.substr(0, max_bytes));
+    if (!is_text) {
+        std::ranges::replace(shown, '-', '+');
+        std::ranges::replace(shown, '_', '/');
+        shown.append((4 - shown.size() % 4) % 4, '=');
+    }
+    json.text("body", shown).text("encoding", is_text ? "text" : "base64").flag("truncated", body.size() > max_bytes);
+}
+
+std::string response_json(const std::optional<Response>& response, bool bodies) {
+    if (!response) return "null";
+    JsonObject json;
+    json.number("status", response->status)
+        .number("bytes", response->body.size())
+        .flag("tombstone", response->tombstone);
+    if (!bodies) return json.str();
+    json.array("headers", response->headers, [](const Header& header) {
+        return JsonObject().text("name", header.name).text("value", header.value).str();
+    });
+    add_body(json, response->body);
+    return json.str();
+}
+
+std::string request_json(const std::string& body, bool bodies) {
+    if (body.empty()) return "null";
+    JsonObject json;
+    json.number("bytes", body.size());
+    if (bodies) add_body(json, body);
+    return json.str();
+}
+
+std::string cause_json(const std::optional<UnknownCause>& cause) {
+    if (!cause) return "null";
+    return JsonObject()
+        .text("kind", cause->kind)
+        .text("summary", cause->summary())
+        .text("exception_type", cause->exception_type)
+        .text("detail", cause->detail)
+        .text("request_id", cause->request_id)
+        .text("method", cause->method)
+        .text("path", cause->path)
+        .str();
+}
+
+std::string with_counts(JsonObject json, const RequestCounts& counts) {
+    return json.number("requests", counts.requests())
+        .number("fresh", counts.fresh)
+        .number("replays", counts.replays)
+        .number("in_progress", counts.in_progress)
+        .number("mismatches", counts.mismatches)
+        .number("unknown", counts.unknown)
+        .number("other", counts.other)
+        .number("duplicates", counts.duplicates())
+        .decimal("duplicate_rate", counts.duplicate_rate())
+        .str();
+}
+
+std::string lease_json(const LeaseAdvice& lease) {
+    using Verdict = LeaseAdvice::Verdict;
+    const bool measured = lease.verdict != Verdict::too_few, above = lease.p99 == LeaseAdvice::above_all;
+    return JsonObject()
+        .number("millis", lease.lease.count())
+        .text("verdict", !measured                        ? "too-few"
+                         : lease.verdict == Verdict::fits ? "fits"
+                                                          : "too-short")
+        .number("attempts", lease.attempts)
+        .raw("p99_millis", measured && !above ? std::to_string(lease.p99.count()) : "null")
+        .flag("p99_above_10s", above)
+        .raw("advised_millis", measured ? std::to_string(lease.advised.count()) : "null")
+        .str();
+}
+
+}  // namespace
+
+std::string UnknownCause::summary() const {
+    if (kind == "exception") return "The handler threw " + exception_type + ".";
+    if (kind == "upstream-failure") return "The upstream failed after the request was sent.";
+    if (kind == "lost-owner") return "The instance stopped renewing its lease: it crashed, hung or lost the store.";
+    return "The attempt ended without a known outcome. Its instance's log has the cause.";
+}
+
+std::string to_json(const RecordView& view, bool bodies) {
+    const Record& record = view.record;
+    return JsonObject()
+        .text("id", view.id)
+        .text("operation", record.operation)
+        .text("status", status_word(record.status))
+        .number("version", record.version)
+        .number("attempts", record.attempts)
+        .raw("key", text_or_null(view.readable, view.key))
+        .raw("caller", text_or_null(view.readable, view.caller))
+        .raw("tenant", text_or_null(view.readable, view.tenant))
+        .text("created", format_time(record.create_time))
+        .text("updated", format_time(record.update_time))
+        .text("expires", format_time(record.expire_time))
+        .raw("lease_expires",
+             text_or_null(record.status == RecordStatus::processing, format_time(record.lease_expire_time)))
+        .number("age_millis", std::max<StoreMillis>(0, record.now - record.create_time))
+        .text("instance", record.instance)
+        .text("outcome_ref", record.outcome_ref)
+        .text("request_hash", base::to_hex(record.request_hash.digest).substr(0, 32))  // the rest may hash a credential
+        .text("data_source", view.data_source)
+        .text("table", view.table)
+        .flag("archived", view.archived)
+        .flag("has_resolver", view.has_resolver)
+        .raw("cause", cause_json(view.cause))
+        .raw("response", response_json(record.response, bodies))
+        .raw("request", request_json(record.request_body, bodies))
+        .text("bodies_error", view.bodies_error)
+        .str();
+}
+
+std::string to_json(const ActionResult& result) {
+    constexpr const char* words[] = {"done", "stale", "undecided", "queued"};
+    return JsonObject()
+        .text("result", words[static_cast<int>(result.kind)])
+        .raw("record", result.current ? to_json(*result.current) : "null")
+        .number("cached_for_millis", result.cached_for.count())
+        .str();
+}
+
+std::string to_json(const AuditEntry& entry) {
+    return JsonObject()
+        .text("id", entry.id)
+        .text("time", format_time(entry.time))
+        .text("actor", entry.actor)
+        .text("source", entry.source)
+        .text("action", entry.action)
+        .text("operation", entry.operation)
+        .text("record_id", entry.record_id)
+        .number("version", entry.version)
+        .text("reason", entry.reason)
+        .text("result", entry.result)
+        .text("detail", entry.detail)
+        .str();
+}
+
+std::string to_json(const Stats& stats) {
+    const auto point = [](const Stats::Point& one) {
+        return with_counts(JsonObject().text("time", format_time(one.time)), one.counts);
+    };
+    const auto operation = [](const Stats::OperationCounts& one) {
+        return with_counts(JsonObject().text("operation", one.operation), one.counts);
+    };
+    const auto duplicates = [](const auto& one) {
+        return JsonObject()
+            .text("operation", one.operation)
+            .text("caller", one.caller)
+            .number("duplicates", one.duplicates);
+    };
+    const auto key = [&](const Stats::Key& one) {
+        return duplicates(one)
+            .text("record_id", one.record_id)
+            .raw("key", text_or_null(!one.key.empty(), one.key))
+            .str();
+    };
+    const auto anomaly = [](const Anomaly& one) {
+        return JsonObject()
+            .text("kind", one.kind == Anomaly::Kind::jumped ? "jumped" : "vanished")
+            .text("operation", one.operation)
+            .decimal("rate", one.rate)
+            .decimal("usual_rate", one.usual_rate)
+            .str();
+    };
+    return JsonObject()
+        .text("from", format_time(stats.from))
+        .text("to", format_time(stats.to))
+        .number("step_millis", stats.step.count())
+        .raw("totals", with_counts({}, stats.totals))
+        .array("series", stats.series, point)
+        .array("operations", stats.operations, operation)
+        .array("callers", stats.callers, [&](const Stats::Caller& one) { return duplicates(one).str(); })
+        .array("keys", stats.keys, key)
+        .array("anomalies", stats.anomalies, anomaly)
+        .flag("truncated", stats.truncated)
+        .str();
+}
+
+std::string to_json(const OperationInfo& operation) {
+    return JsonObject()
+        .text("name", operation.name)
+        .text("key_rule", operation.key_rule)
+        .text("mode", operation.mode)
+        .text("enforcement", operation.enforcement)
+        .text("on_unknown", operation.on_unknown)
+        .number("retention_millis", operation.retention.count())
+        .flag("has_resolver", operation.has_resolver)
+        .array("tables", operation.tables, base::json_string)
+        .array("warnings", operation.warnings, base::json_string)
+        .raw("counts", with_counts({}, operation.counts))
+        .raw("lease", lease_json(operation.lease))
+        .str();
+}
+
+std::string to_json(const FleetStatus& status) {
+    const auto backend = [](const FleetStatus::Backend& one) {
+        return JsonObject()
+            .text("name", one.name)
+            .text("driver", one.driver)
+            .text("kind", one.is_lock ? "lock" : "store")
+            .flag("available", one.error.empty())
+            .text("error", one.error)
+            .decimal("latency_millis", static_cast<double>(one.latency.count()) / 1e3)
+            .flag("needs_migration", one.needs_migration)
+            .str();
+    };
+    const auto open = [](const Backlog::Open& one) {
+        return JsonObject()
+            .text("operation", one.operation)
+            .text("status", status_word(one.status))
+            .number("records", one.records)
+            .number("oldest_millis", one.oldest_millis)
+            .str();
+    };
+    std::size_t unknown = 0, processing = 0;
+    for (const Backlog::Open& one : status.open)
+        (one.status == RecordStatus::unknown ? unknown : processing) += one.records;
+    return JsonObject()
+        .text("now", format_time(status.now))
+        .array("backends", status.backends, backend)
+        .array("open", status.open, open)
+        .number("unknown", unknown)
+        .number("processing", processing)
+        .number("count_limit", BacklogCensus::most_rows)
+        .str();
+}
+
+}  // namespace nebis

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/listing.hpp"
+#include "base/ascii.hpp"
+#include "runtime/reporting/record_notes.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace nebis {
+namespace admin {
+namespace {
+
+constexpr std::size_t max_matches = 50;
+constexpr std::string_view archive_mark = "a";
+
+/// What an operator has pasted, in each form that it may have been stored in.
+class SearchText {
+public:
+    explicit SearchText(std::string_view text) : forms_{std::string(text)} {
+        std::string_view bare = base::trim(text);
+        if (bare.size() > 2 && bare.front() == '"' && bare.back() == '"') bare = bare.substr(1, bare.size() - 2);
+        if (constexpr std::string_view urn = "urn:nebis:request:"; bare.starts_with(urn))
+            bare.remove_prefix(urn.size());
+        if (bare != text) forms_.emplace_back(bare);
+        if (runtime::id_tag(bare) != 0) std::ranges::transform(bare, std::back_inserter(id_), base::lower);
+    }
+
+    std::vector<std::int64_t> tags() const {
+        std::vector<std::int64_t> all;
+        for (const std::string& form : forms_) all.push_back(runtime::search_tag(form));
+        if (!id_.empty()) all.push_back(runtime::id_tag(id_));
+        return all;
+    }
+    const std::string& id() const noexcept { return id_; }
+
+    bool matches(const RecordView& view) const {
+        return view.id == id_ || std::ranges::any_of(forms_, [&](const std::string& form) {
+                   return (view.readable && view.key == form) || view.record.trace_id == form ||
+                          (form.size() == 32 && runtime::derived_request_id(view.record) == form);
+               });
+    }
+
+private:
+    std::vector<std::string> forms_;
+    std::string id_;  ///< empty if the text cannot be a record id
+};
+
+/// One page of a walk through the record tables and then the archives. An empty cursor starts it.
+Result<RecordPage> walk(Admin::State& state, const Fleet& fleet, std::string_view cursor, std::size_t limit) {
+    const bool archive = cursor.starts_with(archive_mark);
+    const std::string mark(archive ? archive_mark : "");
+    auto page = list_page(state, fleet,
+                          {.archive = archive, .cursor = std::string(cursor.substr(mark.size())), .limit = limit});
+    if (!page) return page;
+    page->scanned = page->records.size();
+    if (!page->next.empty()) {
+        page->next.insert(0, mark);
+    } else if (!archive) {
+        const auto archived = list_page(state, fleet, {.archive = true, .limit = 1});
+        if (!archived) return archived.error();
+        if (!archived->records.empty()) page->next = archive_mark;
+    }
+    return page;
+}
+
+struct Matches {
+    std::vector<std::string> trace_ids;
+    std::string next;
+    std::size_t scanned = 0;
+
+    void add(const SearchText& text, const RecordPage& page) {
+        scanned += page.records.size();
+        for (const RecordView& view : page.records)
+            if (text.matches(view) && std::ranges::count(trace_ids, view.record.trace_id) == 0)
+                trace_ids.push_back(view.record.trace_id);
+    }
+};
+
+/// The index lacks the newest records, and those of an instance that crashed; the latter are still open.
+Result<Matches> first_matches(Admin::State& state, const Fleet& fleet, const SearchText& text) {
+    auto known = indexed(state, fleet, text.tags(), 4 * max_matches);
+    if (!known) return std::move(known).error();
+    Matches matches{*std::move(known), {}, 0};
+    const auto open = list_page(
+        state, fleet,
+        {.statuses = {RecordStatus::processing, RecordStatus::unknown}, .oldest_first = true, .limit = 1'000});
+    if (!open) return open.error();
+    matches.add(text, *open);
+    auto newest = walk(state, fleet, {}, 500);
+    if (!newest) return std::move(newest).error();
+    matches.add(text, *newest);
+    matches.next = std::move(newest->next);
+    return matches;
+}
+
+Result<Matches> further_matches(Admin::State& state, const Fleet& fleet, const SearchText& text, std::string cursor) {
+    constexpr std::size_t records_per_call = 5'000;
+    Matches matches{{}, std::move(cursor), 0};
+    while (matches.trace_ids.empty() && !matches.next.empty() && matches.scanned < records_per_call) {
+        auto page = walk(state, fleet, matches.next, 1'000);
+        if (!page) return std::move(page).error();
+        matches.add(text, *page);
+        matches.next = std::move(page->next);
+    }
+    return matches;
+}
+
+}  // namespace
+}  // namespace admin
+
+Result<admin::Located> Admin::State::locate_id(const admin::Fleet& fleet, std::string_view record_id) {
+    const admin::SearchText text(record_id);
+    if (text.id().empty())
+        return admin::invalid("a record id has 16 hexadecimal digits", "search for a key or a request id to get it");
+    const auto with_id = [&](const std::vector<std::string>& trace_ids) -> std::optional<std::string> {
+        const auto found = std::ranges::find(trace_ids, text.id(), telemetry::key_hash);
+        return found == trace_ids.end() ? std::nullopt : std::optional(*found);
+    };
+    std::optional<std::string> trace_id = recall(text.id());
+    if (!trace_id) {
+        const std::int64_t tag = runtime::id_tag(text.id());
+        const auto known = admin::indexed(*this, fleet, {&tag, 1}, admin::max_matches);
+        if (!known) return known.error();
+        trace_id = with_id(*known);
+    }
+    if (!trace_id) {
+        const auto matches = admin::first_matches(*this, fleet, text);
+        if (!matches) return matches.error();
+        trace_id = with_id(matches->trace_ids);
+    }
+    auto found = trace_id ? locate(fleet, *trace_id) : std::optional<admin::Located>();
+    if (!found) return std::move(found).error();
+    if (*found) return **std::move(found);
+    return Error(ErrorKind::rejected_input, "no record with the id " + text.id() + " was found", {},
+                 "it may have expired or been purged; a search for the id can read the whole table")
+        .with_code("record-not-found");
+}
+
+Result<RecordView> Admin::show(std::string_view record_id) const {
+    const auto fleet = state_->fleet();
+    if (!fleet) return fleet.error();
+    auto found = state_->locate_id(*fleet, record_id);
+    if (!found) return std::move(found).error();
+    return std::move(found->view);
+}
+
+Result<RecordPage> Admin::search(std::string_view text, std::string_view cursor) const {
+    if (base::trim(text).empty() || text.size() > 1'024)
+        return admin::invalid("a search needs from 1 to 1024 bytes", "give a key, a request id or a record id");
+    const auto fleet = state_->fleet();
+    if (!fleet) return fleet.error();
+    const admin::SearchText wanted(text);
+    auto matches = cursor.empty() ? admin::first_matches(*state_, *fleet, wanted)
+                                  : admin::further_matches(*state_, *fleet, wanted, std::string(cursor));
+    if (!matches) return std::move(matches).error();
+    RecordPage page{{}, {}, matches->scanned};
+    for (const std::string& trace_id : matches->trace_ids) {
+        auto found = state_->locate(*fleet, trace_id);
+        if (!found) return std::move(found).error();
+        if (!*found) continue;
+        RecordView& view = page.records.emplace_back(std::move((*found)->view));
+        view.record.response.reset();
+        view.record.request_body.clear();
+        if (page.records.size() == admin::max_matches) break;
+    }
+    std::ranges::sort(page.records, std::greater(), [](const RecordView& view) { return view.record.create_time; });
+    if (page.records.empty()) page.next = std::move(matches->next);
+    return page;
+}
+
+Result<RecordPage> Admin::reindex(std::string_view cursor) const {
+    const auto fleet = state_->fleet();
+    if (!fleet) return fleet.error();
+    auto page = admin::walk(*state_, *fleet, cursor, 1'000);
+    if (!page) return page;
+    std::vector<std::int64_t> tags;
+    for (const RecordView& view : page->records) tags.push_back(runtime::id_tag(view.id));
+    const auto known = admin::indexed(*state_, *fleet, tags, 20 * tags.size());
+    if (!known) return known.error();
+    std::vector<SearchEntry> entries;
+    for (const RecordView& view : std::exchange(page->records, {})) {
+        const Record& record = view.record;
+        if (std::binary_search(known->begin(), known->end(), record.trace_id)) continue;
+        const std::int64_t left = is_final(record.status) ? std::max<std::int64_t>(0, record.expire_time - record.now)
+                                                          : runtime::cause_retention.count();
+        entries.push_back(
+            runtime::search_entry({record.trace_id, view.key, runtime::derived_request_id(record), left}));
+    }
+    if (entries.empty()) return page;
+    const auto added = state_->core.notes().client().run(
+        [&](AdminSession& session, Deadline deadline) { return session.add_entries(entries, deadline); });
+    if (!added) return added.error();
+    return page;
+}
+
+}  // namespace nebis

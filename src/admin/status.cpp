@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/admin_state.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace nebis {
+namespace admin {
+namespace {
+
+Result<Backlog> count_open(runtime::StoreClient& store) {
+    auto counted = std::make_shared<Result<Backlog>>(Backlog{});
+    auto lost = store.with_session(runtime::admin_deadline(), [counted](StoreSession& session, Deadline deadline) {
+        if (auto* const census = dynamic_cast<BacklogCensus*>(&session)) *counted = census->backlog(deadline);
+        return counted->has_value() || !runtime::is_outage(counted->error());
+    });
+    if (lost) return *std::move(lost);
+    return *counted;
+}
+
+void add_open(std::vector<Backlog::Open>& all, const Backlog::Open& more) {
+    const auto same = std::ranges::find_if(
+        all, [&](const Backlog::Open& open) { return open.operation == more.operation && open.status == more.status; });
+    if (same == all.end()) return all.push_back(more);
+    same->records += more.records;
+    same->oldest_millis = std::max(same->oldest_millis, more.oldest_millis);
+}
+
+template <class Probe>
+auto timed(FleetStatus::Backend& backend, Probe probe) {
+    const auto start = std::chrono::steady_clock::now();
+    auto result = probe();
+    backend.latency = std::chrono::ceil<std::chrono::microseconds>(std::chrono::steady_clock::now() - start);
+    if (!result && result.error().kind() != ErrorKind::unsupported) backend.error = result.error().text();
+    return result;
+}
+
+FleetStatus::Backend probe_table(const Table& table, bool is_default, std::vector<Backlog::Open>& open) {
+    FleetStatus::Backend backend;
+    backend.name = table.name.data_source + "/" + table.name.table;
+    backend.driver = table.shard.store->store()->name();
+    if (const auto backlog = timed(backend, [&] { return count_open(*table.shard.store); }))
+        for (const Backlog::Open& more : backlog->open) add_open(open, more);
+    if (!backend.error.empty()) return backend;
+    const auto schema =
+        table.shard.admin->run([](AdminSession& session, Deadline deadline) { return session.schema(deadline); });
+    backend.needs_migration = schema && (!schema->list_index || (is_default && !schema->tables));
+    return backend;
+}
+
+}  // namespace
+}  // namespace admin
+
+FleetStatus Admin::status() const {
+    FleetStatus status;
+    status.now = runtime::wall_clock();
+    const auto fleet = state_->survey();
+    if (!fleet) {
+        status.backends.push_back({"engine", {}, false, fleet.error().text()});
+        return status;
+    }
+    for (const admin::Table& table : fleet->tables)
+        status.backends.push_back(admin::probe_table(table, status.backends.empty(), status.open));
+    for (const auto& [name, error] : fleet->failed)
+        status.backends.push_back({name.data_source + "/" + name.table, {}, false, error.text()});
+
+    std::vector<std::string> locks{{}};
+    for (const auto& [name, service] : state_->core.context()->settings.locks) locks.push_back(name);
+    for (const std::string& name : locks) {
+        const auto gate = state_->core.registry().open_gate(name);
+        if (gate && (!*gate || (*gate)->direct())) continue;
+        FleetStatus::Backend& backend = status.backends.emplace_back();
+        backend.name = name.empty() ? "lock" : "lock:" + name;
+        backend.is_lock = true;
+        if (gate) backend.driver = (*gate)->gate()->name();
+        // No record has this trace id, so the eviction changes nothing.
+        (void)admin::timed(backend, [&] {
+            return gate ? (*gate)->evict("#probe", nullptr, 1'000, runtime::admin_deadline()) : gate.error();
+        });
+    }
+    return status;
+}
+
+}  // namespace nebis

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/admin_store.hpp"
+
+#include <chrono>
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <type_traits>
+#include <vector>
+
+namespace nebis::runtime {
+
+/// The time limit of one step of an operator's command, or of the reporter.
+inline Deadline admin_deadline() { return std::chrono::steady_clock::now() + std::chrono::seconds(5); }
+
+/// A small pool of admin sessions on one record table. **Threads**: safe.
+class AdminClient {
+public:
+    /// `store` is the driver's own, without seals.
+    explicit AdminClient(std::shared_ptr<Store> store)
+        : store_(std::move(store)), admin_(dynamic_cast<AdminStore*>(store_.get())) {}
+
+    Store& store() const noexcept { return *store_; }
+    bool supported() const noexcept { return admin_ != nullptr; }
+
+    /// Returns `work(session, deadline)`. It runs again if the server has closed an idle session, so it must be safe to
+    /// repeat.
+    template <class Work>
+    std::invoke_result_t<Work&, AdminSession&, Deadline> run(Work work, Deadline deadline = admin_deadline()) {
+        for (;;) {
+            Loan loan(*this);
+            if (auto ready = loan.take(deadline); !ready) return std::move(ready).error();
+            auto result = work(*loan.session, deadline);
+            loan.healthy = result.has_value();
+            if (result || !loan.worth_repeating(result.error(), deadline)) return result;
+        }
+    }
+
+    /// Closes the idle sessions.
+    void close();
+
+private:
+    struct Loan {
+        explicit Loan(AdminClient& of) noexcept : client(of) {}
+        Loan(const Loan&) = delete;
+        Loan& operator=(const Loan&) = delete;
+        ~Loan();
+        Result<void> take(Deadline deadline);
+        bool worth_repeating(const Error& error, Deadline deadline) const noexcept;
+
+        AdminClient& client;
+        std::unique_ptr<AdminSession> session;
+        bool counted = false, reused = false, healthy = false;
+    };
+
+    const std::shared_ptr<Store> store_;
+    AdminStore* const admin_;
+    std::mutex mutex_;
+    std::condition_variable returned_;
+    std::vector<std::unique_ptr<AdminSession>> idle_;
+    std::size_t busy_ = 0;
+};
+
+}  // namespace nebis::runtime

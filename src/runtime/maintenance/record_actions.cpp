@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/maintenance/record_actions.hpp"
+
+#include "base/owner_id.hpp"
+
+#include <utility>
+
+namespace nebis::runtime {
+namespace {
+
+void log_action(const RecordTarget& target, const char* what, const Record& record, std::string_view reason) {
+    target.engine.telemetry->log->write({.level = telemetry::Level::warn,
+                                         .message = what,
+                                         .operation = target.operation,
+                                         .outcome = to_string(record.status),
+                                         .key_hash = telemetry::key_hash(target.trace_id),
+                                         .attempt = record.attempts,
+                                         .version = record.version,
+                                         .store = target.store->data_source(),
+                                         .detail = reason});
+}
+
+/// Drops the cached responses. Gives the key's lock to `take`, or releases it.
+Result<void> evict_record(const RecordTarget& target, const Owner* take) {
+    target.engine.cache.drop(std::string_view(target.trace_id));
+    if (!target.gate) return {};
+    return target.gate->evict(target.trace_id, take, target.lease.count(), admin_deadline());
+}
+
+Result<void> lock_key(const RecordTarget& target, Scheduler& scheduler) {
+    const Owner operators = base::new_owner_id();
+    auto taken = evict_record(target, &operators);
+    // The lock may have been taken, and would block the key for a lease.
+    if (!taken && taken.error().kind() == ErrorKind::maybe_applied)
+        (void)scheduler.evict_later(target.gate, target.trace_id);
+    return taken;
+}
+
+Result<void> unlock_key(const RecordTarget& target, Scheduler& scheduler) {
+    const auto dropped = evict_record(target, nullptr);
+    if (dropped) return {};
+    const bool repeated = scheduler.evict_later(target.gate, target.trace_id);
+    return Error(ErrorKind::unavailable, "the record is deleted, but the lock service still holds its lock",
+                 dropped.error().text(),
+                 repeated ? "no action is needed: Nebis releases the lock when the lock service responds again"
+                          : "purge it again, or wait for one lease")
+        .with_code("lock-left");
+}
+
+Result<bool> delete_record(const RecordTarget& target, const Record& seen, std::string_view reason) {
+    auto shared = std::make_shared<std::pair<Record, Result<bool>>>(seen, false);
+    auto lost = target.store->with_session(admin_deadline(), [shared](StoreSession& session, Deadline deadline) {
+        shared->second = session.purge(shared->first.trace_id, shared->first.version, deadline);
+        return shared->second.has_value() || !is_outage(shared->second.error());
+    });
+    Result<bool> removed = lost ? Result<bool>(*std::move(lost)) : shared->second;
+    if (!removed && removed.error().kind() == ErrorKind::maybe_applied) {
+        const auto now = find_record(*target.store, target.trace_id);
+        if (now && (!*now || (*now)->version != seen.version)) removed = true;
+    }
+    if (!removed || !*removed) return removed;
+    if (seen.response) target.engine.answer_files.drop(*seen.response);
+    // An unfinished attempt may still have its effect, unless that is part of a transaction.
+    log_action(target,
+               !is_final(seen.status) && !target.atomic
+                   ? "an operator purged a record whose effect may still happen: at-least-once"
+                   : "an operator purged a record",
+               seen, reason);
+    return removed;
+}
+
+}  // namespace
+
+RecordTarget RecordTarget::of(EngineContext& engine, const OperationState& operation, std::string trace_id) {
+    auto store = operation.shards.of(trace_id).store;
+    const config::OperationSettings& settings = operation.settings;
+    return {engine,
+            std::move(store),
+            operation.gate,
+            *operation.name,
+            std::move(trace_id),
+            settings.lease,
+            settings.retention,
+            settings.mode == Mode::atomic};
+}
+
+Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id) {
+    auto key = std::make_shared<const std::string>(trace_id);
+    auto found = run_job<FindOutcome>(store, std::make_shared<StoreJob>(FindRequest{*key}, admin_deadline(), key));
+    if (!found) return std::move(found).error();
+    return std::move(found->record);
+}
+
+Result<bool> settle_record(const RecordTarget& target, const Record& seen, const Resolution& resolution,
+                           std::string_view reason) {
+    if (seen.status != RecordStatus::unknown || resolution.kind == Resolution::Kind::dont_know) return false;
+    auto shared = std::make_shared<const std::pair<std::string, Response>>(seen.trace_id, resolution.response);
+    FinishRequest finish;
+    finish.trace_id = shared->first;
+    finish.version = seen.version;
+    finish.owner = seen.owner;
+    finish.new_owner = base::new_owner_id();
+    finish.from_processing = false;
+    finish.retention_millis = target.retention.count();
+    switch (resolution.kind) {
+        case Resolution::Kind::happened: finish.status = RecordStatus::success; break;
+        case Resolution::Kind::refused: finish.status = RecordStatus::rejected; break;
+        default: finish.status = RecordStatus::fail; break;
+    }
+    if (is_terminal(finish.status)) finish.response = &shared->second;
+    auto outcome = run_job<FinishOutcome>(*target.store, std::make_shared<StoreJob>(finish, admin_deadline(), shared));
+    if (!outcome && outcome.error().kind() == ErrorKind::maybe_applied) {
+        const auto now = find_record(*target.store, target.trace_id);
+        if (now && *now && (*now)->owner == *finish.new_owner) outcome = FinishOutcome{true, std::nullopt, 0};
+    }
+    if (!outcome) return std::move(outcome).error();
+    if (!outcome->applied) return false;
+    target.engine.cache.drop(std::string_view(target.trace_id));
+    Record after = seen;
+    after.status = finish.status;
+    log_action(target, "an operator settled a record", after, reason);
+    return true;
+}
+
+Result<bool> purge_record(const RecordTarget& target, Scheduler& scheduler, std::string_view reason,
+                          std::optional<std::uint64_t> seen_version, std::optional<RecordStatus> seen_status) {
+    const auto find_as_seen = [&] {
+        auto found = find_record(*target.store, target.trace_id);
+        if (found && *found &&
+            (seen_version.value_or((*found)->version) != (*found)->version ||
+             seen_status.value_or((*found)->status) != (*found)->status))
+            found->reset();
+        return found;
+    };
+    if (seen_version) {  // a stale purge must not lock the key
+        const auto seen = find_as_seen();
+        if (!seen) return seen.error();
+        if (!*seen) return false;
+    }
+    if (auto locked = lock_key(target, scheduler); !locked) return std::move(locked).error();
+    const auto seen = find_as_seen();
+    Result<bool> removed = !seen ? Result<bool>(seen.error()) : *seen ? delete_record(target, **seen, reason) : false;
+    const auto unlocked = unlock_key(target, scheduler);  // also after a failure
+    if (removed && !unlocked) return unlocked.error();
+    return removed;
+}
+
+}  // namespace nebis::runtime

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/maintenance/scheduler.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// Reads, settles and purges one record for an operator. Each change is logged with its reason.
+namespace nebis::runtime {
+
+/// One record, and what must be known about its operation to change it.
+struct RecordTarget {
+    static RecordTarget of(EngineContext& engine, const OperationState& operation, std::string trace_id);
+
+    EngineContext& engine;
+    std::shared_ptr<StoreClient> store;
+    std::shared_ptr<GateClient> gate;  ///< null without a lock service
+    std::string operation;
+    std::string trace_id;
+    std::chrono::milliseconds lease, retention;
+    bool atomic = false;
+};
+
+/// Returns the result of a job, or the reason why it has none.
+template <class Outcome>
+Result<Outcome> run_job(StoreClient& store, const std::shared_ptr<StoreJob>& job) {
+    if (auto lost = store.run(job)) return *std::move(lost);
+    return std::move(std::get<Result<Outcome>>(job->out));
+}
+
+Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id);
+
+/// Returns false if the record is no longer the UNKNOWN one that was `seen`.
+Result<bool> settle_record(const RecordTarget& target, const Record& seen, const Resolution& resolution,
+                           std::string_view reason);
+
+/// See `Engine::purge`. Returns false if there is no record, or it differs from what was seen.
+Result<bool> purge_record(const RecordTarget& target, Scheduler& scheduler, std::string_view reason,
+                          std::optional<std::uint64_t> seen_version, std::optional<RecordStatus> seen_status = {});
+
+}  // namespace nebis::runtime

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/reporting/operation_note.hpp"
+
+#include "base/json_writer.hpp"
+#include "config/key_table.hpp"
+#include "runtime/reporting/json_fields.hpp"
+
+#include <utility>
+
+namespace nebis::runtime {
+namespace {
+
+constexpr std::int64_t day_millis = 86'400'000;
+
+std::string comma_separated(const std::vector<std::string>& items) {
+    std::string text;
+    for (const std::string& item : items) text.append(text.empty() ? "" : ", ").append(item);
+    return text;
+}
+
+}  // namespace
+
+std::string describe_key_source(const KeyRule& rule) {
+    const auto text_or = [&](const char* usual) { return rule.text().empty() ? usual : rule.text(); };
+    switch (rule.kind()) {
+        case KeyRule::Kind::header: return "header " + text_or("Idempotency-Key");
+        case KeyRule::Kind::token: return "one-time token " + text_or("X-Idempotent-Token");
+        case KeyRule::Kind::expression: return "expression " + rule.text();
+        case KeyRule::Kind::fields: return "fields " + comma_separated(rule.fields());
+        case KeyRule::Kind::all_parameters: return "a hash of all parameters";
+        case KeyRule::Kind::generator: return "generator " + text_or("in code");
+        case KeyRule::Kind::automatic: break;
+    }
+    return rule.text().empty() ? "automatic" : "automatic, with the expression " + rule.text();
+}
+
+std::string describe_key_rule(const config::OperationSettings& settings) {
+    std::string text = describe_key_source(settings.key_generator ? generator({}) : settings.key);
+    text += settings.scope == Scope::caller   ? ", per caller"
+            : settings.scope == Scope::tenant ? ", per tenant"
+                                              : ", shared";
+    if (!settings.noise.empty()) text += ", ignoring " + comma_separated(settings.noise);
+    return text;
+}
+
+OperationNote OperationNote::of(const config::Settings& global, const config::OperationSettings& settings,
+                                std::vector<std::string> warnings) {
+    config::Settings unused;
+    config::OperationSettings copy = settings;
+    const auto word = [&](std::string_view key) {
+        return comma_separated(config::value_of(*config::find_row(key), {unused, copy, {}}).items);
+    };
+    OperationNote note;
+    note.info.name = settings.operation;
+    note.info.key_rule = describe_key_rule(settings);
+    note.info.mode = word("mode");
+    note.info.enforcement = word("enforcement");
+    note.info.on_unknown = word("on-unknown");
+    note.info.retention = settings.retention;
+    note.info.has_resolver = settings.outcome_resolver.given() || settings.mode == Mode::hooked;
+    for (const config::TableName& name : config::record_tables_of(settings))
+        note.info.tables.push_back(name.data_source + "/" + name.table);
+    note.info.warnings = std::move(warnings);
+    note.info.lease.lease = settings.lease;
+    note.lock = settings.lock_name;
+    note.local_cache = settings.local_cache;
+    note.max_response_bytes = settings.max_response_bytes;
+    note.sealed = !global.seal.keys.empty();
+    return note;
+}
+
+Note OperationNote::write() const {
+    base::JsonObject json;
+    json.text("key_rule", info.key_rule)
+        .text("mode", info.mode)
+        .text("enforcement", info.enforcement)
+        .text("on_unknown", info.on_unknown)
+        .number("retention", info.retention.count())
+        .flag("resolver", info.has_resolver)
+        .array("tables", info.tables, base::json_string)
+        .array("warnings", info.warnings, base::json_string)
+        .number("lease", info.lease.lease.count())
+        .text("lock", lock)
+        .number("local_cache", local_cache.count())
+        .number("max_response_bytes", max_response_bytes)
+        .flag("sealed", sealed);
+    return {std::string(operation_topic), info.name, json.str(), info.retention.count() + 90 * day_millis};
+}
+
+OperationNote OperationNote::read(const Note& note) {
+    const auto json = note_json::parse(note.text);
+    const auto millis = [&](std::string_view name) { return std::chrono::milliseconds(note_json::count(json, name)); };
+    OperationNote read;
+    read.info.name = note.name;
+    read.info.key_rule = note_json::text(json, "key_rule");
+    read.info.mode = note_json::text(json, "mode");
+    read.info.enforcement = note_json::text(json, "enforcement");
+    read.info.on_unknown = note_json::text(json, "on_unknown");
+    read.info.retention = millis("retention");
+    read.info.has_resolver = note_json::flag(json, "resolver");
+    read.info.tables = note_json::texts(json, "tables");
+    read.info.warnings = note_json::texts(json, "warnings");
+    read.info.lease.lease = millis("lease");
+    read.lock = note_json::text(json, "lock");
+    read.local_cache = millis("local_cache");
+    read.max_response_bytes = note_json::count(json, "max_response_bytes");
+    read.sealed = note_json::flag(json, "sealed");
+    return read;
+}
+
+Note refused_rule_note(const std::string& operation, const KeyRuleChange& change) {
+    base::JsonObject json;
+    json.text("stored", change.stored).text("digest", change.accepted).text("rule", change.rule);
+    return {std::string(refused_rule_topic), operation, json.str(), 7 * day_millis};
+}
+
+KeyRuleChange read_refused_rule(std::string_view text) {
+    const auto json = note_json::parse(text);
+    return {note_json::text(json, "stored"), note_json::text(json, "digest"), note_json::text(json, "rule")};
+}
+
+}  // namespace nebis::runtime

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "config/settings.hpp"
+#include "nebis/admin.hpp"
+
+#include <string>
+#include <vector>
+
+/// Instances announce their operations, because an operator's tools cannot see a policy that is written in code.
+namespace nebis::runtime {
+
+inline constexpr std::string_view operation_topic = "operation";
+/// By operation: the key rule with which an instance was last refused.
+inline constexpr std::string_view refused_rule_topic = "refused-rule";
+
+struct OperationNote {
+    static OperationNote of(const config::Settings& global, const config::OperationSettings& settings,
+                            std::vector<std::string> warnings = {});
+    static OperationNote read(const Note& note);
+    Note write() const;
+
+    OperationInfo info;
+    std::string lock;
+    std::chrono::milliseconds local_cache{};
+    std::size_t max_response_bytes = 0;
+    bool sealed = false;
+};
+
+/// The key rule and the scope, in words.
+std::string describe_key_rule(const config::OperationSettings& settings);
+std::string describe_key_source(const KeyRule& rule);
+
+Note refused_rule_note(const std::string& operation, const KeyRuleChange& change);
+KeyRuleChange read_refused_rule(std::string_view text);
+
+}  // namespace nebis::runtime

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/context/engine_context.hpp"
+#include "runtime/context/operation_state.hpp"
+#include "runtime/reporting/note_store.hpp"
+
+#include <functional>
+#include <string>
+
+/// "Ask again". A resolver is code inside the service, so an operator's tool leaves a question in the store, and an
+/// instance that has the resolver answers it.
+namespace nebis::runtime {
+
+struct Question {
+    std::string id;  ///< that of its audit entry
+    std::string operation, trace_id;
+    std::uint64_t version = 0;
+    std::string reason;
+};
+
+Result<void> post_question(const NoteStore& notes, const Question& question);
+/// Returns an audit action such as "happened", "undecided" or "stale"; empty while there is no answer.
+Result<std::string> answer_to(const NoteStore& notes, const Question& question);
+
+/// Answers the open questions about operations for which `find` has a resolver, and settles their records.
+Result<void> answer_questions(EngineContext& engine, const NoteStore& notes,
+                              const std::function<std::shared_ptr<OperationState>(std::string_view)>& find);
+
+}  // namespace nebis::runtime

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/reporting/record_notes.hpp"
+
+#include "base/ascii.hpp"
+#include "base/big_endian.hpp"
+#include "base/digest.hpp"
+#include "base/json_writer.hpp"
+#include "identify/identify.hpp"
+#include "identify/trace_id.hpp"
+#include "runtime/reporting/json_fields.hpp"
+#include "telemetry/log.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace nebis::runtime {
+namespace {
+
+constexpr std::string_view cause_topic = "cause";
+
+std::string cause_prefix(const std::string& record_id, std::uint64_t version) {
+    return record_id + "/" + std::to_string(version) + "/";
+}
+
+}  // namespace
+
+// A record id is the start of the trace id's SHA-256, so `id_tag(id)` equals `search_tag(trace_id)`.
+std::int64_t search_tag(std::string_view text) {
+    const base::Digest digest = base::sha256(text);
+    return static_cast<std::int64_t>(base::load_big_endian<std::uint64_t>(base::as_text(digest).data()) | 1);
+}
+
+std::int64_t id_tag(std::string_view record_id) {
+    if (record_id.size() != 16) return 0;
+    std::uint64_t bits = 0;
+    for (const char digit : record_id) {
+        if (base::hex_value(digit) < 0) return 0;
+        bits = bits << 4 | static_cast<std::uint64_t>(base::hex_value(digit));
+    }
+    return static_cast<std::int64_t>(bits | 1);
+}
+
+SearchEntry search_entry(const telemetry::RecordFeed::Names& names) {
+    // An expired record stays until the next clean-up, which by default runs once a day.
+    constexpr std::chrono::milliseconds until_cleanup = std::chrono::hours(26);
+    const auto tag = [](std::string_view text) { return text.empty() ? 0 : search_tag(text); };
+    return {std::string(names.trace_id),
+            {tag(names.trace_id), tag(names.key), tag(names.request_id)},
+            names.retention_millis + until_cleanup.count()};
+}
+
+RecordView view_of(Record record) {
+    RecordView view;
+    view.id = telemetry::key_hash(record.trace_id);
+    std::string_view rest = record.trace_id;
+    view.readable = !rest.starts_with(identify::hashed_tag);
+    if (view.readable && std::ranges::count(rest, '|') >= 3) {
+        view.tenant = base::next_piece(rest, '|');
+        view.caller = base::next_piece(rest, '|');
+        base::next_piece(rest, '|');
+    }
+    if (view.readable) view.key = rest;  // the rows of an adopted table may have a bare key
+    view.record = std::move(record);
+    return view;
+}
+
+std::string derived_request_id(const Record& record) {
+    return identify::request_id_for({}, {.trace_id = record.trace_id});
+}
+
+Note cause_note(const telemetry::RecordFeed::Unknown& unknown) {
+    base::JsonObject json;
+    json.text("kind", unknown.kind)
+        .text("exception_type", unknown.exception_type)
+        .text("detail", unknown.detail)
+        .text("request_id", unknown.request_id)
+        .text("method", unknown.method)
+        .text("path", unknown.path);
+    return {std::string(cause_topic),
+            cause_prefix(telemetry::key_hash(unknown.trace_id), unknown.version) + unknown.witness, json.str(),
+            cause_retention.count()};
+}
+
+bool add_cause(const NoteStore* notes, RecordView& view) {
+    const Record& record = view.record;
+    const auto found = notes ? notes->starting_with(cause_topic, cause_prefix(view.id, record.version), 3)
+                             : Result(std::vector<Note>());
+    if (record.status != RecordStatus::unknown && (!found || found->empty())) return found.has_value();
+    UnknownCause& cause = view.cause.emplace();
+    // The notes are sorted by witness, so the attempt's own comes first.
+    for (const Note& note : found ? *found : std::vector<Note>()) {
+        const auto json = note_json::parse(note.text);
+        for (const auto& [name, field] : {std::pair{"kind", &cause.kind},
+                                          {"exception_type", &cause.exception_type},
+                                          {"detail", &cause.detail},
+                                          {"request_id", &cause.request_id},
+                                          {"method", &cause.method},
+                                          {"path", &cause.path}})
+            if (field->empty()) *field = note_json::text(json, name);
+    }
+    // An attempt that ends sets the end of its lease to the time of that write.
+    if (cause.kind.empty()) cause.kind = record.lease_expire_time < record.update_time ? "lost-owner" : "unrecorded";
+    return found.has_value();
+}
+
+}  // namespace nebis::runtime

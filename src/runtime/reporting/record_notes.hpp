@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/admin.hpp"
+#include "runtime/reporting/note_store.hpp"
+#include "telemetry/record_feed.hpp"
+
+#include <cstdint>
+#include <string_view>
+
+/// What is stored about a record beside the record table: its search entries, and why it is UNKNOWN.
+namespace nebis::runtime {
+
+/// How long the cause of an unknown outcome and its search entry are kept.
+inline constexpr std::chrono::milliseconds cause_retention = std::chrono::days(90);
+
+/// The tag of a key or a request id. It is never 0.
+std::int64_t search_tag(std::string_view text);
+/// The tag of a record id; 0 if the text is none.
+std::int64_t id_tag(std::string_view record_id);
+SearchEntry search_entry(const telemetry::RecordFeed::Names& names);
+
+/// Fills in the id, and the parts of a readable trace id.
+RecordView view_of(Record record);
+/// The request id that the record's requests get if they have none of their own.
+std::string derived_request_id(const Record& record);
+
+Note cause_note(const telemetry::RecordFeed::Unknown& unknown);
+/// Sets `view.cause` from the notes, or else from what an UNKNOWN record itself shows. Returns false if the notes
+/// cannot be read; pass null to use the record alone.
+bool add_cause(const NoteStore* notes, RecordView& view);
+
+}  // namespace nebis::runtime
