@@ -45,6 +45,7 @@ postgres::Options PostgresServer::worker_options(const std::string& table) const
     if (admin.run("SELECT to_regrole('worker')").empty()) admin.run("CREATE ROLE worker LOGIN");
     admin.run("GRANT SELECT, INSERT, UPDATE, DELETE ON " + table +
               " TO worker; GRANT SELECT, INSERT, UPDATE ON idempotent_meta, idempotent_key_rule TO worker");
+    admin.run("GRANT SELECT, INSERT, UPDATE, DELETE ON idempotent_search, idempotent_note TO worker");
     worker.username = "worker";
     worker.create_schema = false;
     return worker;

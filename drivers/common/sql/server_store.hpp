@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/admin_store.hpp"
 #include "nebis/key_check.hpp"
 #include "sql/schema_checks.hpp"
 
@@ -13,7 +14,7 @@ namespace nebis::driver {
 
 /// The base of the MySQL and PostgreSQL stores: opens connections and applies `create-schema` once.
 template <class Options, class Connection>
-class ServerStore : public Store, public KeyCheck {
+class ServerStore : public Store, public KeyCheck, public AdminStore {
 public:
     StoreTraits traits() const noexcept override {
         StoreTraits traits;

@@ -20,6 +20,7 @@ public:
     std::vector<std::string> cautions() const override;
     std::optional<ResponseLimit> response_limit() const override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
+    Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override;
     Result<KeyReport> check_key(Deadline deadline) override;
 
 private:

@@ -3,6 +3,7 @@
 #include "client/server_checks.hpp"
 #include "mysql_store.hpp"
 #include "requests.hpp"
+#include "schema/admin_schema.hpp"
 #include "schema/schema.hpp"
 #include "session.hpp"
 #include "sql/archive_options.hpp"
@@ -37,7 +38,9 @@ std::optional<ResponseLimit> MysqlStore::response_limit() const {
 }
 
 Result<void> MysqlStore::create_tables(Connection& connection, Deadline deadline) {
-    return mysql::create_schema(connection, table_, options_.archive.enabled, deadline);
+    auto created = mysql::create_schema(connection, table_, options_.archive.enabled, deadline);
+    if (created) try_create_admin_schema(options_, connection, table_, deadline);
+    return created;
 }
 
 Result<std::unique_ptr<StoreSession>> MysqlStore::open(Deadline deadline) {

@@ -18,6 +18,7 @@ public:
     Result<void> verify(Deadline deadline) override;
     std::vector<std::string> cautions() const override;
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
+    Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override;
     Result<KeyReport> check_key(Deadline deadline) override;
     StandbyBarrier& barrier() const noexcept { return *barrier_; }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/errors.hpp"
 #include "postgres_store.hpp"
+#include "schema/admin_schema.hpp"
 #include "schema/schema.hpp"
 #include "session.hpp"
 
@@ -40,7 +41,9 @@ std::vector<std::string> PostgresStore::cautions() const {
 }
 
 Result<void> PostgresStore::create_tables(Connection& connection, Deadline deadline) {
-    return postgres::create_schema(connection, table_, options_.archive.enabled, deadline);
+    auto created = postgres::create_schema(connection, table_, options_.archive, deadline);
+    if (created) try_create_admin_schema(options_, connection, table_, deadline);
+    return created;
 }
 
 Result<std::unique_ptr<StoreSession>> PostgresStore::open(Deadline deadline) {

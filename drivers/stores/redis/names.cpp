@@ -31,6 +31,10 @@ std::string Names::rule(std::string_view operation) const {
     return name("rule", bucket_of(member), member);
 }
 
+std::string Names::shared(std::string_view kind, std::string_view member) const {
+    return std::string(prefix_).append(kind).append(member.empty() ? ":{admin}" : ":{admin}:").append(member);
+}
+
 std::string Names::name(std::string_view kind, std::size_t bucket, std::string_view member) const {
     std::string out;
     out.reserve(prefix_.size() + kind.size() + tags_[bucket].size() + 1 + member.size());

@@ -35,6 +35,8 @@ public:
     std::string layout() const { return name("buckets", 0); }  ///< how many the table was begun with
     std::string probe(std::size_t bucket) const { return name("probe", bucket); }  ///< for a start to try rights on
     std::string marker_prefix() const { return prefix_ + "confirm:"; }             ///< see `Confirm`
+    /// `<prefix>idempotent:<kind>:{admin}`: the data of the admin session, which all tables share.
+    std::string shared(std::string_view kind, std::string_view member = {}) const;
 
 private:
     std::string name(std::string_view kind, std::size_t bucket, std::string_view member = {}) const;

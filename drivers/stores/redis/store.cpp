@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "admin/admin_session.hpp"
 #include "nebis/redis_store.hpp"
 #include "redis_client/errors.hpp"
 #include "round_trip.hpp"
@@ -42,7 +43,7 @@ std::string_view line_of(std::string_view info, std::string_view name) {
 /// The number that `text` starts with, or 0.
 long long number_in(std::string_view text) { return std::atoll(std::string(text).c_str()); }
 
-class RedisStore final : public Store {
+class RedisStore final : public Store, public AdminStore {
 public:
     explicit RedisStore(std::shared_ptr<Shared> shared) : shared_(std::move(shared)) {}
 
@@ -95,6 +96,16 @@ public:
             auto line = make_line(shared_->servers, shared_->confirm);
             if (auto ready = line->prepare(deadline); !ready) return std::move(ready).error();
             return records::make_session(std::move(line), shared_);
+        } catch (const std::exception& thrown) {
+            return no_resources(thrown);
+        }
+    }
+
+    Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override {
+        try {
+            auto line = make_line(shared_->servers);
+            if (auto ready = line->prepare(deadline); !ready) return std::move(ready).error();
+            return records::make_admin_session(std::move(line), shared_);
         } catch (const std::exception& thrown) {
             return no_resources(thrown);
         }

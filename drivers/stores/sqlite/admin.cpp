@@ -75,7 +75,7 @@ public:
         if (auto started = start(deadline); !started) return std::move(started).error();
         auto facts = read_admin_facts(*connection_);
         if (!facts) return std::move(facts).error();
-        return facts->tables.size() == driver::admin_table_names.size();
+        return facts->complete();
     }
 
     Result<bool> has_list_index(const driver::ListedTable& table, Deadline deadline) override {

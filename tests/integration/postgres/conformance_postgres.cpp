@@ -5,8 +5,8 @@
 #include <cstdlib>
 #include <map>
 
-// The store's contract, on a real PostgreSQL, as a role with rights on rows only. A table for each case makes it a new,
-// empty store. With NEBIS_TEST_POOLED it runs through PgBouncer.
+// The store's contract, on a real PostgreSQL, as a role with an operator's rights. A table for each case makes it a
+// new, empty store. With NEBIS_TEST_POOLED it runs through PgBouncer.
 namespace {
 
 using nebis::Store;
@@ -23,6 +23,8 @@ public:
     std::shared_ptr<Store> make() {
         const std::string table = "case_" + std::to_string(++made_);
         options_ = server().worker_options(table);
+        nebis::test::ForeignSession(server().address())
+            .run("GRANT SELECT, INSERT, UPDATE ON idempotent_audit TO worker");
         auto store = nebis::postgres::store(options_, table);
         tables_[store.get()] = table;
         store->verify(std::chrono::steady_clock::now() + std::chrono::seconds(20)).value();
@@ -43,6 +45,7 @@ bool register_all() {
     nebis::conformance::StoreFixture fixture;
     fixture.make = [tables] { return tables->make(); };
     fixture.another = [tables](const std::shared_ptr<Store>& store) { return tables->another(store); };
+    nebis::conformance::register_admin_store("postgres", fixture);
     return nebis::conformance::register_store("postgres", std::move(fixture));
 }
 

@@ -26,6 +26,12 @@ std::string AdminDialect::or_update(std::string_view key, const std::string& fir
            " = excluded." + second;
 }
 
+std::chrono::milliseconds server_timeout(Deadline deadline) {
+    using std::chrono::milliseconds;
+    const auto left = std::chrono::floor<milliseconds>(deadline - std::chrono::steady_clock::now());
+    return std::clamp<milliseconds>(left, milliseconds(1), std::chrono::hours(24));
+}
+
 std::string sql_limit(std::size_t limit) {
     return std::to_string(std::min<std::size_t>(limit, std::numeric_limits<std::int32_t>::max()));
 }

@@ -72,6 +72,8 @@ struct AdminTables {
     ListedTable records;
     std::optional<ListedTable> archive = {};
     std::chrono::milliseconds archive_keep{0};
+
+    std::vector<ListedTable> all() const { return archive ? std::vector{records, *archive} : std::vector{records}; }
 };
 
 std::unique_ptr<AdminSession> admin_session(std::unique_ptr<AdminDialect> dialect, AdminTables tables);
@@ -81,6 +83,9 @@ inline void append_item(std::string& list, std::string_view item, std::string_vi
     if (!list.empty()) list.append(separator);
     list.append(item);
 }
+
+/// The statement timeout with which a server gives up when the caller does.
+std::chrono::milliseconds server_timeout(Deadline deadline);
 
 /// A number for a LIMIT clause.
 std::string sql_limit(std::size_t limit);

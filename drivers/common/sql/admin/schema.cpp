@@ -3,6 +3,8 @@
 
 #include "sql/schema_text.hpp"
 
+#include <algorithm>
+
 namespace nebis::driver {
 namespace {
 
@@ -20,30 +22,42 @@ std::string select_if_large(const std::string& quoted_table) {
     return "SELECT 1 FROM " + quoted_table + " LIMIT 1 OFFSET " + std::to_string(small_table_rows);
 }
 
-std::string list_index_statement(std::string_view admin_text, std::string_view table) {
-    return for_table(statements_on(template_table, admin_text), table);
+Deadline deadline_of_optional_work(Deadline deadline) {
+    const Deadline now = std::chrono::steady_clock::now();
+    return now + std::min<Deadline::duration>((deadline - now) / 2, std::chrono::seconds(10));
+}
+
+std::string list_index_statement(std::string_view admin_text, const ListedTable& table) {
+    const std::string sql = statements_on(template_table, admin_text);
+    const std::string index = std::string(template_table) + "_listing";
+    const std::size_t at = sql.find(index);
+    if (at == std::string::npos) return for_table(sql, table.name);
+    return sql.substr(0, at) + table.index + for_table(sql.substr(at + index.size()), table.name);
 }
 
 std::vector<PlannedStep> admin_table_steps(const AdminFacts& facts, std::string_view admin_text) {
     std::vector<PlannedStep> steps;
+    const auto add = [&](std::string about, std::string_view table) {
+        const std::string sql = statements_on(table, admin_text);
+        steps.push_back({{std::move(about), sql}, PlannedStep::Kind::quick, statements_in(sql)});
+    };
     for (const std::string_view table : admin_table_names)
-        if (!facts.tables.contains(table))
-            steps.push_back({{"make the table " + std::string(table), statements_on(table, admin_text)}});
-    if (!facts.recorded) steps.push_back({{"record the admin tables", statements_on("idempotent_meta", admin_text)}});
+        if (!facts.tables.contains(table)) add("make the table " + std::string(table), table);
+    if (!facts.recorded) add("record the admin tables", "idempotent_meta");
     return steps;
 }
 
 void plan_admin_tables(SchemaPlan& plan, const AdminFacts& facts, std::string_view admin_text) {
     for (const std::string_view table : admin_table_names)
         if (!facts.tables.contains(table)) plan.note_missing_extra("the table " + std::string(table) + " is missing");
-    if (!facts.recorded && facts.tables.size() == admin_table_names.size())
-        plan.note_missing_extra("the admin tables are not recorded");
+    if (!facts.recorded && facts.complete()) plan.note_missing_extra("the admin tables are not recorded");
     for (PlannedStep& step : admin_table_steps(facts, admin_text)) plan.steps.push_back(std::move(step));
 }
 
-void plan_list_index(SchemaPlan& plan, const ListedTable& table, std::string sql, PlannedStep::Kind kind) {
+void plan_list_index(SchemaPlan& plan, const ListedTable& table, PlannedStep step) {
     plan.note_missing_extra("the index for lists of " + table.name + " is missing");
-    plan.steps.push_back({{"index " + table.name + " for lists", std::move(sql)}, kind});
+    step.step.about = "index " + table.name + " for lists";
+    plan.steps.push_back(std::move(step));
 }
 
 }  // namespace nebis::driver

@@ -16,17 +16,23 @@ namespace nebis::driver {
 
 inline constexpr std::array<std::string_view, 3> admin_table_names{"idempotent_search", "idempotent_note",
                                                                    "idempotent_audit"};
-/// `admin_table_names` for an IN list.
-inline constexpr const char* admin_table_list = "('idempotent_search', 'idempotent_note', 'idempotent_audit')";
+/// `admin_table_names` and idempotent_meta, for an IN list.
+inline constexpr const char* admin_table_list =
+    "('idempotent_search', 'idempotent_note', 'idempotent_audit', 'idempotent_meta')";
 
 /// `create-schema` builds the list index only up to this number of rows, because requests wait meanwhile.
 inline constexpr std::int64_t small_table_rows = 10'000;
 /// Returns a row if the table is not small.
 std::string select_if_large(const std::string& quoted_table);
 
+/// When `create-schema` gives up on the admin objects, so that the rest of the start keeps its time.
+Deadline deadline_of_optional_work(Deadline deadline);
+
 struct AdminFacts {
     std::set<std::string, std::less<>> tables;  ///< those of `admin_table_names` that exist
     bool recorded = false;                      ///< idempotent_meta has the row 'admin'
+
+    bool complete() const noexcept { return tables.size() == admin_table_names.size(); }
 };
 
 /// One step for each missing table, and one that records the addition. `admin_text` is the store's admin.sql.
@@ -35,10 +41,10 @@ std::vector<PlannedStep> admin_table_steps(const AdminFacts& facts, std::string_
 /// Adds `admin_table_steps`, and reports them as missing.
 void plan_admin_tables(SchemaPlan& plan, const AdminFacts& facts, std::string_view admin_text);
 
-/// Adds the step that builds the list index of `table`, and reports the index as missing.
-void plan_list_index(SchemaPlan& plan, const ListedTable& table, std::string sql, PlannedStep::Kind kind);
+/// Names and adds the step that builds the list index of `table`, and reports the index as missing.
+void plan_list_index(SchemaPlan& plan, const ListedTable& table, PlannedStep step);
 
 /// The statement of admin.sql that builds the list index, for this table.
-std::string list_index_statement(std::string_view admin_text, std::string_view table);
+std::string list_index_statement(std::string_view admin_text, const ListedTable& table);
 
 }  // namespace nebis::driver

@@ -30,6 +30,7 @@ public:
     /// One sentence for each difference that the steps remove.
     std::vector<std::string> missing() const;
     std::vector<PlannedStep> steps() const;
+    bool rebuilds() const noexcept { return anew_; }
     /// Reads all rows if the table must be rebuilt.
     Result<std::vector<SchemaObstacle>> obstacles(Connection& connection, Deadline deadline) const;
 

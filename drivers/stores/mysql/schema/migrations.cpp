@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/errors.hpp"
 #include "schema.hpp"
+#include "schema/admin_schema.hpp"
 #include "schema/adopt_table.hpp"
 #include "sql/archive_options.hpp"
 #include "sql/lock_retry.hpp"
@@ -86,6 +87,10 @@ public:
             plan.note_missing_table(driver::archive_of(table_));
             plan.steps.push_back(step_of("make the table " + driver::archive_of(table_), archive_statements(table_)));
         }
+        const bool rebuilt = !catalogue->there() || TableAdoption(*catalogue, table_, {}).rebuilds();
+        auto admin = plan_admin_schema(plan, *connection_, *catalogue, admin_tables_of(table_, options_.archive),
+                                       rebuilt, deadline_);
+        if (!admin) return with_privilege_hint(surely_not_applied(std::move(admin).error()));
         if (catalogue->there()) plan.set_state();
         return plan;
     }

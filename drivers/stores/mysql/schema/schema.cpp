@@ -3,6 +3,7 @@
 
 #include "client/errors.hpp"
 #include "client/server_checks.hpp"
+#include "schema/admin_schema.hpp"
 #include "schema/introspection.hpp"
 #include "sql/archive_options.hpp"
 #include "sql/schema_text.hpp"
@@ -49,7 +50,9 @@ Result<void> verify_version(Connection& connection, const std::string& table, De
 }
 
 std::vector<std::string> statements_for(const char* text, std::string_view table) {
-    return driver::statements_in(driver::for_table(text, table));
+    auto statements = driver::statements_in(driver::for_table(text, table));
+    statements.front() = with_list_index(std::move(statements.front()));
+    return statements;
 }
 
 /// Removes the statements whose table or rows exist.

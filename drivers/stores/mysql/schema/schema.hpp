@@ -14,7 +14,7 @@ inline constexpr driver::TableNameRule table_names{55, "", true};
 inline bool good_table_name(std::string_view table) noexcept { return table_names.allows(table); }
 inline Error bad_table_name() { return table_names.error(); }
 
-/// The statements of schema.sql and archive.sql for this table.
+/// The statements of schema.sql and archive.sql for this table, with the list index of admin.sql.
 std::vector<std::string> schema_statements(std::string_view table);
 std::vector<std::string> archive_statements(std::string_view table);
 

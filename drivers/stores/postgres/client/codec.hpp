@@ -55,6 +55,9 @@ class Rows {
 public:
     explicit Rows(PGresult* result) : result_(result) {}
     int size() const noexcept { return PQntuples(result_.get()); }
+    int width() const noexcept { return PQnfields(result_.get()); }
+    /// The number of rows that the statement changed, as text.
+    std::string_view changed() const noexcept { return PQcmdTuples(result_.get()); }
     bool is_null(int row, int column) const noexcept { return PQgetisnull(result_.get(), row, column) == 1; }
     std::string_view bytes(int row, int column) const noexcept;
     std::int64_t number(int row, int column) const noexcept;  ///< 0 when it isn't eight bytes wide

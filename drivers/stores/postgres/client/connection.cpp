@@ -46,6 +46,19 @@ bool may_show_values(std::string_view state, std::string_view raised_by) {
            raised_by == "exec_stmt_raise";  // PL/pgSQL's RAISE, under any SQLSTATE
 }
 
+/// The arrays in which libpq takes parameters. They point into `params`.
+struct BinaryParams {
+    explicit BinaryParams(const Params& params) {
+        for (const auto& value : params.values()) {
+            values.push_back(value.data());
+            lengths.push_back(static_cast<int>(value.size()));
+            formats.push_back(1);
+        }
+    }
+    std::vector<const char*> values;
+    std::vector<int> lengths, formats;
+};
+
 }  // namespace
 
 Error answered(PGresult* result) {
@@ -144,6 +157,20 @@ Result<Rows> Connection::query_alone(const std::string& sql, Deadline deadline) 
     if (millis_until(deadline) <= 0) return too_late();
     unreplicated_ = false;
     if (PQsendQuery(connection_, sql.c_str()) != 1) return surely_not_applied(broken());
+    return last_result(deadline);
+}
+
+Result<Rows> Connection::query(const std::string& sql, const Params& params, std::span<const Oid> types,
+                               Deadline deadline) {
+    if (millis_until(deadline) <= 0) return too_late();
+    const BinaryParams binary(params);
+    if (PQsendQueryParams(connection_, sql.c_str(), static_cast<int>(types.size()), types.data(), binary.values.data(),
+                          binary.lengths.data(), binary.formats.data(), 1) != 1)
+        return surely_not_applied(broken());
+    return last_result(deadline);
+}
+
+Result<Rows> Connection::last_result(Deadline deadline) {
     if (auto sent = flush(deadline); !sent) return std::move(sent).error();
     std::optional<Rows> rows;
     std::optional<Error> fault;
@@ -237,13 +264,7 @@ Result<std::vector<Rows>> Connection::exchange_pooled(std::initializer_list<Step
 
 bool Connection::send(const Step& step) {
     static const Params none;
-    std::vector<const char*> values;
-    std::vector<int> lengths, formats;
-    for (const auto& value : (step.params ? *step.params : none).values()) {
-        values.push_back(value.data());
-        lengths.push_back(static_cast<int>(value.size()));
-        formats.push_back(1);
-    }
+    const auto [values, lengths, formats] = BinaryParams(step.params ? *step.params : none);
     const int count = static_cast<int>(values.size());
     if (pooled_)
         return PQsendQueryParams(connection_, texts_.at(static_cast<std::size_t>(step.sql)).c_str(), count, nullptr,

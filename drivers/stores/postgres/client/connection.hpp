@@ -54,6 +54,9 @@ public:
     /// `prepare`.
     Result<Rows> query(const std::string& sql, Deadline deadline);
 
+    /// One statement with parameters, which returns its rows in binary format. Only inside a transaction of `query`.
+    Result<Rows> query(const std::string& sql, const Params& params, std::span<const Oid> types, Deadline deadline);
+
     /// A statement that can't run inside a transaction block. Behind a pooler it runs with the role's own settings.
     Result<Rows> query_alone(const std::string& sql, Deadline deadline);
 
@@ -101,6 +104,8 @@ private:
     Result<void> flush(Deadline deadline);
     /// The next result of a statement; null when it has no more.
     Result<PGresult*> next(Deadline deadline);
+    /// Sends what is queued, and returns the rows of its last statement.
+    Result<Rows> last_result(Deadline deadline);
     Error broken();
     Result<std::vector<Rows>> exchange(std::span<const Step> steps, const Params* timeouts, Deadline deadline);
     /// `exchange` behind a pooler, for steps that start outside of a transaction.

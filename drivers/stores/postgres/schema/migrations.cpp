@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/errors.hpp"
 #include "schema.hpp"
+#include "schema/admin_schema.hpp"
 #include "schema/adopt_table.hpp"
 #include "sql/archive_options.hpp"
 #include "sql/lock_retry.hpp"
@@ -81,8 +82,11 @@ public:
             plan.note_missing_table(driver::archive_of(table_));
             plan.steps.push_back({{"make the table " + driver::archive_of(table_), archive_sql(table_)}});
         }
-        if (!catalogue->kind.empty()) plan.set_state();
         if (plan.status.missing.empty()) plan.steps.clear();
+        auto admin =
+            plan_admin_schema(plan, *connection_, *catalogue, admin_tables_of(table_, options_.archive), deadline_);
+        if (!admin) return with_privilege_hint(surely_not_applied(std::move(admin).error()));
+        if (!catalogue->kind.empty()) plan.set_state();
         return plan;
     }
 

@@ -2,6 +2,7 @@
 #include "schema.hpp"
 
 #include "client/errors.hpp"
+#include "schema/admin_schema.hpp"
 #include "sql/archive_options.hpp"
 #include "sql/lock_retry.hpp"
 #include "sql/migrator.hpp"
@@ -82,8 +83,6 @@ Result<void> verify_index(Connection& connection, const std::string& table, std:
     return {};
 }
 
-constexpr const char* schema_lock_key = "(hashtextextended('nebis schema', 0))";
-
 /// Calls `try_lock` until it returns true.
 template <class TryLock>
 Result<void> await_schema_lock(Deadline until, TryLock try_lock) {
@@ -100,14 +99,18 @@ Result<void> await_schema_lock(Deadline until, TryLock try_lock) {
     return driver::schema_locked("pg_locks shows it as an advisory lock");
 }
 
-Result<std::string> statements_to_create(Connection& connection, const std::string& table, bool archive,
-                                         Deadline deadline) {
+Result<std::string> statements_to_create(Connection& connection, const std::string& table,
+                                         const ArchiveOptions& archive, Deadline deadline) {
     auto catalogue = Catalogue::read(connection, table, deadline);
     if (!catalogue) return std::move(catalogue).error();
-    return missing_schema(*catalogue, table) + (archive && !catalogue->archive ? archive_sql(table) : std::string());
+    auto admin = admin_schema_of_new_tables(connection, *catalogue, admin_tables_of(table, archive), deadline);
+    if (!admin) return admin;
+    return missing_schema(*catalogue, table) + (archive.enabled && !catalogue->archive ? archive_sql(table) : "") +
+           *admin;
 }
 
-Result<void> create_missing(Connection& connection, const std::string& table, bool archive, Deadline deadline) {
+Result<void> create_missing(Connection& connection, const std::string& table, const ArchiveOptions& archive,
+                            Deadline deadline) {
     auto sql = statements_to_create(connection, table, archive, deadline);
     if (!sql) return std::move(sql).error();
     if (sql->empty()) return {};
@@ -165,7 +168,8 @@ Result<std::unique_ptr<ExclusiveLock>> lock_schema(const Options& options, Conne
     return lock;
 }
 
-Result<void> create_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline) {
+Result<void> create_schema(Connection& connection, const std::string& table, const ArchiveOptions& archive,
+                           Deadline deadline) {
     auto made = create_missing(connection, table, archive, deadline);
     if (made) return {};
     connection.spend();  // it may be inside the failed transaction

@@ -30,6 +30,9 @@ std::string missing_shared_tables(const Catalogue& catalogue);
 /// The statements of schema.sql for everything that is missing; empty if nothing is.
 std::string missing_schema(const Catalogue& catalogue, const std::string& table);
 
+/// The arguments of the advisory lock for schema changes.
+inline constexpr const char* schema_lock_key = "(hashtextextended('nebis schema', 0))";
+
 /// Takes the database-wide lock for schema changes, polling for at most `wait`. It does not wait inside the server,
 /// because a waiting session holds a snapshot, which blocks CREATE INDEX CONCURRENTLY.
 /// **Errors**: `overloaded` "schema-lock".
@@ -38,7 +41,8 @@ Result<std::unique_ptr<ExclusiveLock>> lock_schema(const Options& options, Conne
 
 /// Creates what the search path lacks and changes nothing that exists. If nothing is missing, it only reads. Several
 /// instances may call it at the same time.
-Result<void> create_schema(Connection& connection, const std::string& table, bool archive, Deadline deadline);
+Result<void> create_schema(Connection& connection, const std::string& table, const ArchiveOptions& archive,
+                           Deadline deadline);
 
 /// Checks the clock, that the server is writable, the role's privileges, that the tables are logged, that columns, key
 /// and indexes match schema.sql, and the schema's version.

@@ -9,7 +9,7 @@ extern const char* const admin_text;  // admin.sql, embedded by CMake
 
 namespace {
 
-std::string list_index_sql(const std::string& table) { return driver::list_index_statement(admin_text, table); }
+std::string list_index_sql(const std::string& table) { return driver::list_index_statement(admin_text, listed(table)); }
 
 Result<std::string> admin_statements_to_create(Connection& connection, const std::string& table) {
     std::string sql;
@@ -31,9 +31,8 @@ Result<std::string> admin_statements_to_create(Connection& connection, const std
 }  // namespace
 
 Result<driver::AdminFacts> read_admin_facts(Connection& connection) {
-    auto tables = query(
-        connection, "SELECT name FROM sqlite_schema WHERE type = 'table' AND (name = 'idempotent_meta' OR name IN " +
-                        std::string(driver::admin_table_list) + ")");
+    auto tables = query(connection, "SELECT name FROM sqlite_schema WHERE type = 'table' AND name IN " +
+                                        std::string(driver::admin_table_list));
     if (!tables) return std::move(tables).error();
     driver::AdminFacts facts;
     for (const auto& row : *tables) facts.tables.insert(row.front());
@@ -61,8 +60,7 @@ Result<void> plan_admin_schema(driver::SchemaPlan& plan, Connection* connection,
     driver::plan_admin_tables(plan, *facts, admin_text);
     auto indexed = connection && !rebuilt ? has_list_index(*connection, table) : false;
     if (!indexed) return std::move(indexed).error();
-    if (!*indexed)
-        driver::plan_list_index(plan, listed(table), list_index_sql(table), driver::PlannedStep::Kind::quick);
+    if (!*indexed) driver::plan_list_index(plan, listed(table), {{{}, list_index_sql(table)}});
     return {};
 }
 

@@ -1,0 +1,79 @@
+-- A collection of documents (admin/documents.hpp). ARGV[1] names the step.
+-- A topic's index is a sorted set of names that all have the score 0. A body is its expiry time (8 bytes) and its text.
+-- `ages` and `expiries` are sorted sets of ids, and `size` is the sum of all bodies' lengths.
+local now, micros = clock()
+local steps = {}
+
+-- Lua's `<` follows the server's locale.
+local function before(a, b)
+    for i = 1, math.min(#a, #b) do
+        local left, right = string.byte(a, i), string.byte(b, i)
+        if left ~= right then return left < right end
+    end
+    return #a < #b
+end
+
+local function slice(key, offset, count) return call('ZRANGEBYSCORE', key, '-inf', '+inf', 'LIMIT', written(offset), count) end
+local function expiry_of(body) return #body >= 8 and unpack_from('>I8', body) or 0 end
+
+-- `put` and `remove` take KEYS ages, expiries, size, then an index and a body for each document.
+local ages, expiries, size = KEYS[1], KEYS[2], KEYS[3]
+local function stored_size() return call('ZCARD', ages) > 0 and tonumber(call('GET', size) or '0') or 0 end
+
+-- ARGV id, name, time to keep and text of each. The number of documents and their size afterwards.
+function steps.put()
+    local bytes = stored_size()
+    for i = 0, (#KEYS - 3) / 2 - 1 do
+        local index_key, body_key = KEYS[4 + 2 * i], KEYS[5 + 2 * i]
+        local id, name, keep, text = unpack(ARGV, 2 + 4 * i, 5 + 4 * i)
+        bytes = bytes - #(call('GET', body_key) or '') + 8 + #text
+        call('ZADD', ages, written(micros), id)
+        call('ZADD', expiries, written(now + keep), id)
+        call('ZADD', index_key, '0', name)
+        call('SET', body_key, pack('>I8', now + keep) .. text)
+    end
+    call('SET', size, written(bytes))
+    return { 1, now, call('ZCARD', ages), bytes }
+end
+
+-- ARGV '1' to spare the unexpired, then id and name of each. As `put`, and the number removed.
+function steps.remove()
+    local bytes, removed = stored_size(), 0
+    for i = 0, (#KEYS - 3) / 2 - 1 do
+        local index_key, body_key, id, name = KEYS[4 + 2 * i], KEYS[5 + 2 * i], ARGV[3 + 2 * i], ARGV[4 + 2 * i]
+        local body = call('GET', body_key) or ''
+        if ARGV[2] ~= '1' or expiry_of(body) <= now then
+            removed = removed + call('ZREM', ages, id)
+            call('ZREM', expiries, id)
+            call('ZREM', index_key, name)
+            call('DEL', body_key)
+            bytes = max(bytes - #body, 0)
+        end
+    end
+    if removed > 0 then call('SET', size, written(bytes)) end
+    return { 1, now, call('ZCARD', ages), bytes, removed }
+end
+
+-- KEYS ages or expiries. ARGV how many at most, '1' for only the expired. The first ids.
+function steps.first()
+    return { 1, now, call('ZRANGEBYSCORE', KEYS[1], '-inf', ARGV[3] == '1' and written(now) or '+inf', 'LIMIT', '0', ARGV[2]) }
+end
+
+-- KEYS index. ARGV first name, how many at most. A binary search, because ZRANGEBYLEX would need one more privilege.
+function steps.names()
+    local low, high = 0, call('ZCARD', KEYS[1])
+    while low < high do
+        local middle = math.floor((low + high) / 2)
+        if before(slice(KEYS[1], middle, '1')[1], ARGV[2]) then low = middle + 1 else high = middle end
+    end
+    return { 1, now, slice(KEYS[1], low, ARGV[3]) }
+end
+
+-- KEYS body. 1: its text. 0: there is none, or it has expired.
+function steps.text()
+    local body = call('GET', KEYS[1])
+    if not body or expiry_of(body) <= now then return { 0, now } end
+    return { 1, now, sub(body, 9) }
+end
+
+return steps[ARGV[1]]()
