@@ -128,8 +128,7 @@ void EngineCall::prepare_relay(const Execution& execution) {
 void EngineCall::complete(const Completion& completion) {
     if (end_ == Relay::End::not_sent)
         return completion.fail(std::make_exception_ptr(NotExecuted("the request was not sent to the upstream")));
-    if (end_ != Relay::End::complete)
-        return completion.fail(std::make_exception_ptr(OutcomeUnknown("the upstream gave no complete response")));
+    if (end_ != Relay::End::complete) return completion.fail(std::make_exception_ptr(OutcomeUnknown(relay_->cause())));
     Response response = relay_->take_response();
     if (redirects_to_itself(response, client_.request)) {
         response.headers = http::end_to_end(std::move(response.headers));
@@ -137,9 +136,13 @@ void EngineCall::complete(const Completion& completion) {
         return completion.fail(
             std::make_exception_ptr(NotExecuted("the upstream redirected the request to its own path")));
     }
+    const int status = response.status;
     std::optional<Response> kept;
     try {
         kept = exchange_.keep(std::move(response));
+    } catch (const OutcomeUnknown&) {
+        return completion.fail(std::make_exception_ptr(
+            OutcomeUnknown("the upstream responded with the status " + std::to_string(status))));
     } catch (const std::exception&) {
         return completion.fail(std::current_exception());
     }

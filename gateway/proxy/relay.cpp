@@ -13,6 +13,7 @@ constexpr std::size_t longest_response_head = 256 * 1024;
 constexpr unsigned most_interim_responses = 1000;
 /// How long a protected response of unknown length may take before it is treated as a stream.
 constexpr std::chrono::milliseconds stream_after(250);
+constexpr const char* invalid_response = "the upstream sent an invalid response";
 
 std::uint64_t traffic(const Socket& socket) noexcept { return socket.bytes_read() + socket.bytes_written(); }
 
@@ -100,28 +101,28 @@ std::optional<Relay::End> Relay::read_head() {
     while (!has_head_) {
         const std::size_t length = response_head_length(service.input());
         if ((length == 0 ? service.input().size() : length) > longest_response_head)
-            return fail(End::broken, "the response's headers are too large");
+            return fail(End::broken, invalid_response, "its headers are too large");
         if (length == 0 && !service.ended()) return std::nullopt;
         if (length == 0) {
             // With TLS, a failed write may have sent part of a record.
             const bool sent = service.bytes_written() > written_before_ || service.secure();
-            return fail(
-                sent ? End::broken : End::not_sent,
-                "the connection ended before the response" + (service.error().empty() ? "" : ": " + service.error()));
+            return fail(sent ? End::broken : End::not_sent, "the upstream closed the connection before it responded",
+                        service.error());
         }
         if (const auto fault = parse_response(service.input().substr(0, length), client_.request.method, response_))
-            return fail(End::broken, "invalid response: " + fault->detail);
+            return fail(End::broken, invalid_response, fault->detail);
         service.consume(length);
         if (response_.status == 101) {
             const auto offered = recording_ ? std::string_view() : allowed_upgrade(client_);
             if (offered.empty() || !client_.upload.done() || !base::equal_ignoring_case(response_.upgrade, offered))
-                return fail(End::broken, "the service switched to a protocol that was not offered");
+                return fail(End::broken, invalid_response, "it switched to a protocol that was not offered");
             append_response_head(client_, response_, Framing::none, false);
             return End::upgraded;
         }
         has_head_ = response_.status >= 200;
         if (has_head_) break;
-        if (++interim_responses_ > most_interim_responses) return fail(End::broken, "too many interim responses");
+        if (++interim_responses_ > most_interim_responses)
+            return fail(End::broken, invalid_response, "too many interim responses");
         if (!recording_ && client_.request.version == 11 && client_.socket.unsent() < Socket::window)
             append_response_head(client_, response_, Framing::none, false);
     }
@@ -131,7 +132,7 @@ std::optional<Relay::End> Relay::read_head() {
 std::optional<Relay::End> Relay::download() {
     Socket& service = *link_.socket;
     if (!std::exchange(has_body_reader_, true)) {
-        if (recording_ && response_.status > 599) return fail(End::broken, "invalid response: the status is above 599");
+        if (recording_ && response_.status > 599) return fail(End::broken, invalid_response, "the status is above 599");
         download_ = BodyReader(response_);
         constexpr std::string_view event_stream = "text/event-stream";
         is_event_stream_ =
@@ -143,7 +144,7 @@ std::optional<Relay::End> Relay::download() {
     if (client_.socket.unsent() >= Socket::window && streaming_) return std::nullopt;
     piece_.clear();
     const auto used = download_.read(service.input(), piece_);
-    if (const auto* fault = std::get_if<Fault>(&used)) return fail(End::broken, "invalid response: " + fault->detail);
+    if (const auto* fault = std::get_if<Fault>(&used)) return fail(End::broken, invalid_response, fault->detail);
     service.consume(std::get<std::size_t>(used));
     if (service.ended() && !service.broken()) download_.end_of_stream();
     if (recording_ && !too_large_) {
@@ -162,8 +163,7 @@ std::optional<Relay::End> Relay::download() {
     }
     if (streaming_) send_content(piece_);
     if (!service.ended()) return std::nullopt;
-    return fail(End::broken,
-                "the connection ended within the response" + (service.error().empty() ? "" : ": " + service.error()));
+    return fail(End::broken, "the upstream closed the connection within its response", service.error());
 }
 
 void Relay::start_streaming() {
@@ -189,7 +189,7 @@ std::optional<Relay::End> Relay::check_client() {
     if (recording_) {
         // The response is still wanted for its record, unless it cannot be recorded any more.
         if (socket.cannot_write() && !recording_->execution.holds_lease())
-            return fail(End::timed_out, "the response outlasted the lease");
+            return fail(End::timed_out, "the upstream was still responding when the lease ended");
         return std::nullopt;
     }
     const bool cut_off = socket.ended() && (is_event_stream_ || (!client_.upload.done() && socket.input().empty()));
@@ -218,12 +218,14 @@ std::optional<Relay::End> Relay::on_deadline() {
     } else if (waits_for_upload()) {
         return fail_client({"request-timeout", "the body stopped arriving"});
     } else {
-        return fail(End::timed_out, "the service stayed silent for too long");
+        return fail(End::timed_out, "the upstream timed out", "it stayed silent for too long");
     }
     return std::nullopt;
 }
 
-Relay::End Relay::fail(End end, std::string detail) {
+Relay::End Relay::fail(End end, const char* cause, std::string detail) {
+    cause_ = cause;
+    detail = cause + (detail.empty() ? "" : ": " + detail);
     Shared& shared = client_.worker.shared;
     const bool closed_race = link_.reused && !has_head_ && link_.socket->ended() && link_.socket->input().empty();
     shared.count_failure(end == End::timed_out  ? UpstreamFailure::timeout

@@ -41,6 +41,8 @@ public:
 
     /// Whether the client has been sent the response's head.
     bool streaming() const noexcept { return streaming_; }
+    /// After `broken` or `timed_out`: why, for operators. It starts with "the upstream " if that is what failed.
+    const char* cause() const noexcept { return cause_; }
     /// After `complete`, with a recording. The body is missing if the response is a tombstone.
     Response take_response();
     /// After `complete`, if `streaming`: sends the end of the response.
@@ -61,7 +63,7 @@ private:
     std::optional<End> on_deadline();
     bool waits_for_upload() const noexcept;
     Time deadline() const noexcept;
-    End fail(End end, std::string detail);
+    End fail(End end, const char* cause, std::string detail = {});
     End fail_client(Fault fault);
     void release_link();
 
@@ -77,6 +79,7 @@ private:
     std::string piece_;                ///< content on its way
     std::string kept_;                 ///< content for the record
     std::optional<Fault> client_fault_;
+    const char* cause_ = "the client failed before the response was complete";
     Time last_progress_, stream_at_ = Time::max();
     unsigned interim_responses_ = 0;
     bool has_head_ = false, has_body_reader_ = false, streaming_ = false, too_large_ = false, is_event_stream_ = false;

@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "callers/resolver.hpp"
 #include "headers.hpp"
+#include "nebis/admin.hpp"
 #include "net/head.hpp"
 #include "setup/section.hpp"
 
@@ -16,8 +17,8 @@ namespace {
 constexpr const char* draft_url = "https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/";
 constexpr std::array<std::string_view, 4> plain_callers{"credential-bound", "api-key", "trusted-header", "public"};
 
-/// Asks the service about a duplicate whose record is UNKNOWN.
-class HttpResolver final : public OutcomeResolver {
+/// Asks the service about an UNKNOWN record, for a duplicate or for an operator.
+class HttpResolver final : public OutcomeResolver, public RecordResolver {
 public:
     HttpResolver(std::string url, std::string ca_file, bool by_host)
         : url_(std::move(url)), ca_file_(std::move(ca_file)), by_host_(by_host) {}
@@ -26,20 +27,32 @@ public:
 
     Resolution resolve_for(const Record& record, const Request& duplicate, std::string_view key,
                            Deadline deadline) override {
-        std::string_view tenant = duplicate.tenant;
-        if (by_host_) base::next_piece(tenant, '/');
-        const std::string_view caller = duplicate.principal == "-" ? std::string_view() : duplicate.principal;
-        auto answer = ask_resolver(
-            {url_, ca_file_, record.operation, key, caller, tenant, duplicate.method, duplicate.path, record.version},
-            deadline);
-        if (answer) return *std::move(answer);
-        if (on_failure) on_failure(answer.error());
-        return {};
+        return ask({url_, ca_file_, record.operation, key, duplicate.principal, duplicate.tenant, duplicate.method,
+                    duplicate.path, record.version},
+                   deadline);
+    }
+
+    /// A service could take an incomplete question for a request that it has never seen.
+    Resolution resolve_record(const RecordView& view, Deadline deadline) override {
+        if (!view.readable || view.key.empty() || !view.cause || view.cause->method.empty() || view.cause->path.empty())
+            return {};
+        return ask({url_, ca_file_, view.record.operation, view.key, view.caller, view.tenant, view.cause->method,
+                    view.cause->path, view.record.version},
+                   deadline);
     }
 
     std::function<void(const Error&)> on_failure;
 
 private:
+    Resolution ask(Question question, Deadline deadline) const {
+        if (by_host_) base::next_piece(question.tenant, '/');
+        if (question.caller == "-") question.caller = {};
+        auto answer = ask_resolver(question, deadline);
+        if (answer) return *std::move(answer);
+        if (on_failure) on_failure(answer.error());
+        return {};
+    }
+
     std::string url_, ca_file_;
     bool by_host_;
 };
