@@ -5,11 +5,20 @@ add_library(nebis_gateway STATIC
     setup/keys.cpp setup/paths.cpp setup/route.cpp setup/router.cpp setup/setup.cpp setup/upstream.cpp
     proxy/acceptor.cpp proxy/access_log.cpp proxy/attempt.cpp proxy/client.cpp proxy/connect.cpp proxy/forwarding.cpp
     proxy/metrics.cpp proxy/pool.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
+    admin/access.cpp admin/api.cpp admin/input.cpp admin/password_hash.cpp admin/password_login.cpp admin/problem.cpp
+    admin/server.cpp admin/settings.cpp admin/site.cpp
 )
 nebis_position_independent_(nebis_gateway)
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_gateway PUBLIC Nebis::http
-                                    PRIVATE nebis_flags CURL::libcurl OpenSSL::SSL OpenSSL::Crypto event_core)
+                                    PRIVATE nebis_flags CURL::libcurl OpenSSL::SSL OpenSSL::Crypto event_core crypt
+                                            nebis_dashboard_assets)
+
+# admin/api.cpp includes the OpenAPI file as a string literal.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS admin/openapi.json)
+file(READ admin/openapi.json openapi)
+file(CONFIGURE OUTPUT generated/openapi.inc CONTENT "R\"json(@openapi@)json\"" @ONLY)
+target_include_directories(nebis_gateway PRIVATE "${CMAKE_CURRENT_BINARY_DIR}/generated")
 
 add_subdirectory(callers)
 add_subdirectory(conformance)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/gateway.hpp"
 
+#include "admin/server.hpp"
 #include "base/fork.hpp"
-#include "nebis/health.hpp"
 #include "proxy/acceptor.hpp"
 #include "telemetry/telemetry.hpp"
 
@@ -10,34 +10,6 @@
 #include <thread>
 
 namespace nebis::gateway {
-namespace {
-
-http::Reply plain_text(int status, std::string body) {
-    return {status, std::move(body), {{"Content-Type", "text/plain"}, {"Cache-Control", "no-store"}}};
-}
-
-Result<std::unique_ptr<http::Server>> start_admin(Shared& shared, const SocketAddress& address) {
-    auto server = std::make_unique<http::Server>(shared.engine, http::ServerOptions{.listen = address.text(),
-                                                                                    .threads = 1,
-                                                                                    .handler_threads = 4,
-                                                                                    .drain = std::chrono::seconds(1),
-                                                                                    .documentation_path = ""});
-    server->alive();
-    server->get("/healthz", [&shared](const Request&) {
-        const Health health = health_of(shared.engine);
-        std::string body = shared.stopping ? "stopping\n" : health.ready ? "ok\n" : "unavailable\n";
-        for (const std::string& name : health.away) body += name + ": unavailable\n";
-        return plain_text(shared.stopping || !health.ready ? 503 : 200, std::move(body));
-    });
-    server->get("/metrics", [&shared](const Request&) {
-        return http::Reply{200, shared.metrics(), {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}};
-    });
-    if (auto started = server->start(); !started)
-        return std::move(started).error().with_hint("choose another address with --admin or gateway.admin");
-    return server;
-}
-
-}  // namespace
 
 struct Gateway::State {
     State(const Configuration& configuration, const Engine& engine) : shared(engine), started_with(configuration) {}
@@ -72,6 +44,7 @@ struct Gateway::State {
         if (auto registered = register_routes(**next, configuration, shared.engine); !registered) return registered;
         shared.access_log.use(*std::move(log));
         setup = *std::move(next);
+        if (admin && setup->admin) admin->reload(setup->dashboard);
         for (const auto& worker : workers) on_worker(*worker, [&] { worker->setup = setup; });
         return {};
     }
@@ -86,8 +59,7 @@ struct Gateway::State {
     const Configuration started_with;
     std::shared_ptr<const Setup> setup;
     SocketAddress bound;
-    std::string admin_url;
-    std::unique_ptr<http::Server> admin;
+    std::unique_ptr<admin::AdminServer> admin;
     std::vector<std::unique_ptr<Worker>> workers;
     std::unique_ptr<Acceptor> acceptor;  ///< belongs to the first worker's thread
     std::vector<std::jthread> threads;
@@ -104,11 +76,14 @@ Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configurati
     auto port = Acceptor::listen(state->bound);
     if (!port) return std::move(port).error();
     if (setup.admin) {
-        auto admin = start_admin(state->shared, *setup.admin);
+        Shared& shared = state->shared;
+        const admin::AdminServer::Probes probes{[&shared] { return shared.stopping.load(); },
+                                                [&shared] { return shared.metrics(); }};
+        auto admin = admin::AdminServer::start(Admin(engine), *setup.admin, setup.dashboard, probes);
+        if (!admin && admin.error().kind() == ErrorKind::unavailable)
+            return std::move(admin).error().with_hint("choose another address with --admin or gateway.admin");
         if (!admin) return std::move(admin).error();
         state->admin = *std::move(admin);
-        const std::string address = setup.admin->text();
-        state->admin_url = "http://" + address.substr(0, address.rfind(':') + 1) + std::to_string(state->admin->port());
     }
     for (std::size_t i = 0; i < setup.threads; ++i)
         state->workers.push_back(std::make_unique<Worker>(state->shared, state->setup));
@@ -118,7 +93,8 @@ Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configurati
 }
 
 std::string Gateway::url() const { return (state_->setup->tls ? "https://" : "http://") + state_->bound.text(); }
-std::string Gateway::admin_url() const { return state_->admin_url; }
+std::string Gateway::admin_url() const { return state_->admin ? state_->admin->url() : ""; }
+std::string Gateway::dashboard_url() const { return state_->admin ? state_->admin->dashboard_url() : ""; }
 
 void Gateway::reload(const Result<Configuration>& configuration) {
     using telemetry::Level;
@@ -130,7 +106,7 @@ void Gateway::reload(const Result<Configuration>& configuration) {
         return state.log(Level::error, "reload failed; keeping the old configuration", applied.error().text());
     for (const std::string& warning : configuration->warnings()) state.log(Level::warn, "configuration", warning);
     auto keys = configuration->needs_restart(state.started_with);
-    for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads"})
+    for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads", "dashboard.base-path"})
         if (configuration->text(key) != state.started_with.text(key)) keys.emplace_back(key);
     std::string list;
     for (const std::string& key : keys) list += (list.empty() ? "" : ", ") + key;

@@ -38,6 +38,7 @@ WireOptions wire_options(const Engine& engine, const ServerOptions& options) {
     wire.idle_timeout =
         options.idle_timeout ? *options.idle_timeout : millis(engine, "http.idle-timeout-millis", wire.idle_timeout);
     wire.write_timeout = options.write_timeout;
+    wire.pseudo_headers = options.pseudo_headers;
     return wire;
 }
 

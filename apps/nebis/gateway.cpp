@@ -4,6 +4,7 @@
 #include "common_flags.hpp"
 #include "demo/shop.hpp"
 #include "drivers.hpp"
+#include "net/signals.hpp"
 #include "subcommands.hpp"
 
 #include <sys/resource.h>
@@ -38,35 +39,6 @@ struct GatewayFlags : ConfigFlags {
     }
 };
 
-/// Takes SIGHUP, SIGINT and SIGTERM synchronously. Create it before any thread, so that all threads inherit the mask.
-class Signals {
-public:
-    Signals() {
-        std::signal(SIGPIPE, SIG_IGN);
-        sigemptyset(&set_);
-        for (const int number : {SIGHUP, SIGINT, SIGTERM}) sigaddset(&set_, number);
-    }
-    void block() const { pthread_sigmask(SIG_BLOCK, &set_, nullptr); }
-
-    /// Returns the signal, or −1 after `time`.
-    int wait(std::chrono::milliseconds time) const {
-        const timespec limit{time.count() / 1000, time.count() % 1000 * 1'000'000};
-        return sigtimedwait(&set_, nullptr, &limit);
-    }
-
-    /// Waits up to `time` for `done`. A stop signal ends the wait, and makes it return false.
-    bool wait_for(std::chrono::milliseconds time, const std::function<bool()>& done) const {
-        const auto deadline = std::chrono::steady_clock::now() + time;
-        while (!done() && std::chrono::steady_clock::now() < deadline)
-            if (const int number = wait(std::chrono::milliseconds(10)); number == SIGINT || number == SIGTERM)
-                return false;
-        return true;
-    }
-
-private:
-    sigset_t set_{};
-};
-
 /// Each request needs two descriptors, and the usual soft limit is 1024.
 void raise_descriptor_limit() {
     rlimit limit{};
@@ -76,7 +48,7 @@ void raise_descriptor_limit() {
 }
 
 void serve_until_stopped(gateway::Gateway& proxy, const GatewayFlags& flags, const Drivers& drivers,
-                         const Signals& signals) {
+                         const gateway::Signals& signals) {
     for (int number = 0; number != SIGINT && number != SIGTERM;) {
         number = signals.wait(std::chrono::hours(1));
         if (number == SIGHUP) proxy.reload(flags.load(drivers));
@@ -101,7 +73,7 @@ ExitCode run_gateway(GatewayFlags flags) {
     }
 
     raise_descriptor_limit();
-    const Signals signals;
+    const gateway::Signals signals;
     signals.block();
     const auto engine = Engine::open(*configuration, drivers);
     if (!engine) return report(engine.error());
@@ -123,6 +95,8 @@ ExitCode run_gateway(GatewayFlags flags) {
                      "  curl -i %s/orders -H 'Idempotency-Key: order-1' -d item=tea\n",
                      url.c_str());
     if (!admin_url.empty()) std::fprintf(stderr, "nebis gateway: admin on %s\n", admin_url.c_str());
+    if (const std::string page = (*proxy)->dashboard_url(); !page.empty())
+        std::fprintf(stderr, "nebis gateway: dashboard on %s\n", page.c_str());
     std::fprintf(stderr, "nebis gateway: listening on %s\n", url.c_str());
     serve_until_stopped(**proxy, flags, drivers, signals);
     return ExitCode::done;
@@ -137,7 +111,7 @@ void add_gateway(CLI::App& app, ExitCode& code) {
     command->add_option("--listen", flags->listen, "The address for clients (default: 127.0.0.1:8080)");
     auto* upstream = command->add_option("--upstream", flags->upstreams, "The service's URL; repeat it for several");
     command->add_option("--data", flags->data, "The SQLite file, created if missing (default: nebis.db)");
-    command->add_option("--admin", flags->admin, "The address of /healthz, /livez and /metrics");
+    command->add_option("--admin", flags->admin, "The address of the dashboard, /healthz, /livez and /metrics");
     command->add_option("--config", flags->config, "A configuration file, for routes, callers and other stores");
     add_set_flag(*command, *flags);
     command->add_flag("--demo", flags->demo, "Use a built-in toy shop as the service")->excludes(upstream);

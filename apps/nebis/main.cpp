@@ -33,6 +33,7 @@ int main(int argc, char** argv) {
         app.get_formatter()->column_width(24);
 #ifdef NEBIS_BUILD_GATEWAY
         nebis::app::add_gateway(app, code);
+        nebis::app::add_dashboard(app, code);
         nebis::app::add_conformance(app, code);
 #endif
         nebis::app::add_config(app, code);

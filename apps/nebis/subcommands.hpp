@@ -10,6 +10,7 @@ namespace nebis::app {
 
 void add_config(CLI::App& app, ExitCode& code);
 void add_conformance(CLI::App& app, ExitCode& code);
+void add_dashboard(CLI::App& app, ExitCode& code);
 void add_doctor(CLI::App& app, ExitCode& code);
 void add_drain(CLI::App& app, ExitCode& code);
 void add_gateway(CLI::App& app, ExitCode& code);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/ascii.hpp"
+
 #include <boost/json/parse.hpp>
+#include <boost/json/parser.hpp>
 #include <boost/json/value.hpp>
 
 #include <optional>
@@ -28,6 +31,26 @@ inline std::optional<boost::json::object> parse_object(std::string_view text) {
 inline std::string_view string_member(const boost::json::object& object, std::string_view name) {
     const auto* value = object.if_contains(name);
     return value != nullptr && value->is_string() ? std::string_view(value->get_string()) : std::string_view();
+}
+
+/// Returns the text of a member of a valid JSON object. Serialising the parsed value would change its numbers: 19.99
+/// would become 1.999E1.
+inline std::string_view member_text(std::string_view object, std::string_view name) {
+    boost::json::parser parser({}, json_options());
+    const auto next_value = [&] {
+        object = base::trim(object).substr(1);  // skips '{', ':' or ','
+        parser.reset();
+        const auto text = object.substr(0, parser.write_some(object));
+        object.remove_prefix(text.size());
+        return base::trim(text);
+    };
+    std::string_view found;
+    while (base::trim(object) != "}") {
+        next_value();
+        const bool wanted = std::string_view(parser.release().as_string()) == name;
+        if (const auto text = next_value(); wanted) found = text;
+    }
+    return found;
 }
 
 /// Whether `value` is the string `wanted`, or an array that contains it.

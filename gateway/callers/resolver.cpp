@@ -6,7 +6,6 @@
 #include "callers/fields.hpp"
 #include "callers/json_members.hpp"
 
-#include <boost/json/parser.hpp>
 #include <boost/json/serialize.hpp>
 
 namespace nebis::gateway::callers {
@@ -17,26 +16,6 @@ constexpr std::size_t max_answer_header_bytes = 64 * 1024;
 
 Error no_resolution(std::string why) {
     return {ErrorKind::unavailable, "the resolver gave no valid answer", std::move(why)};
-}
-
-/// Returns the text of a member of a valid JSON object. Serialising the parsed value would change its numbers: 19.99
-/// would become 1.999E1.
-std::string_view member_text(std::string_view object, std::string_view name) {
-    boost::json::parser parser({}, json_options());
-    const auto next_value = [&] {
-        object = base::trim(object).substr(1);  // skips '{', ':' or ','
-        parser.reset();
-        const auto text = object.substr(0, parser.write_some(object));
-        object.remove_prefix(text.size());
-        return base::trim(text);
-    };
-    std::string_view found;
-    while (base::trim(object) != "}") {
-        next_value();
-        const bool wanted = std::string_view(parser.release().as_string()) == name;
-        if (const auto text = next_value(); wanted) found = text;
-    }
-    return found;
 }
 
 /// A header is a string, or an array of strings if it is repeated.

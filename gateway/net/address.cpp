@@ -41,6 +41,21 @@ std::string SocketAddress::text() const {
     return (name.find(':') == std::string::npos ? name : "[" + name + "]") + ":" + std::to_string(port);
 }
 
+bool SocketAddress::is_loopback() const noexcept {
+    if (any.sa_family == AF_INET || IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr))
+        return as_v6(*this)[mapped_prefix_bytes] == IN_LOOPBACKNET;
+    return IN6_IS_ADDR_LOOPBACK(&v6.sin6_addr);
+}
+
+std::optional<SocketAddress> parse_ip_address(std::string_view text) {
+    const std::string host(text);
+    SocketAddress address;
+    address.any.sa_family = host.find(':') == std::string::npos ? AF_INET : AF_INET6;
+    void* const bytes =
+        address.any.sa_family == AF_INET ? static_cast<void*>(&address.v4.sin_addr) : &address.v6.sin6_addr;
+    return ::inet_pton(address.any.sa_family, host.c_str(), bytes) == 1 ? std::optional(address) : std::nullopt;
+}
+
 std::optional<HostPort> split_host_port(std::string_view text) {
     if (!http::valid_authority(text)) return std::nullopt;
     const bool bracketed = text.starts_with('[');
@@ -81,18 +96,14 @@ Result<SocketAddress> parse_listen_address(std::string_view text) {
 
 std::optional<Network> Network::parse(std::string_view text) {
     const auto slash = text.find('/');
-    const std::string host(text.substr(0, slash));
-    SocketAddress address;
-    if (::inet_pton(AF_INET, host.c_str(), &address.v4.sin_addr) == 1)
-        address.any.sa_family = AF_INET;
-    else if (::inet_pton(AF_INET6, host.c_str(), &address.v6.sin6_addr) != 1)
-        return std::nullopt;
+    const auto address = parse_ip_address(text.substr(0, slash));
+    if (!address) return std::nullopt;
     Network network;
-    network.bytes_ = as_v6(address);
+    network.bytes_ = as_v6(*address);
     if (slash == std::string_view::npos) return network;
     const auto bits = base::parse_number<std::uint8_t>(text.substr(slash + 1));
     if (!bits) return std::nullopt;
-    network.bits_ = *bits + (address.any.sa_family == AF_INET ? mapped_prefix_bytes * 8 : 0);
+    network.bits_ = *bits + (address->any.sa_family == AF_INET ? mapped_prefix_bytes * 8 : 0);
     return network.bits_ <= 128 ? std::optional(network) : std::nullopt;
 }
 

@@ -28,6 +28,7 @@ struct SocketAddress {
     std::string host() const;
     /// "127.0.0.1:8080" or "[::1]:8080".
     std::string text() const;
+    bool is_loopback() const noexcept;
 };
 
 struct HostPort {
@@ -37,6 +38,9 @@ struct HostPort {
 
 /// Reads "host", "host:port" or "[v6]:port".
 std::optional<HostPort> split_host_port(std::string_view text);
+
+/// Reads an IPv4 or IPv6 address without a port or brackets.
+std::optional<SocketAddress> parse_ip_address(std::string_view text);
 
 /// Asks the system's resolver, so it may block. **Errors**: `unavailable`.
 Result<std::vector<SocketAddress>> resolve_host(const std::string& host, std::uint16_t port);

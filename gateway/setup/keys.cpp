@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The keys under `gateway` in the configuration.
+#include "admin/settings.hpp"
 #include "nebis/gateway.hpp"
 
 #include <utility>
@@ -35,8 +36,8 @@ std::vector<DriverKey> listener_keys() {
             "listen", "127.0.0.1:8080",
             "The address for clients: `host:port`, `[v6]:port` or `:port`. Port 0 picks a free port. Needs a restart."),
         text_key("admin", "",
-                 "The address of `/healthz`, `/livez` and `/metrics`. It has no login, so keep it private. Needs a "
-                 "restart."),
+                 "The address of the dashboard, `/healthz`, `/livez` and `/metrics`. These three have no login, so "
+                 "keep it private. Needs a restart."),
         key(Kind::integer, "threads", "2", "The number of I/O threads. Needs a restart.", 1, 256),
         text_key("tls.cert-file", "",
                  "PEM file with the certificate chain. If it is set, `listen` accepts only TLS 1.2 and later."),
@@ -196,6 +197,7 @@ void add_to(Drivers& drivers) {
     auto& keys = drivers.adapter_keys["gateway"] = listener_keys();
     for (const auto& more : {upstream_keys(), caller_keys(), route_keys()})
         keys.insert(keys.end(), more.begin(), more.end());
+    drivers.adapter_keys["dashboard"] = admin::dashboard_keys();
 }
 
 }  // namespace nebis::gateway

@@ -3,6 +3,7 @@
 
 #include "base/number.hpp"
 #include "nebis/configuration.hpp"
+#include "net/address.hpp"
 
 #include <chrono>
 #include <string>
@@ -28,6 +29,16 @@ public:
     bool flag(std::string_view key) const { return text(key) == "true"; }
     std::size_t number(std::string_view key) const { return base::parse_number<std::size_t>(text(key)).value_or(0); }
     std::chrono::milliseconds millis(std::string_view key) const { return std::chrono::milliseconds(number(key)); }
+    std::vector<Network> networks(std::string_view key) const {
+        std::vector<Network> networks;
+        for (const std::string& text : list(key)) {
+            const auto network = Network::parse(text);
+            if (!network)
+                refuse(key, "'" + text + "' is not an address or a network", "write 127.0.0.1, ::1 or 10.0.0.0/8");
+            networks.push_back(*network);
+        }
+        return networks;
+    }
 
     [[noreturn]] void refuse(std::string_view key, std::string_view message, std::string hint = {}) const {
         throw IdempotentException(configuration_.error_at(

@@ -36,13 +36,7 @@ void read_listener(const Section& gateway, Setup& setup) {
 }
 
 void read_forwarding(const Section& gateway, Setup& setup) {
-    for (const std::string& text : gateway.list("trusted-proxies")) {
-        const auto network = Network::parse(text);
-        if (!network)
-            gateway.refuse("trusted-proxies", "'" + text + "' is not an address or a network",
-                           "write 127.0.0.1, ::1 or 10.0.0.0/8");
-        setup.trusted_proxies.push_back(*network);
-    }
+    setup.trusted_proxies = gateway.networks("trusted-proxies");
     setup.upgrades = gateway.list("upgrades");
     for (std::string_view protocol : setup.upgrades) {
         const auto name = base::next_piece(protocol, '/');
@@ -128,6 +122,7 @@ Result<std::shared_ptr<Setup>> load_setup(const Configuration& configuration) {
         read_forwarding(gateway, *setup);
         read_routes(gateway, *setup);
         setup->presentation = read_presentation(configuration);
+        if (setup->admin) setup->dashboard = admin::read_settings(configuration).value();
         return setup;
     } catch (const IdempotentException& refusal) {
         return refusal.error();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "admin/settings.hpp"
 #include "nebis/configuration.hpp"
 #include "setup/router.hpp"
 
@@ -23,6 +24,7 @@ struct Setup {
 
     SocketAddress listen;
     std::optional<SocketAddress> admin;
+    admin::Settings dashboard;  ///< read only if there is an admin listener
     std::size_t threads = 1;
     TlsContext tls;  ///< null: plain HTTP
     std::string access_log;

@@ -271,6 +271,11 @@ Connection::Verdict Connection::take_head(std::size_t size) {
     request.path = std::move(facts.target.path);
     request.query = std::move(facts.target.query);
     request.content_type = std::move(facts.content_type);
+    if (options_.pseudo_headers) {
+        const auto peer = socket_.remote_endpoint(code);
+        request.headers.push_back({":peer", code ? std::string() : peer.address().to_string()});
+        request.headers.push_back({":path", std::string(message.target())});
+    }
     expects_continue_ = facts.expects_continue && !parser_->is_done();
     if (auto refusal = site_->admit(incoming_)) {
         outgoing_ = std::move(*refusal);

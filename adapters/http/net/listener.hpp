@@ -21,6 +21,7 @@ struct WireOptions {
     std::chrono::milliseconds read_timeout{30'000};
     std::chrono::milliseconds idle_timeout{60'000};
     std::chrono::milliseconds write_timeout{30'000};
+    bool pseudo_headers = false;  ///< see ServerOptions
 };
 
 /// Sockets, I/O threads and the syntax of HTTP/1.1. Boost is behind this header, not in it.

@@ -10,7 +10,7 @@
 /// The reverse proxy behind `nebis gateway`. It is part of that program and is not installed as a library.
 namespace nebis::gateway {
 
-/// Declares the keys under `gateway`.
+/// Declares the keys under `gateway` and `dashboard`.
 void add_to(Drivers& drivers);
 
 /// Checks the routes, callers, upstreams and certificates without opening a store or a port.
@@ -23,9 +23,10 @@ public:
     static Result<std::unique_ptr<Gateway>> start(const Configuration& configuration, const Engine& engine);
     ~Gateway();
 
-    /// The bound addresses, as URLs. `admin_url` is empty without an admin listener.
+    /// The bound addresses, as URLs. The last two are empty if they are not served.
     std::string url() const;
     std::string admin_url() const;
+    std::string dashboard_url() const;
 
     /// Applies a configuration to the requests that start from now on. On an error, or if `configuration` is one, it is
     /// logged and the old configuration stays.

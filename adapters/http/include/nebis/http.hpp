@@ -156,6 +156,9 @@ struct ServerOptions {
     std::optional<Presentation> presentation = {};  ///< if unset, made from the `http.*` settings
     /// Gets a line for each connection that fails without a response. Unset: they go to the engine's log.
     std::function<void(const std::string& line)> log = {};
+    /// Adds two headers that no client can send to each request: `:peer` with the client's IP address, and `:path` with
+    /// the request target as it was sent.
+    bool pseudo_headers = false;
 };
 
 namespace detail {

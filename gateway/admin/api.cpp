@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/api.hpp"
+
+#include "admin/problem.hpp"
+#include "base/ascii.hpp"
+#include "headers.hpp"
+#include "nebis/version.hpp"
+#include "telemetry/telemetry.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace nebis::gateway::admin {
+namespace {
+
+constexpr std::string_view openapi_text =
+#include "openapi.inc"
+    ;
+
+constexpr std::size_t max_name_bytes = 255, max_reason_bytes = 2000, max_search_bytes = 4096, max_cursor_bytes = 8192;
+constexpr std::uint64_t default_page_size = 50;
+
+/// Returns a parameter as `parse` reads it, or refuses it by name.
+template <class T>
+T parsed(std::string_view name, Result<T> result) {
+    if (!result) refuse_parameter(name, "is not valid: " + result.error().message(), result.error().hint());
+    return *std::move(result);
+}
+
+void require(const Input& input, std::string_view name, std::string hint) {
+    if (!input.has(name)) refuse_parameter(name, "is missing", std::move(hint));
+}
+
+/// Returns the text in lower case, or nothing unless it has exactly that many hexadecimal digits.
+std::optional<std::string> hex_id(std::string_view text, std::size_t digits) {
+    if (text.size() != digits || std::ranges::any_of(text, [](char c) { return base::hex_value(c) < 0; }))
+        return std::nullopt;
+    std::string id(text);
+    std::ranges::transform(id, id.begin(), base::lower);
+    return id;
+}
+
+std::string hex_parameter(const Input& input, std::string_view name, std::size_t digits) {
+    if (!input.has(name)) return {};
+    auto id = hex_id(input.text(name, max_name_bytes), digits);
+    if (!id) refuse_parameter(name, "must be " + std::to_string(digits) + " hexadecimal digits");
+    return *std::move(id);
+}
+
+std::string record_id_of(const ApiCall& call) {
+    auto id = hex_id(call.record_id, 16);
+    if (!id)
+        refuse(404, "record-not-found", "a record's id has 16 hexadecimal digits",
+               "to find a record by its key or request id, use the search");
+    return *std::move(id);
+}
+
+std::string string_or_null(const std::string& text) { return text.empty() ? "null" : json_string(text); }
+
+std::string serve_session(const ApiCall& call) {
+    constexpr std::array logins{"none", "password", "header"};
+    const Visitor& visitor = call.visitor;
+    return "{\"user\":" + string_or_null(visitor.user) +
+           ",\"role\":" + json_string(visitor.may_act ? "operator" : "viewer") +
+           ",\"bodies\":" + (visitor.may_read_bodies ? "true" : "false") +
+           ",\"login\":" + json_string(logins.at(static_cast<std::size_t>(visitor.login))) +
+           ",\"version\":" + json_string(version()) + "}";
+}
+
+std::string serve_status(const ApiCall& call) { return to_json(call.admin.status()); }
+
+std::string serve_stats(const ApiCall& call) {
+    const std::string range = call.input.has("range") ? call.input.text("range", max_name_bytes) : "1h";
+    const std::string operation = call.input.text("operation", max_name_bytes);
+    return to_json(call.admin.stats(parsed("range", parse_time_range(range)), operation).value());
+}
+
+std::string serve_operations(const ApiCall& call) {
+    return "{\"operations\":" + to_json(call.admin.operations().value()) + "}";
+}
+
+std::string serve_records(const ApiCall& call) {
+    const Input& input = call.input;
+    const auto time = [&](std::string_view name) {
+        return input.has(name) ? parsed(name, parse_time(input.text(name, max_name_bytes))) : 0;
+    };
+    const std::string order = input.text("order", max_name_bytes), statuses = input.text("status", max_name_bytes);
+    if (!order.empty() && order != "newest" && order != "oldest") refuse_parameter("order", "must be newest or oldest");
+    RecordFilter filter{.operation = input.text("operation", max_name_bytes),
+                        .from = time("from"),
+                        .to = time("to"),
+                        .oldest_first = order == "oldest",
+                        .archive = input.flag("archive"),
+                        .cursor = input.text("cursor", max_cursor_bytes),
+                        .limit = input.number("limit", 1, 1000).value_or(default_page_size)};
+    for (const auto name : http::list_items(statuses))
+        if (const auto status = parsed("status", parse_record_status(name));
+            std::ranges::count(filter.statuses, status) == 0)
+            filter.statuses.push_back(status);
+    const RecordPage page = call.admin.list(filter).value();
+    return "{\"records\":" + to_json(page.records) + ",\"next\":" + string_or_null(page.next) + "}";
+}
+
+std::string serve_search(const ApiCall& call) {
+    const std::string text = call.input.text("text", max_search_bytes);
+    if (text.empty()) refuse_parameter("text", "is missing", "send a key, a request id or a record id");
+    const RecordPage page = call.admin.search(text, call.input.text("cursor", max_cursor_bytes)).value();
+    return "{\"records\":" + to_json(page.records) + ",\"next\":" + string_or_null(page.next) +
+           ",\"scanned\":" + std::to_string(page.scanned) + "}";
+}
+
+std::string serve_record(const ApiCall& call) {
+    const bool bodies = call.input.flag("bodies");
+    if (bodies && !call.visitor.may_read_bodies)
+        refuse(403, "forbidden", "stored requests and responses are hidden",
+               call.visitor.login == Login::none ? "set dashboard.show-bodies: true"
+                                                 : "add the user to dashboard.body-readers");
+    const RecordView view = call.admin.show(record_id_of(call)).value();
+    if (bodies) {
+        const std::string reader = (call.visitor.user.empty() ? "anonymous" : call.visitor.user) + " at " + call.client;
+        telemetry::log_of(call.admin.engine())
+            .log.write({.message = "the bodies of a record were shown",
+                        .operation = view.record.operation,
+                        .key_hash = view.id,
+                        .detail = reader});
+    }
+    return to_json(view, bodies);
+}
+
+std::string serve_audit(const ApiCall& call) {
+    const std::size_t limit = call.input.number("limit", 1, 500).value_or(default_page_size);
+    const AuditQuery query{hex_parameter(call.input, "record", 16), hex_parameter(call.input, "cursor", 32), limit + 1};
+    auto entries = call.admin.audit(query).value();
+    const bool more = entries.size() > limit;
+    if (more) entries.resize(limit);
+    return "{\"entries\":" + to_json(entries) + ",\"next\":" + string_or_null(more ? entries.back().id : "") + "}";
+}
+
+Action action_of(const ApiCall& call, RecordStatus seen_status) {
+    require(call.input, "version", "send the version of the record as you saw it");
+    return {.record_id = record_id_of(call),
+            .seen_version = call.input.number("version", 0, INT64_MAX).value_or(0),
+            .seen_status = seen_status,
+            .actor = call.visitor.user.empty() ? "anonymous" : call.visitor.user,
+            .source = "api " + call.client,
+            .reason = call.input.text("reason", max_reason_bytes),
+            .dry_run = call.input.flag("dry_run")};
+}
+
+/// Returns "null" if there is none or the audit table cannot be read.
+std::string last_done_action(const Admin& admin, const std::string& record_id) {
+    const auto entries = admin.audit({.record_id = record_id});
+    if (!entries) return "null";
+    const auto done = std::ranges::find(*entries, "done", &AuditEntry::result);
+    return done == entries->end() ? "null" : to_json(*done);
+}
+
+std::string action_json(const ApiCall& call, const Action& action, const ActionResult& result) {
+    if (result.kind != ActionResult::Kind::stale) return to_json(result);
+    throw Refusal({.status = 409,
+                   .code = "stale",
+                   .detail = result.current ? "the record has changed since you saw it" : "the record is gone",
+                   .hint = "nothing was changed; look at the record again",
+                   .members = ",\"record\":" + (result.current ? to_json(*result.current) : "null") +
+                              ",\"last_action\":" + last_done_action(call.admin, action.record_id)});
+}
+
+Resolution resolution_of(const Input& input) {
+    const std::string outcome = input.text("outcome", max_name_bytes);
+    if (outcome == "did-not-happen") {
+        for (const char* name : {"status", "body", "content_type"})
+            if (!input.document(name).value_or("").empty())
+                refuse_parameter(name, "does not go with did-not-happen", "the retry runs and gets its own response");
+        return {Resolution::Kind::did_not_happen, {}};
+    }
+    if (outcome != "happened" && outcome != "refused")
+        refuse_parameter("outcome", "must be happened, refused or did-not-happen");
+    std::optional<int> status;
+    if (const auto number = input.number("status", 200, 599)) status = static_cast<int>(*number);
+    // A refusal must not reach the client as 200.
+    if (outcome == "refused" && !status) status = 422;
+    std::vector<Header> headers;
+    if (std::string type = input.text("content_type", max_name_bytes); !type.empty())
+        headers.push_back({"Content-Type", std::move(type)});
+    return {outcome == "happened" ? Resolution::Kind::happened : Resolution::Kind::refused,
+            settled_response(status, input.document("body"), std::move(headers)).value()};
+}
+
+std::string serve_settle(const ApiCall& call) {
+    const Action action = action_of(call, RecordStatus::unknown);
+    return action_json(call, action, call.admin.settle(action, resolution_of(call.input)).value());
+}
+
+std::string serve_purge(const ApiCall& call) {
+    require(call.input, "status", "send the status of the record as you saw it");
+    const auto status = parsed("status", parse_record_status(call.input.text("status", max_name_bytes)));
+    const Action action = action_of(call, status);
+    return action_json(call, action, call.admin.purge(action).value());
+}
+
+std::string serve_ask(const ApiCall& call) {
+    const Action action = action_of(call, RecordStatus::unknown);
+    return action_json(call, action, call.admin.ask_again(action).value());
+}
+
+std::string serve_openapi(const ApiCall& /*call*/) { return std::string(base::trim(openapi_text)); }
+
+}  // namespace
+
+const std::vector<ApiRoute>& api_routes() {
+    static const std::vector<ApiRoute> routes{
+        {"GET", "session", {}, serve_session},
+        {"GET", "status", {}, serve_status},
+        {"GET", "stats", {"range", "operation"}, serve_stats},
+        {"GET", "operations", {}, serve_operations},
+        {"GET", "records", {"status", "operation", "from", "to", "order", "archive", "cursor", "limit"}, serve_records},
+        {"POST", "records/search", {"text", "cursor"}, serve_search},
+        {"GET", "records/{id}", {"bodies"}, serve_record},
+        {"POST",
+         "records/{id}/settle",
+         {"version", "reason", "outcome", "status", "body", "content_type", "dry_run"},
+         serve_settle,
+         true},
+        {"POST", "records/{id}/purge", {"version", "status", "reason", "dry_run"}, serve_purge, true},
+        {"POST", "records/{id}/ask", {"version", "reason", "dry_run"}, serve_ask, true},
+        {"GET", "audit", {"record", "cursor", "limit"}, serve_audit},
+        {"GET", "openapi.json", {}, serve_openapi},
+    };
+    return routes;
+}
+
+}  // namespace nebis::gateway::admin

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "admin/access.hpp"
+#include "admin/input.hpp"
+#include "nebis/admin.hpp"
+#include "nebis/http.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace nebis::gateway::admin {
+
+struct ApiCall {
+    const Admin& admin;
+    const Visitor& visitor;
+    const Input& input;
+    std::string client;          ///< the IP address
+    std::string_view record_id;  ///< as written in the path
+};
+
+/// One route below /api/v1/. openapi.json describes each, and tests/admin/openapi_test.py compares the two.
+struct ApiRoute {
+    std::string_view method, path;
+    std::vector<std::string_view> parameters;
+    /// Returns the JSON of the response. **Errors**: throws `Refusal` or `IdempotentException`.
+    std::string (*serve)(const ApiCall& call) = nullptr;
+    bool for_operators = false;
+};
+
+const std::vector<ApiRoute>& api_routes();
+
+}  // namespace nebis::gateway::admin

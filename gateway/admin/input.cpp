@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/input.hpp"
+
+#include "admin/problem.hpp"
+#include "base/ascii.hpp"
+#include "base/number.hpp"
+#include "base/utf8.hpp"
+#include "callers/fields.hpp"
+#include "callers/json_members.hpp"
+#include "path.hpp"
+
+#include <algorithm>
+
+namespace nebis::gateway::admin {
+namespace {
+
+void check_parameter_name(std::string_view name, std::span<const std::string_view> names) {
+    if (std::ranges::find(names, name) != names.end()) return;
+    std::string list;
+    for (const auto known : names) list.append(list.empty() ? "" : ", ").append(known);
+    refuse_parameter(callers::printable(name, 64), "is not a parameter of this request",
+                     list.empty() ? "it takes none" : "it takes " + list);
+}
+
+std::string form_decoded(std::string_view text) {
+    std::string spaced(text);
+    std::ranges::replace(spaced, '+', ' ');
+    return http::unescaped(spaced);
+}
+
+}  // namespace
+
+void refuse_parameter(std::string_view name, std::string_view why, std::string hint) {
+    refuse(400, "invalid", "`" + std::string(name) + "` " + std::string(why), std::move(hint));
+}
+
+Input::Input(const Request& request, std::span<const std::string_view> names) {
+    if (request.method == "POST")
+        read_body(request, names);
+    else
+        read_query(request.query, names);
+}
+
+void Input::read_query(std::string_view query, std::span<const std::string_view> names) {
+    while (!query.empty()) {
+        std::string_view pair = base::next_piece(query, '&');
+        if (pair.empty()) continue;
+        const std::string name = form_decoded(base::next_piece(pair, '='));
+        check_parameter_name(name, names);
+        if (pair.empty()) continue;
+        std::string& value = values_[name].text;
+        if (!value.empty() && name != "status") refuse_parameter(name, "is given twice");
+        value += (value.empty() ? "" : ",") + form_decoded(pair);
+    }
+}
+
+void Input::read_body(const Request& request, std::span<const std::string_view> names) {
+    // A page of another origin cannot send this type without a preflight request.
+    std::string_view type = request.content_type;
+    if (!base::equal_ignoring_case(base::trim(base::next_piece(type, ';')), "application/json"))
+        refuse(415, "invalid", "the body must be JSON", "send Content-Type: application/json; curl does with --json");
+    if (!request.query.empty()) refuse(400, "invalid", "a POST takes no query", "put the parameters in the JSON body");
+    std::string_view json = request.body;
+    if (json.starts_with("\xEF\xBB\xBF")) json.remove_prefix(3);
+    const auto object = callers::parse_object(json);
+    if (!object) refuse(400, "invalid", "the body is not a JSON object in UTF-8");
+    for (const auto& member : *object) {
+        const std::string name(member.key());
+        check_parameter_name(name, names);
+        if (const auto* text = member.value().if_string())
+            values_[name] = {std::string(*text), true};
+        else if (!member.value().is_null())
+            values_[name] = {std::string(callers::member_text(json, name)), false};
+    }
+}
+
+std::string Input::text(std::string_view name, std::size_t max_bytes) const {
+    const auto found = values_.find(name);
+    if (found == values_.end()) return {};
+    const auto& [text, is_string] = found->second;
+    if (!is_string) refuse_parameter(name, "must be a string");
+    if (text.size() > max_bytes) refuse_parameter(name, "has more than " + std::to_string(max_bytes) + " bytes");
+    for (std::string_view rest = text; !rest.empty();) {
+        const std::size_t size = base::utf8_sequence(rest);
+        if (size == 0 || rest.front() == '\0') refuse_parameter(name, "must be UTF-8 without NUL");
+        rest.remove_prefix(size);
+    }
+    return text;
+}
+
+std::optional<std::string> Input::document(std::string_view name) const {
+    const auto found = values_.find(name);
+    return found == values_.end() ? std::nullopt : std::optional(found->second.text);
+}
+
+std::optional<std::uint64_t> Input::number(std::string_view name, std::uint64_t min, std::uint64_t max) const {
+    const auto text = document(name);
+    if (!text) return std::nullopt;
+    const auto value = base::parse_number<std::uint64_t>(*text);
+    if (!value || *value < min || *value > max)
+        refuse_parameter(name, "must be a whole number from " + std::to_string(min) + " to " + std::to_string(max));
+    return value;
+}
+
+bool Input::flag(std::string_view name) const {
+    const std::string text = document(name).value_or("false");
+    if (text == "1" || base::equal_ignoring_case(text, "true")) return true;
+    if (text != "0" && !base::equal_ignoring_case(text, "false")) refuse_parameter(name, "must be true or false");
+    return false;
+}
+
+}  // namespace nebis::gateway::admin

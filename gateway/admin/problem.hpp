@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/http.hpp"
+
+#include <exception>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace nebis::gateway::admin {
+
+/// An error response of the API.
+struct Problem {
+    int status = 400;
+    std::string code;
+    std::string detail;
+    std::string hint = {};
+    std::vector<Header> headers = {};
+    std::string members = {};  ///< further JSON members, each with a leading comma
+
+    static Problem from(const Error& error);
+    http::Reply reply() const;
+};
+
+/// Ends a request with a problem.
+struct Refusal : std::exception {
+    explicit Refusal(Problem with) : problem(std::move(with)) {}
+    const char* what() const noexcept override { return problem.detail.c_str(); }
+
+    Problem problem;
+};
+
+[[noreturn]] void refuse(int status, std::string code, std::string detail, std::string hint = {},
+                         std::vector<Header> headers = {});
+
+http::Reply json_reply(std::string body);
+/// Returns a JSON string. Bytes that are not UTF-8 become U+FFFD.
+std::string json_string(std::string_view text);
+
+}  // namespace nebis::gateway::admin

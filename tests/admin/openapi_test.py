@@ -1,0 +1,90 @@
+#!/usr/bin/python3
+"""gateway/admin/openapi.json describes the real routes, parameters and responses."""
+import json
+import re
+
+import jsonschema
+from admin_support import ROOT, AdminTest, eventually, main
+
+FILE = json.loads((ROOT / "gateway/admin/openapi.json").read_text())
+OPERATIONS = {(method.upper(), path.removeprefix("/api/v1/")): operation
+              for path, methods in FILE["paths"].items() for method, operation in methods.items()}
+
+
+def inlined(node):
+    """Replaces references, and forbids members that the file does not name."""
+    if isinstance(node, list):
+        return [inlined(item) for item in node]
+    if not isinstance(node, dict):
+        return node
+    if "$ref" in node:
+        kind, name = node["$ref"].split("/")[2:]
+        return inlined(FILE["components"][kind][name])
+    node = {key: inlined(value) for key, value in node.items()}
+    for base in node.pop("allOf", []):
+        node |= {"required": base["required"] + node["required"], "properties": base["properties"] | node["properties"]}
+    return node | {"additionalProperties": False} if "properties" in node else node
+
+
+def request_schema(operation):
+    return inlined(operation["requestBody"]["content"]["application/json"]["schema"])
+
+
+class OpenApi(AdminTest):
+    def test_routes_and_parameters(self):
+        source = (ROOT / "gateway/admin/api.cpp").read_text()
+        routes = {(method, path): set(re.findall(r'"(\w+)"', names))
+                  for method, path, names in re.findall(r'\{"([A-Z]+)",\s+"([^"]+)",\s+\{(.*?)\}', source, re.DOTALL)}
+        self.assertEqual(routes, {
+            (method, path): set(request_schema(operation)["properties"]) if method == "POST"
+            else {one["name"] for one in inlined(operation.get("parameters", [])) if one["in"] == "query"}
+            for (method, path), operation in OPERATIONS.items()})
+
+    def call(self, path, status=200, record=None, query="", body=None):
+        key = ("GET" if body is None else "POST", path)
+        target = path.replace("{id}", record["id"] if record else "") + query
+        if body is not None and status == 200:
+            jsonschema.validate(body, request_schema(OPERATIONS[key]))
+        response = self.api.get(target) if body is None else self.api.post(target, body)
+        self.assertEqual(response.status, status, response)
+        responses = inlined(OPERATIONS[key]["responses"])
+        schema = responses.get(str(status), responses["default"])["content"][response.get("Content-Type")]["schema"]
+        jsonschema.validate(response.json(), schema)
+        self.called.add((*key, status))
+        return response.json()
+
+    def test_responses(self):
+        self.called = set()
+        resolver = self.serve(lambda connection, _: connection.reply(404))
+        self.start_admin({"show_bodies": True}, {"store_request": True}, {"resolver_url": resolver.url})
+        for key in ["pay-1", *(f"pay-{number}" for number in range(1, 120))]:  # enough for the lease's p99
+            self.pay(key)
+        record = self.unknown("lost")
+        self.hold()
+        self.begin("running", target="/pay")
+        eventually(lambda: self.call("stats")["keys"], "the top duplicates")
+        eventually(lambda: any(one["lease"]["p99_millis"] is not None for one in self.call("operations")["operations"]),
+                   "the lease's figures")
+        self.assertEqual(self.call("openapi.json"), FILE)
+        for path in ("session", "status", "records"):
+            self.call(path)
+        self.assertTrue(self.call("records/search", body={"text": "pay-1"})["records"])
+        for one in (record, self.api.find("pay-1")):
+            for query in ("", "?bodies=true"):
+                self.call("records/{id}", 200, one, query)
+        seen = {"version": record["version"], "reason": "checked"}
+        self.call("records/{id}/ask", 200, record, body=seen)
+        for status in (200, 409):
+            self.call("records/{id}/settle", status, record, body=seen | {"outcome": "happened", "body": {"id": 7}})
+        self.call("records/{id}/ask", 409, record, body=seen)
+        self.call("records/{id}/purge", 409, record, body=seen | {"status": "unknown"})
+        self.call("records/{id}/purge", 200, record, body=seen | {"status": "success"})
+        self.call("records/{id}", 404, record)
+        self.call("records", 400, query="?limit=0")
+        self.assertTrue(self.call("audit", query="?limit=2")["next"])
+        self.assertLessEqual({(*key, int(status)) for key, operation in OPERATIONS.items()
+                              for status in operation["responses"] if status != "default"}, self.called)
+
+
+if __name__ == "__main__":
+    main()
