@@ -33,7 +33,7 @@ build: deps  ## build everything into build/dev/ (PRESET=release, asan, …: int
 BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run $(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null \
 	&& cmake --build build/$(PRESET)-run -j$(JOBS)
 
-run:       ## a toy shop behind `nebis gateway`: one order, sent fifty times; ONCE=1 ends after the show
+run:       ## a toy shop behind `nebis gateway`: one order, sent fifty times, then traffic for the dashboard; ONCE=1 ends after the show
 	@tools/deps run
 	$(BUILD_RUN) --target nebis-gateway-show
 	build/$(PRESET)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // `make run`: starts `nebis gateway --demo`, sends one order fifty times, and counts the orders in the shop.
+// Then it keeps the dashboard supplied with traffic.
 #include "launch_gateway.hpp"
+#include "traffic.hpp"
 
 #include <CLI/CLI.hpp>
 #include <boost/json.hpp>
 
 #include <algorithm>
 #include <csignal>
+#include <fstream>
 #include <future>
 #include <iostream>
 #include <latch>
@@ -42,15 +45,17 @@ class GatewayShow {
 public:
     explicit GatewayShow(const Options& options)
         : folder_((std::filesystem::absolute(options.folder) / "gateway-show").string()) {
-        try {
-            start(options, options.port);
-        } catch (const GatewayUnavailable&) {
-            start(options, 0);
+        std::ofstream(folder_ / "nebis.yaml") << traffic_configuration;
+        // Fixed ports keep an open dashboard working across runs.
+        const int admin_port = options.port == 0 ? 0 : (options.port + 1) % 65536;
+        if (!try_start(options, options.port, admin_port) && !try_start(options, options.port, 0)) {
+            start(options, 0, 0);
             std::cout << "Port " << options.port << " is in use, so the gateway took a free one.\n";
         }
         std::cout << "A toy shop without any protection stands behind\n"
                   << "  nebis gateway --demo --listen " << address() << " --data " << folder_ / "nebis.db"
-                  << "\n\n";
+                  << " --config " << folder_ / "nebis.yaml"
+                  << "\nDashboard: " << dashboard() << "\n\n";
     }
     ~GatewayShow() { gateway_.child.stop(10s); }
     GatewayShow(const GatewayShow&) = delete;
@@ -76,11 +81,14 @@ public:
                   << "  curl http://" << address() << "/orders\n"
                   << "  curl http://" << admin_.host << ':' << admin_.port << "/metrics\n"
                   << "The access log is " << folder_ / "access.log"
-                  << ".\nCtrl-C ends it." << std::endl;
+                  << ".\n\nLight traffic keeps flowing. Watch it on the dashboard: " << dashboard()
+                  << "\nCtrl-C ends it." << std::endl;
     }
 
     /// Blocks until SIGINT or SIGTERM. **Errors**: throws if the gateway fails before that.
     void serve(const sigset_t& signals) {
+        std::jthread customers(send_traffic, gateway_.endpoint);
+        std::jthread payer(leave_unknown_payments, gateway_.endpoint, admin_, folder_ / "nebis.db");
         int signal = SIGCHLD;
         while (signal == SIGCHLD && !gateway_.child.ended(0ms)) sigwait(&signals, &signal);
         if (const std::string complaint = gateway_.child.complaint(); !complaint.empty()) {
@@ -90,9 +98,19 @@ public:
     }
 
 private:
-    void start(const Options& options, std::uint16_t port) {
+    bool try_start(const Options& options, int port, int admin_port) {
+        try {
+            start(options, port, admin_port);
+            return true;
+        } catch (const GatewayUnavailable&) {
+            return false;
+        }
+    }
+
+    void start(const Options& options, int port, int admin_port) {
         std::vector<std::string> arguments = {"--demo", "--listen", "127.0.0.1:" + std::to_string(port)};
-        arguments.insert(arguments.end(), {"--admin", "127.0.0.1:0", "--data", folder_ / "nebis.db"});
+        arguments.insert(arguments.end(), {"--admin", "127.0.0.1:" + std::to_string(admin_port)});
+        arguments.insert(arguments.end(), {"--data", folder_ / "nebis.db", "--config", folder_ / "nebis.yaml"});
         arguments.insert(arguments.end(), {"--set", "gateway.access-log=" + folder_ / "access.log"});
         for (const std::string& setting : options.sets) arguments.insert(arguments.end(), {"--set", setting});
         auto started = launch_gateway(arguments, folder_ / "gateway.log");
@@ -101,6 +119,8 @@ private:
     }
 
     std::string address() const { return gateway_.endpoint.host + ":" + std::to_string(gateway_.endpoint.port); }
+
+    std::string dashboard() const { return "http://" + admin_.host + ":" + std::to_string(admin_.port) + "/"; }
 
     /// Sends an order under the show's key, and repeats it while the response is "in progress" or "unavailable".
     Tries order(std::string_view body, const std::string& customer) const {
@@ -220,7 +240,8 @@ int main(int argc, char** argv) {
             "Sends one order fifty times through `nebis gateway --demo`. Exits with 0 if it was placed once.\n",
             "nebis-gateway-show");
         app.add_flag("--once", options.once, "end after the show");
-        app.add_option("--port", options.port, "on 127.0.0.1; if it is in use, a free one is taken")
+        app.add_option("--port", options.port,
+                       "on 127.0.0.1, and the next one for the dashboard; if it is in use, a free one is taken")
             ->capture_default_str();
         app.add_option("--folder", options.folder, "where to create a temporary folder for the data file and the logs")
             ->check(CLI::ExistingDirectory);

@@ -26,7 +26,10 @@ constexpr std::string_view shop_home_page =
     "A toy shop. It places an order for every POST that reaches it.\n"
     "\n"
     "POST /orders   places an order; JSON or a form with the optional fields item and quantity\n"
-    "GET  /orders   returns the number of orders and the latest 100\n";
+    "GET  /orders   returns the number of orders and the latest 100\n"
+    "\n"
+    "/payments, /refunds and /shipments work in the same way. With the header Demo-Fault, the shop does the work but\n"
+    "responds with 504, as if its bank had timed out.\n";
 
 /// Counts every order and keeps the latest ones. **Threads**: safe.
 class ShopOrders {
@@ -84,7 +87,10 @@ http::Reply place_shop_order(ShopOrders& orders, const Request& request) {
         return shop_json(400,
                          {{"error", "quantity must be a whole number from 1 to " + std::to_string(shop_max_quantity)}});
     std::this_thread::sleep_for(shop_order_time);
-    return shop_json(201, orders.place(item, quantity));
+    const boost::json::object placed = orders.place(item, quantity);
+    if (const auto fault = request.header("Demo-Fault"); fault && *fault != nullptr)
+        return shop_json(504, {{"error", "the bank did not respond in time"}});
+    return shop_json(201, placed);
 }
 
 }  // namespace
@@ -92,11 +98,13 @@ http::Reply place_shop_order(ShopOrders& orders, const Request& request) {
 Result<std::unique_ptr<http::Server>> start_demo_shop(const Engine& engine) {
     auto server = std::make_unique<http::Server>(
         engine, http::ServerOptions{.listen = "127.0.0.1:0", .threads = 1, .documentation_path = {}});
-    const auto orders = std::make_shared<ShopOrders>();
     server->get(
         "/", [](const Request&) { return shop_reply(200, "text/plain; charset=utf-8", std::string(shop_home_page)); });
-    server->get("/orders", [orders](const Request&) { return shop_json(200, orders->list()); });
-    server->post("/orders", [orders](const Request& request) { return place_shop_order(*orders, request); });
+    for (const char* path : {"/orders", "/payments", "/refunds", "/shipments"}) {
+        const auto orders = std::make_shared<ShopOrders>();
+        server->get(path, [orders](const Request&) { return shop_json(200, orders->list()); });
+        server->post(path, [orders](const Request& request) { return place_shop_order(*orders, request); });
+    }
     if (auto started = server->start(); !started) return std::move(started).error();
     return server;
 }
