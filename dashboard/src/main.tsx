@@ -1,4 +1,13 @@
 import { render } from "preact";
 import "uplot/dist/uPlot.min.css";
+import { App } from "./shell/App";
+import "./styles/theme.css";
+import "./styles/base.css";
+import "./styles/controls.css";
+import "./styles/frame.css";
+import "./styles/components.css";
+import "./styles/table.css";
+import "./styles/dialog.css";
+import "./styles/pages.css";
 
-render(<h1>Nebis</h1>, document.body);
+render(<App />, document.body.appendChild(document.createElement("div")));

@@ -1,14 +1,12 @@
 #!/usr/bin/env python3
 """A form and cross-origin requests in Chromium. NEBIS_SCREENSHOT names a file for a picture of the results."""
 import base64
-import http.client
-import json
 import os
-import subprocess
 from pathlib import Path
 
-from support import ENVIRONMENT, GatewayTest, eventually, free_port, main, route
-from wire import PATIENCE, Service
+from chromium import start_chromium
+from support import GatewayTest, eventually, main, route
+from wire import Service
 
 HTML = {"Content-Type": "text/html"}
 FORM = b"""<!doctype html><form method=post action=/orders><input name=item value=tea><input type=hidden name=token>
@@ -34,33 +32,6 @@ async function order(url, key, item) {
 
 
 class Browser(GatewayTest):
-    def call(self, method, path, body=None):
-        """Sends one WebDriver command."""
-        connection = http.client.HTTPConnection("127.0.0.1", self.driver_port, timeout=4 * PATIENCE)
-        self.addCleanup(connection.close)
-        connection.request(method, self.session + path, None if body is None else json.dumps(body))
-        response = connection.getresponse()
-        value = json.load(response)["value"]
-        self.assertEqual(response.status, 200, value)
-        return value
-
-    def open_browser(self):
-        self.driver_port, self.session = free_port(), "/session"
-        self.spawn(["chromedriver", f"--port={self.driver_port}"], stdout=subprocess.DEVNULL,
-                   env=ENVIRONMENT | {"HOME": str(self.folder)})
-        self.wait_for_port(self.driver_port)
-        flags = ["--headless", "--disable-gpu", "--disable-quic", "--disable-dev-shm-usage", "--no-first-run",
-                 "--disable-background-networking", "--disable-component-update", "--disable-sync",
-                 "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", f"--user-data-dir={self.folder}/profile"]
-        if os.geteuid() == 0:
-            flags.append("--no-sandbox")  # Chromium does not start as root otherwise
-        capabilities = {"capabilities": {"alwaysMatch": {"goog:chromeOptions": {"args": flags}}}}
-        self.session += "/" + self.call("POST", "", capabilities)["sessionId"]
-        self.addCleanup(self.call, "DELETE", "")
-
-    def script(self, text, *arguments):
-        return self.call("POST", "/execute/sync", {"script": text, "args": arguments})
-
     def test_form_that_is_submitted_again(self):
         def shop(connection, message):
             if message.method == "POST":
@@ -73,22 +44,22 @@ class Browser(GatewayTest):
                    routes={"orders": route(caller="session", token_path="/token", duplicate_handler="wait",
                                            key_from_token=["X-Idempotent-Token", "/token"])},
                    top={"token": {"keys": {"k1": {"secret": "0123456789abcdefghijklmnopqrstuvwxyz"}}}})
-        self.open_browser()
+        self.browser = self.enterContext(start_chromium())
         for number in (1, 2):
-            self.call("POST", "/url", {"url": self.gateway.url})
-            eventually(lambda: self.script("return !document.querySelector('button').hidden"), "the token")
-            [button] = self.call("POST", "/element", {"using": "tag name", "value": "button"}).values()
-            self.call("POST", f"/element/{button}/click", {})
-            eventually(lambda: self.script("return location.pathname == '/orders'"), "the confirmation")
-            self.call("POST", "/refresh", {})
-            self.assertEqual(self.script("return document.body.innerText"), f"Order {number}")
+            self.browser.open(self.gateway.url)
+            eventually(lambda: self.browser.script("return !document.querySelector('button').hidden"), "the token")
+            [button] = self.browser.call("POST", "/element", {"using": "tag name", "value": "button"}).values()
+            self.browser.call("POST", f"/element/{button}/click", {})
+            eventually(lambda: self.browser.script("return location.pathname == '/orders'"), "the confirmation")
+            self.browser.call("POST", "/refresh", {})
+            self.assertEqual(self.browser.script("return document.body.innerText"), f"Order {number}")
         self.gateway.stop()
         self.assertEqual([line["outcome"] for line in self.gateway.access_log(4) if line["method"] == "POST"],
                          ["fresh", "replayed"] * 2)
 
     def test_cross_origin_fetch(self):
         def order(key, item="tea", path="/orders"):
-            return self.script("return order(...arguments)", self.gateway.url + path, key, item)
+            return self.browser.script("return order(...arguments)", self.gateway.url + path, key, item)
 
         def page(connection, _):
             connection.reply(200, SHOP, HTML)
@@ -98,8 +69,8 @@ class Browser(GatewayTest):
                            "members": route("/members", "api-key"), "down": route("/down", "forward-auth")},
                    callers={"forward-auth": {"url": self.serve(listening=False).url}},
                    top={"http": {"cors": {"allowed_origins": [first.url, second.url], "allow_credentials": True}}})
-        self.open_browser()
-        self.call("POST", "/url", {"url": first.url})
+        self.browser = self.enterContext(start_chromium())
+        self.browser.open(first.url)
         self.assertEqual(order("k1"), [201, 1, None, False])
         self.assertEqual(order("k1"), [201, 1, "true", False])
         self.assertEqual(order("k1", "jam"), [422, "mismatch", None, False])
@@ -116,10 +87,10 @@ class Browser(GatewayTest):
         self.assertEqual(order("k3")[:2], [409, "outcome-unknown"])
         self.service.handler = Service.create
         if picture := os.environ.get("NEBIS_SCREENSHOT"):
-            Path(picture).write_bytes(base64.b64decode(self.call("GET", "/screenshot")))
-        self.call("POST", "/url", {"url": second.url})
+            Path(picture).write_bytes(base64.b64decode(self.browser.call("GET", "/screenshot")))
+        self.browser.open(second.url)
         self.assertEqual(order("k1"), [201, 1, "true", False])
-        self.call("POST", "/url", {"url": stranger.url})
+        self.browser.open(stranger.url)
         self.assertEqual(order("k4"), "network error")
         self.assertEqual([message.method for message in self.service.requests], ["POST"] * 3)
 

@@ -1,0 +1,27 @@
+import type { Action, StoredRecord } from "../api/types";
+import { t } from "../i18n";
+import { useShell } from "../lib/context";
+
+export function settleActions(record: StoredRecord): Action[] {
+  if (record.status !== "unknown") return [];
+  return record.has_resolver ? ["happened", "did-not-happen", "ask"] : ["happened", "did-not-happen"];
+}
+
+/** Viewers get no buttons. The server checks the role too. */
+export function ActionButtons({ record, actions }: { record: StoredRecord; actions: Action[] }) {
+  const { session, startAction } = useShell();
+  if (session.role !== "operator" || record.archived) return null;
+  return (
+    <div class="controls">
+      {actions.map((action) => (
+        <button
+          key={action}
+          class={action === "purge" ? "danger" : undefined}
+          onClick={() => startAction(action, record)}
+        >
+          {t.actions.buttons[action]}
+        </button>
+      ))}
+    </div>
+  );
+}

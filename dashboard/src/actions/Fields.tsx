@@ -1,0 +1,96 @@
+import { type Outcome, outcomes } from "../api/types";
+import { t } from "../i18n";
+
+export function OutcomeChoice({ value, onChange }: { value: Outcome; onChange: (outcome: Outcome) => void }) {
+  return (
+    <fieldset>
+      <legend>{t.actions.outcome}</legend>
+      <div class="choices">
+        {outcomes.map((outcome) => (
+          <label>
+            <input
+              type="radio"
+              name="outcome"
+              value={outcome}
+              checked={outcome === value}
+              onChange={() => onChange(outcome)}
+            />
+            {t.actions.buttons[outcome]}
+          </label>
+        ))}
+      </div>
+    </fieldset>
+  );
+}
+
+export const emptyResponse = { status: "", contentType: "", body: "" };
+export type ResponseDraft = typeof emptyResponse;
+
+function isBrokenJson(body: string): boolean {
+  try {
+    if (/^\s*[[{]/.test(body)) JSON.parse(body);
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+interface ResponseProps {
+  value: ResponseDraft;
+  refusal: boolean;
+  onChange: (value: ResponseDraft) => void;
+}
+
+export function ResponseFields({ value, refusal, onChange }: ResponseProps) {
+  const bind = (name: keyof ResponseDraft) => ({
+    name,
+    value: value[name],
+    spellcheck: false,
+    onInput: (event: { currentTarget: { value: string } }) => onChange({ ...value, [name]: event.currentTarget.value }),
+  });
+  return (
+    <div class="response-fields">
+      <label class="field">
+        <span>{t.actions.status}</span>
+        <input {...bind("status")} type="number" min={200} max={599} placeholder={refusal ? "422" : "200"} autofocus />
+      </label>
+      <label class="field">
+        <span>{t.actions.contentType}</span>
+        <input {...bind("contentType")} placeholder={t.actions.guessed} />
+      </label>
+      <label class="field">
+        <span>
+          {t.actions.body} <span class="muted">{t.common.optional}</span>
+        </span>
+        <textarea {...bind("body")} class="mono" rows={3} autocapitalize="off" />
+        <small aria-live="polite">
+          {!refusal && !value.status && !value.body && t.actions.noResponse}
+          {isBrokenJson(value.body) && t.actions.notJson}
+        </small>
+      </label>
+    </div>
+  );
+}
+
+interface ReasonProps {
+  value: string;
+  focused: boolean;
+  onChange: (value: string) => void;
+}
+
+export function ReasonField({ value, focused, onChange }: ReasonProps) {
+  return (
+    <label class="field">
+      <span>{t.actions.reason}</span>
+      <input
+        name="reason"
+        value={value}
+        required
+        autofocus={focused}
+        ref={(input) => input?.setCustomValidity(value.trim() ? "" : t.actions.reasonMissing)}
+        onInput={(event) => onChange(event.currentTarget.value)}
+      />
+      <small>{t.actions.reasonHint}</small>
+    </label>
+  );
+}

@@ -1,0 +1,174 @@
+// The JSON of /api/v1/, which api/v1/openapi.json describes. Times are ISO 8601 strings.
+
+export const statuses = ["unknown", "processing", "success", "rejected", "fail", "marked"] as const;
+export type RecordStatus = (typeof statuses)[number];
+
+export const answers = ["fresh", "replays", "in_progress", "mismatches", "unknown", "other"] as const;
+export type Counts = Record<(typeof answers)[number] | "requests" | "duplicates" | "duplicate_rate", number>;
+
+export interface Session {
+  user: string | null;
+  role: "viewer" | "operator";
+  bodies: boolean;
+  login: "none" | "password" | "header";
+  /** `analysis.enabled` in the configuration of the server. */
+  analysis: boolean;
+  version: string;
+}
+
+export interface Cause {
+  kind: "exception" | "upstream-failure" | "lost-owner" | "unrecorded";
+  exception_type: string;
+  detail: string;
+  request_id: string;
+  method: string;
+  path: string;
+}
+
+/** Only `bytes` is present unless the request asked for bodies. */
+export interface StoredBody {
+  bytes: number;
+  body?: string;
+  encoding?: "text" | "base64";
+  truncated?: boolean;
+}
+
+export interface StoredResponse extends StoredBody {
+  status: number;
+  tombstone: boolean;
+  headers?: { name: string; value: string }[];
+}
+
+export interface StoredRecord {
+  id: string;
+  operation: string;
+  status: RecordStatus;
+  version: number;
+  attempts: number;
+  /** Key, caller and tenant are null if the store has only their digest. */
+  key: string | null;
+  caller: string | null;
+  tenant: string | null;
+  created: string;
+  updated: string;
+  expires: string;
+  lease_expires: string | null;
+  instance: string;
+  outcome_ref: string;
+  request_hash: string;
+  data_source: string;
+  table: string;
+  archived: boolean;
+  has_resolver: boolean;
+  cause: Cause | null;
+  response: StoredResponse | null;
+  request: StoredBody | null;
+  bodies_error: string;
+}
+
+export interface RecordPage {
+  records: StoredRecord[];
+  next: string | null;
+}
+
+export interface SearchPage extends RecordPage {
+  scanned: number;
+}
+
+export const outcomes = ["happened", "did-not-happen", "refused"] as const;
+export type Outcome = (typeof outcomes)[number];
+export type Action = Outcome | "purge" | "ask";
+
+export interface ActionResult {
+  result: "done" | "undecided" | "queued";
+  record: StoredRecord | null;
+  cached_for_millis: number;
+}
+
+export interface AuditEntry {
+  id: string;
+  time: string;
+  actor: string;
+  source: string;
+  action: Action | "accept-key-rule";
+  operation: string;
+  record_id: string;
+  version: number;
+  reason: string;
+  result: "started" | "done" | "stale" | "failed" | "uncertain";
+  detail: string;
+}
+
+export interface AuditPage {
+  entries: AuditEntry[];
+  next: string | null;
+}
+
+export interface Anomaly {
+  kind: "jumped" | "vanished";
+  operation: string;
+  rate: number;
+  usual_rate: number;
+}
+
+export interface Stats {
+  step_millis: number;
+  totals: Counts;
+  series: (Counts & { time: string })[];
+  operations: (Counts & { operation: string })[];
+  callers: { operation: string; caller: string; duplicates: number }[];
+  keys: { operation: string; caller: string; record_id: string; key: string | null; duplicates: number }[];
+  anomalies: Anomaly[];
+  truncated: boolean;
+}
+
+export interface Lease {
+  millis: number;
+  verdict: "too-few" | "too-short" | "fits";
+  attempts: number;
+  p99_millis: number | null;
+  p99_above_10s: boolean;
+  advised_millis: number | null;
+}
+
+export interface Operation {
+  name: string;
+  key_rule: string;
+  mode: string;
+  enforcement: string;
+  on_unknown: string;
+  retention_millis: number;
+  has_resolver: boolean;
+  tables: string[];
+  warnings: string[];
+  counts: Counts;
+  lease: Lease;
+}
+
+export interface Backend {
+  name: string;
+  driver: string;
+  kind: "store" | "lock";
+  available: boolean;
+  error: string;
+  latency_millis: number;
+  needs_migration: boolean;
+}
+
+export interface Status {
+  now: string;
+  backends: Backend[];
+  open: { operation: string; status: "unknown" | "processing"; records: number; oldest_millis: number }[];
+  unknown: number;
+  processing: number;
+  count_limit: number;
+}
+
+export interface Problem {
+  code?: string;
+  detail?: string;
+  hint?: string;
+  /** With the code "stale": the record as it is now, and the last action that was done on it. */
+  record?: StoredRecord | null;
+  last_action?: AuditEntry | null;
+}

@@ -1,0 +1,71 @@
+import { useEffect, useState } from "preact/hooks";
+import { preferences } from "../lib/preferences";
+import { type ApiError, asApiError, get } from "./client";
+
+/** Both are empty while the first request runs. After a failed refresh, `data` is the last good answer. */
+export interface Query<T> {
+  data?: T;
+  error?: ApiError;
+}
+
+const refreshes = new EventTarget();
+
+/** Makes every query on the page load again. */
+export function refreshAll() {
+  refreshes.dispatchEvent(new Event("refresh"));
+}
+
+const paused = () => document.hidden || document.querySelector("dialog[open]") !== null;
+
+/**
+ * Loads `path` and, if `live`, again at the chosen interval. That pauses in a hidden tab and under a dialog.
+ * `load` must be the same function in every render.
+ */
+export function useQuery<T>(path: string, live = true, load: (path: string) => Promise<T> = get): Query<T> {
+  const [state, setState] = useState<Query<T> & { path: string }>({ path });
+  const seconds = live ? Number(preferences.refresh) : 0;
+
+  useEffect(() => {
+    let latest = 0;
+    let timer: number | undefined;
+
+    function schedule() {
+      if (seconds > 0) timer = setTimeout(() => (paused() ? schedule() : refresh()), seconds * 1000);
+    }
+
+    function refresh() {
+      const request = ++latest;
+      clearTimeout(timer);
+      load(path).then(
+        (data) => {
+          if (request !== latest) return;
+          setState({ path, data });
+          schedule();
+        },
+        (failure: unknown) => {
+          if (request !== latest) return;
+          const error = asApiError(failure);
+          const refused = error.status >= 400 && error.status < 500;
+          setState((old) => ({ path, error, data: old.path === path && !refused ? old.data : undefined }));
+          if (error.status !== 401) schedule(); // each 401 would ask for the password again
+        },
+      );
+    }
+
+    function resume() {
+      if (seconds > 0 && !paused()) refresh();
+    }
+
+    refresh();
+    refreshes.addEventListener("refresh", refresh);
+    document.addEventListener("visibilitychange", resume);
+    return () => {
+      latest = -1;
+      clearTimeout(timer);
+      refreshes.removeEventListener("refresh", refresh);
+      document.removeEventListener("visibilitychange", resume);
+    };
+  }, [path, seconds, load]);
+
+  return state.path === path ? state : {};
+}

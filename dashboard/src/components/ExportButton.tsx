@@ -1,0 +1,47 @@
+import { useState } from "preact/hooks";
+import { asApiError, get, type Parameters, withQuery } from "../api/client";
+import { t } from "../i18n";
+import { useShell } from "../lib/context";
+import { count } from "../lib/format";
+import { Icon } from "./Icon";
+import { explain } from "./States";
+
+const mostRows = 10_000;
+
+interface ExportProps<Page, Row> {
+  path: string;
+  filters: Parameters;
+  rowsOf: (page: Page) => Row[];
+  save: (rows: Row[]) => void;
+}
+
+/** Reads all pages of a list, up to a limit, and passes their rows to `save`. */
+export function ExportButton<Page extends { next: string | null }, Row>(props: ExportProps<Page, Row>) {
+  const { notify } = useShell();
+  const [progress, setProgress] = useState<number>();
+
+  async function run() {
+    const rows: Row[] = [];
+    let cursor: string | undefined;
+    try {
+      do {
+        setProgress(rows.length);
+        const page = await get<Page>(withQuery(props.path, { ...props.filters, cursor, limit: "500" }));
+        rows.push(...props.rowsOf(page));
+        cursor = page.next ?? undefined;
+      } while (cursor && rows.length < mostRows);
+      props.save(rows);
+      notify((cursor ? t.common.exportCut : t.common.exported)(count(rows.length)));
+    } catch (error) {
+      notify(explain(asApiError(error)).title);
+    }
+    setProgress(undefined);
+  }
+
+  return (
+    <button disabled={progress !== undefined} onClick={() => void run()}>
+      <Icon name="download" />
+      {progress === undefined ? t.common.export : t.common.exporting(count(progress))}
+    </button>
+  );
+}

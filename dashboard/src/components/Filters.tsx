@@ -1,0 +1,61 @@
+import type { Operation } from "../api/types";
+import { useQuery } from "../api/useQuery";
+import { t } from "../i18n";
+import { setFilters } from "../lib/route";
+import { visible } from "../lib/visible";
+
+interface SelectProps<Value> {
+  label: string;
+  value: Value;
+  options: (readonly [Value, string])[];
+  onChange: (value: Value) => void;
+  name: string;
+}
+
+export function Select<Value extends string>({ label, value, options, onChange, name }: SelectProps<Value>) {
+  return (
+    <select
+      name={name}
+      aria-label={label}
+      value={value}
+      onChange={(event) => onChange(event.currentTarget.value as Value)}
+    >
+      {options.map(([value, text]) => (
+        <option key={value} value={value}>
+          {text}
+        </option>
+      ))}
+    </select>
+  );
+}
+
+export function OperationFilter({ value = "" }: { value?: string }) {
+  const known = useQuery<{ operations: Operation[] }>("operations", false).data?.operations ?? [];
+  const names = new Set(["", ...known.map(({ name }) => name), value]);
+  return (
+    <Select
+      name="operation"
+      label={t.fields.operation}
+      value={value}
+      options={[...names].map((name) => [name, visible(name) || t.common.allOperations])}
+      onChange={(operation) => setFilters({ operation })}
+    />
+  );
+}
+
+export const ranges = ["15m", "1h", "6h", "24h", "7d", "30d"] as const;
+export type Range = (typeof ranges)[number];
+
+export const asRange = (text?: string) => ranges.find((range) => range === text);
+
+export function RangeFilter({ value }: { value: Range }) {
+  return (
+    <div class="segments" role="group" aria-label={t.common.range}>
+      {ranges.map((range) => (
+        <button aria-pressed={range === value} onClick={() => setFilters({ range })}>
+          {t.ranges[range]}
+        </button>
+      ))}
+    </div>
+  );
+}

@@ -1,0 +1,96 @@
+import type { Cause, StoredRecord } from "../../api/types";
+import { Icon } from "../../components/Icon";
+import { Card, Fact, Facts } from "../../components/Layout";
+import { Ago, Caller, Key, Text, Timestamp } from "../../components/Text";
+import { t } from "../../i18n";
+import { useShell } from "../../lib/context";
+import { visible } from "../../lib/visible";
+
+const mono = (value: string | null) => value && <Text value={value} mono />;
+
+function Copyable({ value }: { value: string }) {
+  const { notify } = useShell();
+  // What is copied is what is shown, so that no control character reaches a terminal.
+  const copy = () => navigator.clipboard.writeText(visible(value)).then(() => notify(t.common.copied));
+  return (
+    <span class="copyable">
+      <Text value={value} mono />
+      {isSecureContext && (
+        <button class="quiet" aria-label={t.common.copy} title={t.common.copy} onClick={() => void copy()}>
+          <Icon name="duplicates" />
+        </button>
+      )}
+    </span>
+  );
+}
+
+/** `open` is false once the record has been settled. */
+export function CauseCard({ cause, open }: { cause: Cause; open: boolean }) {
+  return (
+    <Card title={open ? t.unknown.why : t.record.whyItWas}>
+      <div class="card-body">
+        <p>{t.causes[cause.kind]}</p>
+        <Facts>
+          <Fact name={t.fields.request}>{mono(`${cause.method} ${cause.path}`.trim())}</Fact>
+          <Fact name={t.fields.requestId}>{cause.request_id && <Copyable value={cause.request_id} />}</Fact>
+          <Fact name={t.fields.exception}>{mono(cause.exception_type)}</Fact>
+          <Fact name={t.fields.detail}>{cause.detail && <Text value={cause.detail} block />}</Fact>
+        </Facts>
+      </div>
+    </Card>
+  );
+}
+
+export function Details({ record }: { record: StoredRecord }) {
+  return (
+    <Card title={t.record.details}>
+      <div class="card-body">
+        <Facts>
+          <Fact name={t.fields.id}>
+            <Copyable value={record.id} />
+          </Fact>
+          <Fact name={t.fields.key}>{record.key ? <Copyable value={record.key} /> : <Key value={record.key} />}</Fact>
+          <Fact name={t.fields.operation}>
+            <Text value={record.operation} />
+          </Fact>
+          <Fact name={t.fields.caller}>
+            <Caller value={record.caller} />
+          </Fact>
+          <Fact name={t.fields.tenant}>{record.tenant && <Text value={record.tenant} />}</Fact>
+          <Fact name={t.fields.attempts}>{record.attempts}</Fact>
+          <Fact name={t.fields.version}>{mono(String(record.version))}</Fact>
+          <Fact name={t.fields.instance}>{mono(record.instance)}</Fact>
+          <Fact name={t.fields.table}>{mono(`${record.data_source}/${record.table}`)}</Fact>
+          <Fact name={t.fields.outcomeRef}>{mono(record.outcome_ref)}</Fact>
+          <Fact name={t.fields.requestHash}>{mono(record.request_hash)}</Fact>
+        </Facts>
+      </div>
+    </Card>
+  );
+}
+
+function Moment({ name, time }: { name: string; time: string }) {
+  return (
+    <li>
+      <strong>{name}</strong>
+      <small>
+        <Timestamp time={time} /> · <Ago time={time} />
+      </small>
+    </li>
+  );
+}
+
+export function Timeline({ record }: { record: StoredRecord }) {
+  const open = record.status === "unknown" || record.status === "processing";
+  return (
+    <Card title={t.record.timeline}>
+      <ol class="card-body timeline">
+        <Moment name={t.fields.created} time={record.created} />
+        <Moment name={t.fields.updated} time={record.updated} />
+        {record.lease_expires && <Moment name={t.fields.leaseExpires} time={record.lease_expires} />}
+        {/* An open record outlives its retention. */}
+        {!open && <Moment name={t.fields.expires} time={record.expires} />}
+      </ol>
+    </Card>
+  );
+}

@@ -1,0 +1,90 @@
+import { ActionButtons, settleActions } from "../../actions/ActionButtons";
+import { withQuery } from "../../api/client";
+import type { AuditPage, StoredRecord } from "../../api/types";
+import { useQuery } from "../../api/useQuery";
+import { AuditTable } from "../../components/AuditTable";
+import { Badge, StatusBadge } from "../../components/Badge";
+import { Card, PageHeader } from "../../components/Layout";
+import { Empty, Loaded, Notice } from "../../components/States";
+import { Text } from "../../components/Text";
+import { t } from "../../i18n";
+import { useShell } from "../../lib/context";
+import { href } from "../../lib/route";
+import { Bodies } from "./Bodies";
+import { CauseCard, Details, Timeline } from "./Details";
+
+function History({ id }: { id: string }) {
+  const { data } = useQuery<AuditPage>(withQuery("audit", { record: id }));
+  if (!data) return null;
+  return (
+    <Card
+      title={t.record.history}
+      about={data.next && <a href={href("audit", { record: id })}>{t.pages.audit.title}</a>}
+    >
+      {data.entries.length > 0 ? (
+        <AuditTable entries={data.entries} withRecord={false} />
+      ) : (
+        <p class="card-body muted">{t.record.noHistory}</p>
+      )}
+    </Card>
+  );
+}
+
+function Heading({ id, record }: { id: string; record?: StoredRecord }) {
+  const title = (
+    <>
+      <span class="clamp">
+        <Text value={record?.key?.trim() ? record.key : id} mono />
+      </span>
+      {record && <StatusBadge status={record.status} />}
+      {record?.archived && <Badge tone="neutral">{t.record.archived}</Badge>}
+    </>
+  );
+  return (
+    <div>
+      <p class="breadcrumb">
+        <a href={href("records")}>{t.pages.records.title}</a>
+        {record && (
+          <a href={href("records", { operation: record.operation })}>
+            <Text value={record.operation} />
+          </a>
+        )}
+      </p>
+      <PageHeader title={title} about={record && !record.archived && t.statusMeanings[record.status]}>
+        {record && <ActionButtons record={record} actions={[...settleActions(record), "purge"]} />}
+      </PageHeader>
+    </div>
+  );
+}
+
+export function RecordPage({ id }: { id: string }) {
+  const { session } = useShell();
+  const query = useQuery<StoredRecord>(`records/${id}`);
+  return (
+    <>
+      <Heading id={id} record={query.data} />
+      {session.role !== "operator" && query.data?.status === "unknown" && (
+        <Notice tone="neutral">{t.actions.viewer}</Notice>
+      )}
+      {query.error?.problem.code === "record-not-found" ? (
+        <Card>
+          <Empty icon="search" {...t.errors.notFound} />
+        </Card>
+      ) : (
+        <Loaded query={query}>
+          {(record) => (
+            <div class="columns">
+              <div class="stack">
+                {record.cause && <CauseCard cause={record.cause} open={record.status === "unknown"} />}
+                <Bodies key={`${record.version} ${record.status}`} record={record} />
+                <Timeline record={record} />
+              </div>
+              <Details record={record} />
+            </div>
+          )}
+        </Loaded>
+      )}
+      <History id={id} />
+    </>
+  );
+}

@@ -1,0 +1,101 @@
+import type { Parameters } from "../../api/client";
+import { statuses } from "../../api/types";
+import { statusTones } from "../../components/Badge";
+import { asRange, OperationFilter, ranges, Select } from "../../components/Filters";
+import { t } from "../../i18n";
+import { localTime } from "../../lib/format";
+import { setFilters } from "../../lib/route";
+
+function StatusFilter({ value = "" }: { value?: string }) {
+  const chosen = value.toLowerCase().split(",");
+  const toggle = (toggled: string) =>
+    statuses.filter((status) => chosen.includes(status) !== (status === toggled)).join();
+  return (
+    <div class="chips" role="group" aria-label={t.fields.status}>
+      {statuses.map((status) => (
+        <button
+          class={statusTones[status]}
+          aria-pressed={chosen.includes(status)}
+          onClick={() => setFilters({ status: toggle(status) })}
+        >
+          {t.statuses[status]}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+/** The field shows local time. The address has UTC, so that it means the same to a colleague elsewhere. */
+function TimeField({ name, value = "" }: { name: "from" | "to"; value?: string }) {
+  return (
+    <label class="inline-field">
+      {t.records[name]}
+      <input
+        type="datetime-local"
+        name={name}
+        max="9999-12-31T23:59"
+        defaultValue={localTime(value).slice(0, 16).replace(" ", "T")}
+        onChange={({ currentTarget: input }) => {
+          if (input.value && input.validity.valid) setFilters({ [name]: new Date(input.value).toISOString() });
+          else if (name === "to" && !input.validity.badInput) setFilters({ to: undefined });
+        }}
+      />
+    </label>
+  );
+}
+
+function TimeFilter({ from, to }: Parameters) {
+  const choice = to || (from && !asRange(from)) ? "between" : (from ?? "");
+  const anHourAgo = () => new Date(Math.floor(Date.now() / 60_000 - 60) * 60_000).toISOString();
+  return (
+    <>
+      <Select
+        name="time"
+        label={t.common.range}
+        value={choice}
+        options={[
+          ["", t.records.anyTime],
+          ...ranges.map((range) => [range, t.records.last(t.ranges[range])] as const),
+          ["between", t.records.between],
+        ]}
+        onChange={(value) => setFilters({ from: value === "between" ? anHourAgo() : value, to: undefined })}
+      />
+      {choice === "between" && (
+        <>
+          <TimeField name="from" value={from} />
+          <TimeField name="to" value={to} />
+        </>
+      )}
+    </>
+  );
+}
+
+export function RecordFilters({ query }: { query: Parameters }) {
+  return (
+    <div class="filters">
+      <StatusFilter value={query.status} />
+      <div class="controls">
+        <OperationFilter value={query.operation} />
+        <TimeFilter from={query.from} to={query.to} />
+        <Select
+          name="order"
+          label={t.records.order}
+          value={query.order === "oldest" ? "oldest" : ""}
+          options={[
+            ["", t.records.orders.newest],
+            ["oldest", t.records.orders.oldest],
+          ]}
+          onChange={(order) => setFilters({ order })}
+        />
+        <label class="inline-field">
+          <input
+            type="checkbox"
+            checked={query.archive === "true"}
+            onChange={(event) => setFilters({ archive: event.currentTarget.checked ? "true" : undefined })}
+          />
+          {t.records.archive}
+        </label>
+      </div>
+    </div>
+  );
+}

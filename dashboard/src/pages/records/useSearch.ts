@@ -1,0 +1,71 @@
+import { useEffect, useRef, useState } from "preact/hooks";
+import { type ApiError, asApiError, post } from "../../api/client";
+import type { SearchPage } from "../../api/types";
+import { href } from "../../lib/route";
+
+// The text of a search may be a key, so it stays in memory. The address gets the ids of the results instead, as
+// "found=ID,ID", which survives a reload and can be shared.
+
+export const mostIdsInAddress = 50;
+
+export interface Search extends SearchPage {
+  text: string;
+  running: boolean;
+  error?: ApiError;
+}
+
+export const foundParameter = ({ records }: Search) =>
+  [...new Set(records.map(({ id }) => id))].slice(0, mostIdsInAddress).join() || "none";
+
+/** Outlives the page, for the way back from a record. */
+let remembered: Search | undefined;
+
+/** `active` is false while the page shows the list; a search that is still running then stops. */
+export function useSearch(active: boolean) {
+  const [search, setSearch] = useState(remembered);
+  const latestRun = useRef(0);
+
+  function show(state: Search) {
+    remembered = { ...state, running: false };
+    setSearch(state);
+    const address = href("records", { found: foundParameter(state) });
+    if (location.hash.includes("found=")) location.replace(address);
+    else location.hash = address;
+  }
+
+  /** With `toTheEnd`, reads part after part until something is found or the table ends. */
+  async function run(from: Search, toTheEnd: boolean) {
+    const thisRun = ++latestRun.current;
+    let state: Search = { ...from, running: true, error: undefined };
+    show(state);
+    while (state.running) {
+      try {
+        const page = await post<SearchPage>("records/search", { text: state.text, cursor: state.next ?? undefined });
+        const records = [...state.records, ...page.records];
+        const running = toTheEnd && page.records.length === 0 && page.next !== null;
+        state = { ...state, records, next: page.next, scanned: state.scanned + page.scanned, running };
+      } catch (error) {
+        state = { ...state, running: false, error: asApiError(error) };
+      }
+      if (thisRun !== latestRun.current) return;
+      show(state);
+    }
+  }
+
+  useEffect(() => {
+    const runs = latestRun;
+    return () => {
+      if (active) runs.current++;
+    };
+  }, [active]);
+
+  return {
+    search,
+    start: (text: string) => void run({ text, records: [], next: null, scanned: 0, running: true }, false),
+    scanRest: () => search && void run(search, true),
+    stop: () => {
+      latestRun.current++;
+      setSearch(remembered);
+    },
+  };
+}

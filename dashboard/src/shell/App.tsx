@@ -1,0 +1,99 @@
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { ActionDialog } from "../actions/ActionDialog";
+import { get } from "../api/client";
+import type { Action, Session, Status, StoredRecord } from "../api/types";
+import { useQuery } from "../api/useQuery";
+import { ErrorState, Loading } from "../components/States";
+import { t } from "../i18n";
+import { type Shell, ShellContext } from "../lib/context";
+import { setServerTime } from "../lib/format";
+import { usePreferences } from "../lib/preferences";
+import { type Route, useRoute } from "../lib/route";
+import { Alerts } from "./Alerts";
+import { CurrentPage, sectionOf } from "./pages";
+import { ShortcutsDialog, useShortcuts } from "./Shortcuts";
+import { Settings, Sidebar } from "./Sidebar";
+
+const toastMillis = 8000;
+
+async function loadStatus(path: string): Promise<Status> {
+  const status = await get<Status>(path);
+  setServerTime(status.now);
+  return status;
+}
+
+function useToast() {
+  const [toast, setToast] = useState<{ message: string }>();
+  useEffect(() => {
+    const timer = setTimeout(() => setToast(undefined), toastMillis);
+    return () => clearTimeout(timer);
+  }, [toast]);
+  return [toast?.message, (message: string) => setToast({ message })] as const;
+}
+
+/** Does for a new page what a browser does after loading one: sets the title, the scroll position and the focus. */
+function usePageChange(route: Route) {
+  const main = useRef<HTMLElement>(null);
+  const section = sectionOf(route);
+  const title = section ? `${t.pages[section.name].title} · Nebis` : "Nebis";
+  useLayoutEffect(() => {
+    document.title = title;
+  }, [title]);
+  useLayoutEffect(() => {
+    scrollTo(0, 0);
+    main.current?.focus({ preventScroll: true });
+  }, [route.path, route.query.cursor]);
+  return main;
+}
+
+function Footer({ version, showHelp }: { version: string; showHelp: () => void }) {
+  return (
+    <footer class="page-footer">
+      <span translate={false}>Nebis {version}</span>
+      <span>{t.shell.timeZone(Intl.DateTimeFormat().resolvedOptions().timeZone)}</span>
+      <button onClick={showHelp}>{t.keys.title}</button>
+      <a href="api/v1/openapi.json">API</a>
+      <a href="licenses.txt">{t.shell.licenses}</a>
+    </footer>
+  );
+}
+
+function Frame({ session }: { session: Session }) {
+  const route = useRoute();
+  const main = usePageChange(route);
+  const status = useQuery("status", true, loadStatus);
+  const [toast, notify] = useToast();
+  const [dialog, setDialog] = useState<"help" | { action: Action; record: StoredRecord }>();
+  const showHelp = useCallback(() => setDialog("help"), []);
+  // An action may end after its dialog was closed. It must not close the next one.
+  const close = () => setDialog((open) => (open === dialog ? undefined : open));
+  useShortcuts(showHelp);
+  useLayoutEffect(() => setDialog(undefined), [route.path]);
+
+  const shell: Shell = { session, status, notify, startAction: (action, record) => setDialog({ action, record }) };
+  return (
+    <ShellContext.Provider value={shell}>
+      <div class="frame">
+        <Sidebar route={route} />
+        <main ref={main} class="stack" tabIndex={-1}>
+          <Alerts />
+          <CurrentPage route={route} />
+        </main>
+        <Settings />
+        <Footer version={session.version} showHelp={showHelp} />
+      </div>
+      {dialog === "help" && <ShortcutsDialog onClose={close} />}
+      {typeof dialog === "object" && <ActionDialog initial={dialog.action} record={dialog.record} onClose={close} />}
+      <div class="toast" role="status">
+        {toast}
+      </div>
+    </ShellContext.Provider>
+  );
+}
+
+export function App() {
+  usePreferences();
+  const { data, error } = useQuery<Session>("session", false);
+  if (data) return <Frame session={data} />;
+  return <main class="splash">{error ? <ErrorState error={error} /> : <Loading />}</main>;
+}

@@ -1,0 +1,234 @@
+#!/usr/bin/env python3
+"""Settling and purging records in the dashboard."""
+import json
+
+from page_support import ENTER, ESCAPE, TAB, PageTest, basic, eventually, main
+
+MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"
+
+
+class Actions(PageTest):
+    def test_a_retry_gets_the_response_that_was_entered(self):
+        self.start_admin()
+        self.unknown("pay-1")
+        self.unknown("pay-2")
+        self.assert_problem(self.pay("pay-1"), 409, "outcome-unknown")
+        self.visit()
+        self.click(".tile.warning", "2")
+        self.find("tr", "The service gave no clear answer")
+        self.assertEqual(self.texts(".row-link"), ["pay-1", "pay-2"])
+        self.click("td button", "Happened")
+        self.find("dialog", "will not run again")
+        self.paste("[name=status]", "201")
+        self.paste("[name=body]", '{"payment": 9007199254740993')
+        self.find("dialog", "not valid JSON")
+        self.press("}")
+        self.confirm("  ")
+        self.assertEqual(self.count("dialog [name=reason]:invalid"), 1)
+        self.assertEqual(self.api.read("audit")["entries"], [])
+        self.confirm("on the bank statement")
+        self.find(".toast", "Settled as happened")
+        eventually(lambda: self.texts(".row-link") == ["pay-2"], "the row to go")
+
+        retry = self.pay("pay-1")
+        self.assertEqual((retry.status, retry.body, retry.get("Content-Type"), retry.get("Idempotency-Replayed")),
+                         (201, b'{"payment": 9007199254740993}', "application/json", "true"))
+        self.assert_runs(2)
+
+        self.click("td button", "Happened")
+        self.paste("[name=body]", "typed before the operator chose another outcome")
+        self.click("dialog label", "Did not happen")
+        self.find("dialog", "happens twice")
+        self.confirm("the bank has no such payment")
+        self.find(".empty", "Nothing to settle")
+        self.assert_fresh(self.pay("pay-2"))
+        self.click("nav a", "Audit")
+        self.find("tr", "on the bank statement")
+        self.assertRegex(self.text("tbody"), "(?s)did not happen.*no such payment.*Done.*happened.*bank statement.*Done")
+
+    def test_a_refusal_and_a_purge(self):
+        self.start_admin()
+        self.visit("records/" + self.unknown("pay-1")["id"])
+        self.click("main button", "Happened")
+        self.click("dialog label", "Was refused")
+        self.paste("[name=body]", "card declined")
+        self.confirm("asked the bank")
+        self.find("h1", "Rejected")
+        retry = self.pay("pay-1")
+        self.assertEqual((retry.status, retry.body), (422, b"card declined"))
+        self.find("main", "Bodies are hidden")
+
+        self.click("main button", "Purge")
+        self.find("dialog", "may happen twice")
+        self.confirm("the customer has a new card")
+        self.find(".empty", "There is no such record")
+        self.find("tr", "the customer has a new card")
+        self.assert_fresh(self.pay("pay-1"))
+
+    def test_asking_the_resolver(self):
+        answer = {"outcome": "no idea"}
+        resolver = self.serve(lambda connection, _: connection.reply(200, answer))
+        self.start_admin(pay={"resolver_url": resolver.url})
+        self.unknown("pay-1")
+        self.visit("unknown")
+        self.click("td button", "Ask again")
+        self.confirm("first try")
+        self.find(".toast", "does not know")
+        answer = {"outcome": "happened", "status": 201, "body": "paid"}
+        self.click("td button", "Ask again")
+        self.confirm("the bank is back")
+        self.find(".empty", "Nothing to settle")
+        self.assertEqual(self.pay("pay-1").body, b"paid")
+
+    def test_the_second_of_two_operators_learns_what_the_first_did(self):
+        self.start_with_logins()
+        self.unknown("pay-1")
+        other_server = self.start_dashboard("--config", "nebis.yaml")
+        self.visit("unknown", login="ada:secret")
+        self.click("td button", "Did not happen")
+
+        first_tab = self.browser.call("GET", "/window")
+        self.browser.call("POST", "/window", self.browser.call("POST", "/window/new", {"type": "tab"}))
+        self.visit("unknown", other_server, login="grace:secret")
+        self.click("td button", "Happened")
+        self.paste("[name=body]", "paid")
+        self.confirm("seen in the ledger")
+        self.find(".toast", "Settled")
+        self.browser.call("DELETE", "/window")
+        self.browser.call("POST", "/window", {"handle": first_tab})
+
+        self.confirm("not in my copy of the ledger")
+        self.find("dialog", "was not applied")
+        self.assertRegex(self.text("dialog"), "(?s)Unknown.*Success.*grace.*Settled: happened.*seen in the ledger")
+        self.assertEqual(self.count("dialog [type=submit]"), 0)
+        self.assertEqual(self.pay("pay-1").body, b"paid")
+        self.click("dialog a", "Open the record")
+        self.find("tr", "Too late")
+        self.assertRegex(self.text("tbody"), "(?s)ada.*Too late.*grace.*Done")
+
+    def test_an_open_dialog_keeps_its_version_when_the_page_refreshes(self):
+        self.start_with_logins()
+        record = self.unknown("pay-1")
+        self.visit("records/" + record["id"], login="ada:secret")
+        # A refresh that is under way when the dialog opens brings the new version.
+        self.browser.script("""const send = fetch, held = new Promise(resolve => window.release = resolve);
+                               window.fetch = (...request) => held.then(() => send(...request))""")
+        self.press("r")
+        self.click("main button", "Did not happen")
+        self.assert_result(self.api.act(record, "settle", outcome="did-not-happen"))
+        again = self.unknown("pay-1")
+        self.assertGreater(again["version"], record["version"])
+
+        self.browser.script("release()")
+        self.find("main", str(again["version"]))
+        self.confirm("about the first attempt")
+        self.find("dialog", "was not applied")
+        self.assertRegex(self.text("dialog"), rf"(?s){record['version']}\s+{again['version']}.*grace")
+        self.assertEqual(self.api.find("pay-1")["status"], "unknown")
+
+    def test_a_viewer_cannot_act(self):
+        self.start_with_logins()
+        record = self.unknown("pay-1")
+        self.pay("pay-2")
+        for route in ("unknown", "records/" + record["id"]):
+            self.visit(route, login="victor:secret")
+            self.find("main", "You are a viewer")
+            self.assertEqual(self.count("main .controls button"), 0)
+        self.go("records/" + self.api.find("pay-2")["id"])
+        self.find("main", "Bodies are hidden")
+        self.assert_refused(self.api.but(basic("victor", "secret")).act(record, "purge", status="unknown"), 403, "forbidden")
+        self.assertEqual(self.api.read("audit")["entries"], [])
+
+    def test_the_server_refuses_an_operator_who_has_become_a_viewer(self):
+        self.start_with_logins()
+        self.unknown("pay-1")
+        self.visit("unknown", login="ada:secret")
+        self.click("td button", "Did not happen")
+        configuration = self.folder / "nebis.yaml"
+        configuration.write_text(configuration.read_text().replace('"ada",', "", 1))
+        self.assertTrue(self.gateway.reload())
+        self.confirm("nothing in the ledger")
+        self.find("dialog [role=alert]", "You do not have the right")
+        self.assertEqual(self.api.find("pay-1")["status"], "unknown")
+        self.press(ESCAPE)
+        self.find("main", "You are a viewer")
+
+    def test_hostile_keys_bodies_and_reasons_stay_text(self):
+        self.start_admin({"show_bodies": True}, pay={"key_expression": "#request.key", "store_request": True})
+        key, shown_key = f"=1+1{MARKUP}\u202egpj\u200b", f"=1+1{MARKUP}\\u202Egpj\\u200B"
+        reason, shown_reason = f'@SUM(1);-2"{MARKUP}\u2066x', f'@SUM(1);-2"{MARKUP}\\u2066x'
+        self.service.handler = lambda connection, _: connection.close()
+        for _ in range(2):
+            self.pay(None, json.dumps({"key": key}).encode())
+        self.pay(None, json.dumps({"key": key, "another": "body"}).encode())
+
+        def assert_text(selector, expected):
+            self.find(selector, expected)
+            self.assertEqual(self.count("body script, main img, dialog img"), 0)
+            self.assertNotRegex(self.text("body"), "[\x00\x1b\u200b\u202e\u2066]")
+
+        self.visit("unknown")
+        assert_text("tr", shown_key)
+        self.click("td button", "Happened")
+        assert_text("dialog", shown_key)
+        self.paste("[name=contentType]", "text/html")
+        self.paste("[name=body]", f"{MARKUP}\n\x1b[2J\u202e")
+        self.confirm(reason)
+        self.find(".toast", "Settled")
+
+        self.go("records")
+        self.paste("#search", key)
+        self.press(ENTER)
+        self.find("h2", "Search results")
+        self.click("td a", shown_key)
+        assert_text("h1", shown_key)
+        assert_text("tr", shown_reason)
+        self.click("button", "Show the body")
+        assert_text("pre", f"{MARKUP}\n\\u001B[2J\\u202E")
+        self.click("button", "Show the body")
+        assert_text("pre", '"key"')
+        self.go("duplicates")
+        assert_text("li", shown_key)
+
+        self.go("audit")
+        assert_text("tr", shown_reason)
+        self.assertEqual([row["reason"] for row in self.export("nebis-audit.csv")], ["'" + shown_reason.replace(";", ";'")])
+        self.go("records")
+        self.assertEqual([row["key"] for row in self.export("nebis-records.csv")], ["'" + shown_key])
+
+    def test_settling_with_the_keyboard_alone(self):
+        def wait_for_focus(selector):
+            eventually(lambda: self.count(f":is({selector}):focus"), f"the focus on {selector}")
+
+        self.start_admin()
+        self.unknown("pay-1")
+        self.unknown("pay-2")
+        self.visit()
+        self.press("?")
+        self.find("dialog", "Search records")
+        self.press(ESCAPE)
+        eventually(lambda: not self.count("dialog"), "the dialog to close")
+        self.press("2")
+        self.find("tr", "pay-2")
+        self.press("jjkj" + TAB + TAB + ENTER)
+        self.find("dialog", "pay-2")
+        wait_for_focus("[name=reason]")
+        self.press(ESCAPE)
+        wait_for_focus("tr:last-child button:last-child")
+        self.press(ENTER)
+        wait_for_focus("[name=reason]")
+        self.press("ticket 12/3?" + ENTER)
+        self.find(".toast", "Settled as did not happen")
+        self.assertEqual([entry["reason"] for entry in self.api.read("audit")["entries"]], ["ticket 12/3?"])
+        self.assert_fresh(self.pay("pay-2"))
+
+        self.press("/")
+        wait_for_focus("#search")
+        self.press("pay-1" + ENTER)
+        self.find("h2", "Search results")
+        self.press(TAB + "j" + ENTER)
+        self.find("h1", "pay-1")
+
+
+if __name__ == "__main__":
+    main()

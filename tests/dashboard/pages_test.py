@@ -1,0 +1,212 @@
+#!/usr/bin/env python3
+"""What the dashboard shows: figures, lists, languages, narrow screens and failures."""
+import contextlib
+import re
+import sqlite3
+
+from page_support import ENTER, PageTest, eventually, main
+
+ROUTES = ["", "unknown", "records", "records?from=2020-01-01T00:00:00Z", "operations", "duplicates", "audit"]
+# The page's own texts: everything except what came from the server, which is marked as not to be translated.
+OWN_TEXTS = """const texts = [], walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+while (walker.nextNode()) {
+  const parent = walker.currentNode.parentElement;
+  if (parent.translate && !parent.closest("noscript, code, kbd")) texts.push(walker.currentNode.data);
+}
+for (const name of ["aria-label", "placeholder", "data-title"])
+  for (const element of document.querySelectorAll(`[${name}]`)) texts.push(element.getAttribute(name));
+return texts.join(" ")"""
+TOO_WIDE = """return [...document.querySelectorAll("html, nav, .card, dialog")]
+  .filter(one => one.scrollWidth > one.clientWidth).map(one => one.tagName + " " + one.innerText.slice(0, 60))"""
+COUNT_CALLS = """window.calls = {fetch: 0, setTimeout: 0};
+for (const name in calls) {
+  const original = window[name];
+  window[name] = (...values) => (calls[name]++, original(...values));
+}"""
+
+
+class Pages(PageTest):
+    def start_with_traffic(self, **options):
+        self.start_admin({"show_bodies": True}, **options)
+        for key in ("pay-1", "pay-1", "pay-1", "long-" + "w" * 200, "long-" + "w" * 200):
+            self.pay(key)
+        self.post("ship-1", target="/ship")
+        self.settled_record = self.unknown("pay-2")
+        self.assert_result(self.api.act(self.settled_record, "settle", outcome="happened", body="b" * 500, reason="r" * 300))
+        self.open_record = self.unknown("pay-3-" + "w" * 200)
+        eventually(lambda: self.api.read("stats")["totals"]["requests"] == 8, "the figures")
+
+    def tour(self):
+        """Shows each page and each dialog in turn."""
+        for route in (*ROUTES, "nowhere", "records/" + "0" * 16, "records/" + self.settled_record["id"]):
+            self.go(route)
+            yield route
+        self.click(".card-body > button")
+        self.find("pre")
+        yield "a body"
+        self.go("records/" + self.open_record["id"])
+        yield "an unknown record"
+        for button in (".page-header button:nth-child(1)", ".page-header button:nth-child(2)", ".danger", ".page-footer button"):
+            self.click(button)
+            self.find("dialog")
+            yield button
+            self.click("dialog header button")
+
+    def test_the_figures_are_those_of_the_traffic(self):
+        self.start_with_traffic()
+        self.visit()
+        self.assertEqual(self.texts(".tile strong"), ["1", "8", "37.5%", "0"])
+        self.assertEqual(self.texts(".legend dd"), ["3", "3", "0", "0", "2", "0"])
+        self.assertEqual(self.count(".chart canvas"), 2)
+        self.find("li", "Available")
+        self.click("td a", "ship")
+        eventually(lambda: self.texts(".tile strong") == ["0", "1", "0%", "0"], "the figures of one operation")
+        self.go("duplicates")
+        self.assertRegex(self.texts(".ranking")[-1], r"(?s)^pay-1\s.*\s2\slong-w+\s.*\s1$")
+        self.go("operations")
+        self.assertEqual(self.texts("h2"), ["pay", "ship"])
+        self.find(".card", "Idempotency-Key")
+
+    def test_the_address_keeps_filters_and_results_but_no_key(self):
+        self.start_admin()
+        for number in range(52):
+            self.post(f"ship-{number}", target="/ship")
+        self.pay("pay-1")
+        record = self.unknown("secret-key")
+        self.visit("records")
+        self.click(".chips button", "Success")
+        self.choose("operation", "ship")
+        self.choose("time", "1h")
+        self.choose("order", "oldest")
+        self.assertEqual(self.address(), "#/records?status=success&operation=ship&from=1h&order=oldest")
+        eventually(lambda: self.texts(".row-link")[:1] == ["ship-0"], "the oldest record")
+        first_page = self.texts(".row-link")
+        self.click("a", "Next page")
+        self.find("a", "First page")
+        self.browser.call("POST", "/refresh", {})
+        self.find("a", "First page")
+        self.assertCountEqual(first_page + self.texts(".row-link"), [f"ship-{number}" for number in range(52)])
+        self.assertEqual(self.texts(".chips [aria-pressed=true]"), ["Success"])
+        self.assertEqual(len(self.export("nebis-records.csv")), 52)
+
+        for text in ("secret-key", record["id"], record["cause"]["request_id"]):
+            self.go("records")
+            self.paste("#search", text)
+            self.press(ENTER)
+            eventually(lambda: self.address() == "#/records?found=" + record["id"], "the result")
+        self.assertNotIn("secret-key", self.browser.script("return JSON.stringify([localStorage, performance.getEntries()])"))
+        self.browser.call("POST", "/refresh", {})
+        self.find("tr", "secret-key")
+        self.paste("#search", "no such key")
+        self.press(ENTER)
+        self.find(".empty", "No record matches")
+        self.go("records?status=nonsense")
+        self.find("[role=alert]", "nonsense")
+
+    def test_a_sub_path(self):
+        self.start_admin({"base_path": "/ops/nebis"})
+        self.api.base = "/ops/nebis"
+        self.unknown("pay-1")
+        self.origin = f"http://127.0.0.1:{self.api.port}"
+        self.browser.open(self.origin + "/ops/nebis#/unknown")
+        self.click("td button", "Did not happen")
+        self.confirm("checked")
+        self.find(".empty", "Nothing to settle")
+        loaded = self.browser.script("return performance.getEntriesByType('resource').map(entry => entry.name)")
+        self.assertIn(self.origin + "/ops/nebis/app.js", loaded)
+        self.assertEqual([url for url in loaded if not url.startswith(self.origin + "/ops/nebis/")], [])
+        self.assertRegex(self.api.send("GET", "/ops/nebis/licenses.txt").body.decode(), "(?s)preact.*MIT.*uplot.*MIT")
+
+    def test_both_languages_are_complete_and_fit_390_pixels(self):
+        self.start_with_traffic()
+        self.resize(390, 800)
+        self.visit()
+        names = {"API", "CSV", "HTTP", "ID", "English", "pay", "ship", "p99"}
+        for language, foreign in (("en", "[\u3000-\u9fff]+|undefined|NaN"), ("zh", "[A-Za-z][A-Za-z0-9]+")):
+            self.choose("language", language)
+            zone = set(re.findall(foreign, self.browser.script("return Intl.DateTimeFormat().resolvedOptions().timeZone")))
+            for place in self.tour():
+                with self.subTest(language=language, place=place):
+                    self.assertEqual(set(re.findall(foreign, self.browser.script(OWN_TEXTS))) - names - zone - {"中文"}, set())
+                    self.assertEqual(self.browser.script(TOO_WIDE), [])
+        self.visit()
+        self.assertEqual(self.browser.script("return [document.documentElement.lang, document.title]"), ["zh-CN", "概览 · Nebis"])
+
+    def test_the_theme_follows_the_system_until_one_is_chosen(self):
+        def wait_for_theme(theme):
+            eventually(lambda: self.browser.script("return getComputedStyle(document.body).colorScheme") == theme, theme)
+
+        self.start_admin()
+        self.visit()
+        self.addCleanup(self.browser.devtools, "Emulation.setEmulatedMedia", features=[])
+        for theme in ("light", "dark"):
+            self.browser.devtools("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": theme}])
+            wait_for_theme(theme)
+        self.choose("theme", "light")
+        self.visit()
+        wait_for_theme("light")
+
+    def test_live_refresh_pauses_in_a_hidden_tab_and_under_a_dialog(self):
+        def assert_paused():
+            """While paused, each tick of the page's two queries only sets its timer again."""
+            def calls():
+                return self.browser.script("return calls")
+            before = calls()
+            eventually(lambda: calls()["setTimeout"] >= before["setTimeout"] + 6, "several ticks")
+            self.assertEqual(calls()["fetch"], before["fetch"])
+
+        self.start_admin()
+        self.visit("unknown")
+        self.choose("refresh", "1")
+        self.browser.script(COUNT_CALLS)
+        self.unknown("pay-1")
+        self.click("td button", "Happened")
+        self.find("dialog")
+        assert_paused()
+        self.click("dialog button", "Cancel")
+
+        self.browser.call("POST", "/window/minimize", {})
+        try:
+            eventually(lambda: self.browser.script("return document.hidden"), "the tab to be hidden")
+            self.unknown("pay-2")
+            assert_paused()
+        finally:
+            self.browser.call("POST", "/window/maximize", {})
+        self.find("tr", "pay-2")
+
+    def test_empty_pages_and_a_server_that_stops(self):
+        self.start_admin(top={"analysis": {"enabled": False}})
+        self.visit()
+        for route, text in (("", "Analysis is turned off"), ("duplicates", "Analysis is turned off"), ("audit", "No actions yet"),
+                            ("unknown", "Nothing to settle"), ("records", "No records yet")):
+            self.go(route)
+            self.find(".empty", text)
+        self.pay("pay-1")
+        self.press("r")
+        self.find("tr", "pay-1")
+        self.gateway.stop()
+        self.press("r")
+        self.find("[role=alert]", "last data that could be loaded")
+        self.find("tr", "pay-1")
+        self.go("audit")
+        self.find(".empty", "The server does not answer")
+
+    def test_a_database_that_needs_the_migration_and_one_that_fails(self):
+        self.start_admin()
+        self.unknown("pay-1")
+        database = self.enterContext(contextlib.closing(sqlite3.connect(self.folder / "records.db", timeout=30)))
+        database.executescript("DROP TABLE idempotent_note; DROP TABLE idempotent_audit; DROP TABLE idempotent_search")
+        self.visit("audit")
+        self.find(".empty", "nebis migrate up")
+        self.go("unknown")
+        self.find(".notice", "The database needs a migration")
+        self.find("tr", "pay-1")
+
+        database.executescript("DROP TABLE idempotent_record")
+        self.visit()
+        self.find("[role=alert]", "Unavailable: primary/idempotent_record")
+        self.assertEqual(self.texts(".tile strong")[0], "–")
+
+
+if __name__ == "__main__":
+    main()
