@@ -64,7 +64,8 @@ std::string serve_session(const ApiCall& call) {
            ",\"role\":" + json_string(visitor.may_act ? "operator" : "viewer") +
            ",\"bodies\":" + (visitor.may_read_bodies ? "true" : "false") +
            ",\"login\":" + json_string(logins.at(static_cast<std::size_t>(visitor.login))) +
-           ",\"version\":" + json_string(version()) + "}";
+           ",\"analysis\":" + (call.settings.analysis ? "true" : "false") + ",\"version\":" + json_string(version()) +
+           "}";
 }
 
 std::string serve_status(const ApiCall& call) { return to_json(call.admin.status()); }

@@ -14,6 +14,7 @@ namespace nebis::gateway::admin {
 
 struct ApiCall {
     const Admin& admin;
+    const Settings& settings;
     const Visitor& visitor;
     const Input& input;
     std::string client;          ///< the IP address

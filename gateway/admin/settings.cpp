@@ -98,6 +98,7 @@ Result<Settings> read_settings(const Configuration& configuration) {
                 section.refuse("hosts", "'" + host + "' is not a host name",
                                "write ops.example.com or ops.example.com:8443, without a scheme or path");
         settings.show_bodies = section.flag("show-bodies");
+        settings.analysis = configuration.text("analysis.enabled") != "false";
         settings.trusted_proxies = section.networks("trusted-proxies");
         read_login(section, settings);
         settings.viewers = read_members(section, settings, "viewers");
