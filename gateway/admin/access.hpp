@@ -15,6 +15,8 @@ struct Visitor {
     std::string user;  ///< empty without a login
     bool may_act = false;
     bool may_read_bodies = false;
+
+    std::string actor() const { return user.empty() ? "anonymous" : user; }
 };
 
 /// The client's IP address: the peer's, or behind trusted proxies the last other one in `X-Forwarded-For`.

@@ -55,17 +55,23 @@ std::string record_id_of(const ApiCall& call) {
     return *std::move(id);
 }
 
-std::string string_or_null(const std::string& text) { return text.empty() ? "null" : json_string(text); }
+std::string string_or_null(const std::string& text) { return text.empty() ? "null" : base::json_string(text); }
+
+base::JsonObject page_json(const RecordPage& page) {
+    return base::JsonObject().raw("records", to_json(page.records)).raw("next", string_or_null(page.next));
+}
 
 std::string serve_session(const ApiCall& call) {
     constexpr std::array logins{"none", "password", "header"};
     const Visitor& visitor = call.visitor;
-    return "{\"user\":" + string_or_null(visitor.user) +
-           ",\"role\":" + json_string(visitor.may_act ? "operator" : "viewer") +
-           ",\"bodies\":" + (visitor.may_read_bodies ? "true" : "false") +
-           ",\"login\":" + json_string(logins.at(static_cast<std::size_t>(visitor.login))) +
-           ",\"analysis\":" + (call.settings.analysis ? "true" : "false") + ",\"version\":" + json_string(version()) +
-           "}";
+    return base::JsonObject()
+        .raw("user", string_or_null(visitor.user))
+        .text("role", visitor.may_act ? "operator" : "viewer")
+        .flag("bodies", visitor.may_read_bodies)
+        .text("login", logins.at(static_cast<std::size_t>(visitor.login)))
+        .flag("analysis", call.settings.analysis)
+        .text("version", version())
+        .str();
 }
 
 std::string serve_status(const ApiCall& call) { return to_json(call.admin.status()); }
@@ -77,7 +83,7 @@ std::string serve_stats(const ApiCall& call) {
 }
 
 std::string serve_operations(const ApiCall& call) {
-    return "{\"operations\":" + to_json(call.admin.operations().value()) + "}";
+    return base::JsonObject().raw("operations", to_json(call.admin.operations().value())).str();
 }
 
 std::string serve_records(const ApiCall& call) {
@@ -98,16 +104,14 @@ std::string serve_records(const ApiCall& call) {
         if (const auto status = parsed("status", parse_record_status(name));
             std::ranges::count(filter.statuses, status) == 0)
             filter.statuses.push_back(status);
-    const RecordPage page = call.admin.list(filter).value();
-    return "{\"records\":" + to_json(page.records) + ",\"next\":" + string_or_null(page.next) + "}";
+    return page_json(call.admin.list(filter).value()).str();
 }
 
 std::string serve_search(const ApiCall& call) {
     const std::string text = call.input.text("text", max_search_bytes);
     if (text.empty()) refuse_parameter("text", "is missing", "send a key, a request id or a record id");
     const RecordPage page = call.admin.search(text, call.input.text("cursor", max_cursor_bytes)).value();
-    return "{\"records\":" + to_json(page.records) + ",\"next\":" + string_or_null(page.next) +
-           ",\"scanned\":" + std::to_string(page.scanned) + "}";
+    return page_json(page).number("scanned", page.scanned).str();
 }
 
 std::string serve_record(const ApiCall& call) {
@@ -118,7 +122,7 @@ std::string serve_record(const ApiCall& call) {
                                                  : "add the user to dashboard.body-readers");
     const RecordView view = call.admin.show(record_id_of(call)).value();
     if (bodies) {
-        const std::string reader = (call.visitor.user.empty() ? "anonymous" : call.visitor.user) + " at " + call.client;
+        const std::string reader = call.visitor.actor() + " at " + call.client;
         telemetry::log_of(call.admin.engine())
             .log.write({.message = "the bodies of a record were shown",
                         .operation = view.record.operation,
@@ -134,7 +138,10 @@ std::string serve_audit(const ApiCall& call) {
     auto entries = call.admin.audit(query).value();
     const bool more = entries.size() > limit;
     if (more) entries.resize(limit);
-    return "{\"entries\":" + to_json(entries) + ",\"next\":" + string_or_null(more ? entries.back().id : "") + "}";
+    return base::JsonObject()
+        .raw("entries", to_json(entries))
+        .raw("next", string_or_null(more ? entries.back().id : ""))
+        .str();
 }
 
 Action action_of(const ApiCall& call, RecordStatus seen_status) {
@@ -142,7 +149,7 @@ Action action_of(const ApiCall& call, RecordStatus seen_status) {
     return {.record_id = record_id_of(call),
             .seen_version = call.input.number("version", 0, INT64_MAX).value_or(0),
             .seen_status = seen_status,
-            .actor = call.visitor.user.empty() ? "anonymous" : call.visitor.user,
+            .actor = call.visitor.actor(),
             .source = "api " + call.client,
             .reason = call.input.text("reason", max_reason_bytes),
             .dry_run = call.input.flag("dry_run")};
@@ -162,8 +169,9 @@ std::string action_json(const ApiCall& call, const Action& action, const ActionR
                    .code = "stale",
                    .detail = result.current ? "the record has changed since you saw it" : "the record is gone",
                    .hint = "nothing was changed; look at the record again",
-                   .members = ",\"record\":" + (result.current ? to_json(*result.current) : "null") +
-                              ",\"last_action\":" + last_done_action(call.admin, action.record_id)});
+                   .members = base::JsonObject()
+                                  .raw("record", result.current ? to_json(*result.current) : "null")
+                                  .raw("last_action", last_done_action(call.admin, action.record_id))});
 }
 
 Resolution resolution_of(const Input& input) {

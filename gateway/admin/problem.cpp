@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/problem.hpp"
 
-#include "base/utf8.hpp"
 #include "net/message.hpp"
-
-#include <boost/json/serialize.hpp>
-
-#include <algorithm>
 
 namespace nebis::gateway::admin {
 
@@ -31,11 +26,9 @@ Problem Problem::from(const Error& error) {
 }
 
 http::Reply Problem::reply() const {
-    http::Reply reply{status,
-                      "{\"title\":" + json_string(http::reason_phrase(status)) +
-                          ",\"status\":" + std::to_string(status) + ",\"code\":" + json_string(code) +
-                          ",\"detail\":" + json_string(detail) + ",\"hint\":" + json_string(hint) + members + "}\n",
-                      headers};
+    base::JsonObject json = members;
+    json.text("title", http::reason_phrase(status)).number("status", status).text("code", code);
+    http::Reply reply{status, json.text("detail", detail).text("hint", hint).str() + "\n", headers};
     reply.headers.push_back({"Content-Type", "application/problem+json"});
     return reply;
 }
@@ -46,16 +39,6 @@ void refuse(int status, std::string code, std::string detail, std::string hint, 
 
 http::Reply json_reply(std::string body) {
     return {200, std::move(body) + "\n", {{"Content-Type", "application/json"}}};
-}
-
-std::string json_string(std::string_view text) {
-    std::string valid;
-    while (!text.empty()) {
-        const std::size_t size = base::utf8_sequence(text);
-        valid += size == 0 ? "\xEF\xBF\xBD" : text.substr(0, size);
-        text.remove_prefix(std::max<std::size_t>(size, 1));
-    }
-    return boost::json::serialize(boost::json::string_view(valid));
 }
 
 }  // namespace nebis::gateway::admin

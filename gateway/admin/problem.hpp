@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/json_writer.hpp"
 #include "nebis/http.hpp"
 
 #include <exception>
@@ -17,7 +18,7 @@ struct Problem {
     std::string detail;
     std::string hint = {};
     std::vector<Header> headers = {};
-    std::string members = {};  ///< further JSON members, each with a leading comma
+    base::JsonObject members = {};  ///< beside the standard ones
 
     static Problem from(const Error& error);
     http::Reply reply() const;
@@ -35,7 +36,5 @@ struct Refusal : std::exception {
                          std::vector<Header> headers = {});
 
 http::Reply json_reply(std::string body);
-/// Returns a JSON string. Bytes that are not UTF-8 become U+FFFD.
-std::string json_string(std::string_view text);
 
 }  // namespace nebis::gateway::admin

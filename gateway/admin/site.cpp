@@ -38,6 +38,12 @@ http::Reply asset_reply(const Request& request, const dashboard::Asset& asset, c
     return reply;
 }
 
+http::Reply busy_reply() {
+    const Problem busy{
+        503, "unavailable", "too many requests are waiting", "if this lasts, check the store", {{"Retry-After", "1"}}};
+    return busy.reply();
+}
+
 bool ends_with_slash(const Request& request) {
     const std::string_view target = http::find_header(request.headers, ":path")->value;
     return target.substr(0, target.find('?')).ends_with('/');
@@ -107,13 +113,7 @@ http::Reply Site::serve(const Request& request, const Page& page) {
     };
     const bool admitted = ++requests_ <= max_requests;
     const Slot slot{requests_};
-    http::Reply reply = admitted ? serve_admitted(request, page)
-                                 : Problem{503,
-                                           "unavailable",
-                                           "too many requests are waiting",
-                                           "try again; if this lasts, check the store",
-                                           {{"Retry-After", "1"}}}
-                                       .reply();
+    http::Reply reply = admitted ? serve_admitted(request, page) : busy_reply();
     add_security_headers(reply);
     return reply;
 }

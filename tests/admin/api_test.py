@@ -28,10 +28,9 @@ class Settle(AdminTest):
                          ["anonymous", "api 127.0.0.1", "happened", "bank says", "done"])
 
     def test_refusal_is_replayed_and_is_no_success(self):
-        self.assert_result(self.api.act(self.record, "settle", outcome="refused", body="declined",
-                                        content_type="text/x"))
+        self.assert_result(self.api.act(self.record, "settle", outcome="refused", body="declined"))
         retry = self.pay("pay-1")
-        self.assertEqual((retry.status, retry.body, retry.get("Content-Type")), (422, b"declined", "text/x"))
+        self.assertEqual((retry.status, retry.problem, retry.json()["detail"]), (422, "rejected", "declined"))
 
     def test_retry_runs_after_did_not_happen_and_after_a_purge(self):
         self.assert_result(self.api.act(self.record, "settle", outcome="did-not-happen"))

@@ -44,7 +44,8 @@ class Fleet(AdminTest):
         self.assert_result(api.act(api.find("pay-2"), "purge", status="success"))
         eventually(lambda: api.read("stats")["totals"]["requests"] == 5, "the figures of both gateways")
         eventually(lambda: self.pay("pay-2").json() == {"run": 3}, "the purged key to run again")
-        self.assertEqual([entry["action"] for entry in self.first_api.read("audit")["entries"]], ["purge", "happened"])
+        self.assertEqual([entry["action"] for entry in self.first_api.read("audit")["entries"]],
+                         ["purge", "did-not-happen", "happened"])
         self.assertEqual({(one["kind"], one["available"]) for one in api.read("status")["backends"]},
                          {("store", True), ("lock", True)})
 
