@@ -51,20 +51,26 @@ class Fleet(AdminTest):
 
     def probes_answer_while_the_store_hangs(self):
         self.command("pause postgres")
-        waiting = [self.enterContext(self.api.begin("GET", "/api/v1/records")) for _ in range(100)]
-
-        def unanswered():
-            answered = select.select([connection.socket for connection in waiting], [], [], 0)[0]
-            return len(waiting) - len(answered)
-        eventually(lambda: unanswered() <= 32, "the requests above the limit to be refused")
-        for path, statuses in (("/livez", [200]), ("/metrics", [200]), ("/healthz", [200, 503])):
-            self.assertIn(self.api.send("GET", path).status, statuses)
-        self.assertGreater(unanswered(), 0, "the probes have waited for the store")
-        for connection in waiting:
-            self.assert_refused(connection.response(), 503, "unavailable")
+        # On a slow machine, the requests may time out before the probes are sent.
+        eventually(self.probes_overtake_waiting_requests, "the probes to overtake the API's requests")
         self.assertIn(False, [one["available"] for one in self.api.read("status")["backends"]])
         self.command("resume postgres")
         eventually(lambda: self.api.get("records").status == 200, "the API to recover")
+
+    def probes_overtake_waiting_requests(self):
+        """Returns whether all requests that the API takes at one time were still waiting after the probes."""
+        sent = [self.enterContext(self.api.begin("GET", "/api/v1/records")) for _ in range(100)]
+
+        def waiting():
+            return len(sent) - len(select.select([connection.socket for connection in sent], [], [], 0)[0])
+        eventually(lambda: waiting() <= 32, "the requests above the limit to be refused")
+        for path, statuses in (("/livez", [200]), ("/metrics", [200]), ("/healthz", [200, 503])):
+            self.assertIn(self.api.send("GET", path).status, statuses)
+        overtaken = waiting()
+        responses = [connection.response() for connection in sent]
+        for response in responses:
+            self.assert_refused(response, 503, "unavailable")
+        return overtaken == 32 and sum(b"too many requests" in response.body for response in responses) == 68
 
 
 if __name__ == "__main__":
