@@ -1,7 +1,8 @@
 # The reverse proxy of `nebis gateway`. It is linked into that program and is not installed as a library.
 add_library(nebis_gateway STATIC
-    gateway.cpp demo/shop.cpp
+    gateway.cpp routes.cpp demo/shop.cpp
     net/address.cpp net/body.cpp net/head.cpp net/loop.cpp net/socket.cpp net/tls.cpp
+    setup/engine_request.cpp
     setup/keys.cpp setup/paths.cpp setup/route.cpp setup/router.cpp setup/setup.cpp setup/upstream.cpp
     proxy/acceptor.cpp proxy/access_log.cpp proxy/attempt.cpp proxy/client.cpp proxy/connect.cpp proxy/forwarding.cpp
     proxy/metrics.cpp proxy/pool.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp

@@ -16,21 +16,15 @@ namespace nebis::app {
 struct AdminFlags : ConfigFlags {
     AdminFlags() { config.clear(); }
 
-    std::string data;
-
     /// Without either flag it uses nebis.yaml, or else nebis.db.
     Result<Configuration> load() const {
         std::error_code ignored;
         const auto exists = [&](const std::string& file) { return std::filesystem::exists(file, ignored); };
         const bool neither = config.empty() && data.empty() && sets.empty();
         const std::string file = config.empty() && data.empty() && exists("nebis.yaml") ? "nebis.yaml" : config;
-        OpenOptions options;
-        if (!data.empty()) {
-            if (!exists(data)) return Error(ErrorKind::misconfigured, "there is no file " + data, {}, "check --data");
-            options.sets = {"datasources.primary.driver=sqlite", "datasources.primary.path=" + data};
-        }
-        options.sets.insert(options.sets.end(), sets.begin(), sets.end());
-        auto loaded = Configuration::load(file, program_drivers(), options);
+        if (!data.empty() && !exists(data))
+            return Error(ErrorKind::misconfigured, "there is no file " + data, {}, "check --data");
+        auto loaded = Configuration::load(file, program_drivers(), open_options());
         if (loaded && neither && file.empty() && !loaded->has_section("datasources") && !exists("nebis.db"))
             return Error(ErrorKind::misconfigured, "there is no nebis.yaml or nebis.db in this folder", {},
                          "pass --config FILE, or --data FILE for a gateway's SQLite file");
@@ -46,8 +40,8 @@ struct AdminFlags : ConfigFlags {
 };
 
 inline void add_admin_flags(CLI::App& command, AdminFlags& flags) {
+    add_data_flag(command, flags);
     command.add_option("--config", flags.config, "The configuration file (default: nebis.yaml)");
-    command.add_option("--data", flags.data, "A gateway's SQLite file, instead");
     add_set_flag(command, flags);
 }
 

@@ -16,8 +16,14 @@ namespace nebis::app {
 struct ConfigFlags {
     std::string config = "nebis.yaml";
     std::vector<std::string> sets;
+    std::string data;  ///< a gateway's SQLite file
 
-    OpenOptions open_options() const { return {.sets = sets}; }
+    OpenOptions open_options() const {
+        OpenOptions options;
+        if (!data.empty()) options.sets = {"datasources.primary.driver=sqlite", "datasources.primary.path=" + data};
+        options.sets.insert(options.sets.end(), sets.begin(), sets.end());
+        return options;
+    }
 };
 
 struct TableFlags : ConfigFlags {
@@ -27,6 +33,15 @@ struct TableFlags : ConfigFlags {
 
 inline void add_set_flag(CLI::App& command, ConfigFlags& flags) {
     command.add_option("--set", flags.sets, "Override a setting: a.b=c");
+}
+
+/// Add it before `--config`: it clears that flag's default.
+inline void add_data_flag(CLI::App& command, ConfigFlags& flags) {
+    const auto use = [&flags](const std::string& file) {
+        flags.data = file;
+        flags.config.clear();
+    };
+    command.add_option_function<std::string>("--data", use, "A gateway's SQLite file, instead of a configuration");
 }
 
 inline void add_config_flags(CLI::App& command, ConfigFlags& flags) {

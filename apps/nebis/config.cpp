@@ -27,7 +27,7 @@ Result<Configuration> load_checked(const ConfigFlags& flags) {
 
 void add_config(CLI::App& app, ExitCode& code) {
     auto flags = std::make_shared<ConfigFlags>();
-    auto* command = app.add_subcommand("config", "Check or show a configuration, or print its schema");
+    auto* command = app.add_subcommand("config", "Check a configuration, or accept a changed key rule");
     command->require_subcommand(1);
 
     auto* check = command->add_subcommand("check", "Check the settings without opening a store");
@@ -49,11 +49,13 @@ void add_config(CLI::App& app, ExitCode& code) {
     command->add_subcommand("schema", "Print the JSON Schema for editors")->callback([] {
         std::fputs(Configuration::schema(program_drivers()).c_str(), stdout);
     });
+    add_config_accept(*command, code);
     command->footer(
         "Examples:\n"
         "  nebis config check --config nebis.yaml\n"
-        "  nebis config schema > nebis.schema.json\n\n"
-        "Exit codes: 0 valid, 2 usage, 5 invalid configuration.");
+        "  nebis config schema > nebis.schema.json\n"
+        "  nebis config accept create-order --config nebis.yaml\n\n"
+        "Exit codes: 0 valid, 2 usage, 5 invalid configuration, 6 store unavailable.");
 }
 
 }  // namespace nebis::app

@@ -3,15 +3,13 @@
 #include "doctor_tables.hpp"
 #include "nebis/lease_advice.hpp"
 #include "subcommands.hpp"
+#include "terminal.hpp"
 
 #include <boost/json.hpp>
 
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
-#include <iostream>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,9 +19,9 @@ namespace {
 
 constexpr const char* doctor_help =
     R"(With --config, checks each record table: the start-up checks, the store's clock, and whether the
-unique index finds every record. It reads the whole table, changes nothing, and is safe while
-instances run. With --metrics, compares each operation's lease (lock-expire-millis) with three
-times the p99 of its handler, and prints the value to set.
+unique index finds every record. It also counts the unknown records. It reads the whole table,
+changes nothing, and is safe while instances run. With --metrics, compares each operation's lease
+(lock-expire-millis) with three times the p99 of its handler, and prints the value to set.
 
 Examples:
   nebis doctor --config nebis.yaml
@@ -34,34 +32,13 @@ Exit codes: 0 no problem, or too few measurements; 1 damaged index or lease too 
 5 unreadable file or invalid table; 6 store unavailable.)";
 
 /// A scrape of one instance has a few hundred kilobytes.
-constexpr std::size_t most_bytes = 64u << 20;
+constexpr std::size_t max_scrape_mebibytes = 64;
 
 struct DoctorFlags {
     CheckFlags tables;
     std::vector<std::string> metrics;
     bool json = false;
 };
-
-std::optional<std::string> all_of(std::istream& in) {
-    std::string text;
-    char part[1 << 16];
-    while (in.read(part, sizeof part) || in.gcount() > 0) {
-        text.append(part, static_cast<std::size_t>(in.gcount()));
-        if (text.size() > most_bytes) return std::nullopt;
-    }
-    return text;
-}
-
-Result<std::string> read(const std::string& file) {
-    std::ifstream opened;
-    if (file != "-") {
-        opened.open(file, std::ios::binary);
-        if (!opened) return Error(ErrorKind::misconfigured, "cannot read " + file);
-    }
-    auto text = all_of(file == "-" ? std::cin : opened);
-    if (!text) return Error(ErrorKind::misconfigured, file + " is larger than 64 MiB, the limit for a metrics file");
-    return *std::move(text);
-}
 
 const char* word(LeaseAdvice::Verdict verdict) {
     switch (verdict) {
@@ -113,7 +90,7 @@ void print_text(const std::vector<LeaseAdvice>& all) {
 ExitCode check_leases(const DoctorFlags& flags, boost::json::object* json) {
     std::string scrapes;
     for (const std::string& file : flags.metrics) {
-        auto text = read(file);
+        auto text = read_input(file, max_scrape_mebibytes);
         if (!text) return report(text.error());
         scrapes += *text;
         scrapes += '\n';
@@ -134,7 +111,7 @@ ExitCode doctor(const DoctorFlags& flags) {
     boost::json::object found;
     boost::json::object* const json = flags.json ? &found : nullptr;
     ExitCode code = ExitCode::done;
-    if (!flags.tables.config.empty()) code = check_tables(flags.tables, json);
+    if (!flags.tables.config.empty() || !flags.tables.data.empty()) code = check_tables(flags.tables, json);
     if (!flags.metrics.empty()) code = std::max(code, check_leases(flags, json));
     if (!found.empty()) std::printf("%s\n", boost::json::serialize(found).c_str());
     return code;
@@ -147,13 +124,14 @@ void add_doctor(CLI::App& app, ExitCode& code) {
     flags->tables.config.clear();  // tables are checked only if --config is given
     CLI::App* const command =
         app.add_subcommand("doctor", "Check record tables and lease lengths")->footer(doctor_help);
-    CLI::App* const subject = command->add_option_group("What to check")->require_option(1, 2);
+    CLI::App* const subject = command->add_option_group("What to check")->require_option(1, 3);
+    add_data_flag(*subject, flags->tables);
     subject->add_option("--config", flags->tables.config, "The configuration file");
     subject->add_option("--metrics", flags->metrics, "Files with the output of /metrics; - is standard input");
     add_set_flag(*command, flags->tables);
     add_table_flags(*command, flags->tables);
     add_timeout_flag(*command, flags->tables.timeout_seconds);
-    command->add_flag("--json", flags->json, "Print JSON");
+    add_output_flag(*command, flags->json);
     command->callback([flags, &code] { code = doctor(*flags); });
 }
 

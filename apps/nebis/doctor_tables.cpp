@@ -2,6 +2,7 @@
 #include "doctor_tables.hpp"
 
 #include "drivers.hpp"
+#include "nebis/backlog.hpp"
 #include "nebis/checkup.hpp"
 #include "nebis/engine.hpp"
 
@@ -23,6 +24,7 @@ boost::json::object json_of(const Checkup& one) {
         row["records"] = one.key->records;
         row["astray"] = one.key->astray;
     }
+    if (one.unknown) row["unknown"] = *one.unknown;
     row["clock_ahead_millis"] = one.ahead.count();
     row["cautions"] = boost::json::array(one.cautions.begin(), one.cautions.end());
     return row;
@@ -35,6 +37,9 @@ void print(const Checkup& one) {
         std::printf("%s: ok: %zu records, each found by its key\n", one.table.c_str(), one.key->records);
     else
         std::printf("%s: ok\n", one.table.c_str());
+    if (const std::size_t unknown = one.unknown.value_or(0); unknown > 0)
+        std::printf("%s: %zu%s unknown to settle; see `nebis records list --status unknown`\n", one.table.c_str(),
+                    unknown, unknown >= BacklogCensus::most_rows ? " or more" : "");
     for (const std::string& caution : one.cautions) std::fprintf(stderr, "note: %s\n", caution.c_str());
     if (std::chrono::abs(one.ahead) > odd_clock)
         std::fprintf(

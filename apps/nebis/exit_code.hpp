@@ -10,7 +10,7 @@ enum class ExitCode : int {
     done = 0,
     failed = 1,         ///< any other failure
     usage = 2,          ///< invalid command line
-    needs_up = 3,       ///< `migrate status`: `up` is needed
+    needs_up = 3,       ///< `migrate up` is needed
     refused = 4,        ///< an operator must decide or repair something first
     configuration = 5,  ///< invalid configuration, or missing privileges
     unreachable = 6,    ///< the store is unavailable or busy; retry later

@@ -17,7 +17,7 @@ namespace nebis::app {
 namespace {
 
 struct GatewayFlags : ConfigFlags {
-    std::string listen, admin, data;
+    std::string listen, admin;
     std::vector<std::string> upstreams;
     bool demo = false, test = false;
 

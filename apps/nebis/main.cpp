@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "nebis/admin_store.hpp"
 #include "nebis/migrate.hpp"
 #include "nebis/version.hpp"
 #include "subcommands.hpp"
@@ -12,6 +13,8 @@ namespace nebis::app {
 
 ExitCode report(const Error& error) {
     std::fprintf(stderr, "nebis: %s\n", error.text().c_str());
+    if (error.code() == admin_tables_missing) return ExitCode::needs_up;
+    if (error.code() == "invalid" || error.code() == "reason-missing") return ExitCode::usage;
     if (is_refusal(error)) return ExitCode::refused;
     switch (error.kind()) {
         case ErrorKind::misconfigured: return ExitCode::configuration;
@@ -36,6 +39,10 @@ int main(int argc, char** argv) {
         nebis::app::add_dashboard(app, code);
         nebis::app::add_conformance(app, code);
 #endif
+        nebis::app::add_records(app, code);
+        nebis::app::add_stats(app, code);
+        nebis::app::add_key(app, code);
+        nebis::app::add_lint(app, code);
         nebis::app::add_config(app, code);
         nebis::app::add_doctor(app, code);
         nebis::app::add_drain(app, code);
@@ -44,7 +51,13 @@ int main(int argc, char** argv) {
         nebis::app::add_selftest(app, code);
         nebis::app::add_split(app, code);
         nebis::app::add_v1(app, code);
-        app.footer("Run `nebis SUBCOMMAND --help` for options, examples and exit codes.");  // last, or it is inherited
+        nebis::app::add_completion(app);
+        // These come last, or the subcommands inherit them.
+        app.get_help_ptr()->group("");
+        app.get_version_ptr()->group("");
+        app.footer(
+            "Run `nebis SUBCOMMAND --help` for options, examples and exit codes, and\n"
+            "`nebis --version` for the version.");
         try {
             app.parse(argc, argv);
         } catch (const CLI::ParseError& error) {

@@ -139,6 +139,7 @@ ExitCode down(const MigrateFlags& flags) {
 }
 
 void add_common(CLI::App& command, MigrateFlags& flags) {
+    add_data_flag(command, flags);
     add_config_flags(command, flags);
     add_table_flags(command, flags);
     add_timeout_flag(command, flags.timeout_seconds);

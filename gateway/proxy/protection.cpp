@@ -6,6 +6,7 @@
 #include "headers.hpp"
 #include "proxy/attempt.hpp"
 #include "proxy/forwarding.hpp"
+#include "setup/engine_request.hpp"
 
 #include <algorithm>
 
@@ -47,37 +48,9 @@ Task<std::optional<Fault>> read_rest_of_body(Client& client, std::size_t limit) 
     co_return std::nullopt;
 }
 
-/// The request as the engine sees it. Spellings of a path that mean the same have one hash.
-Request engine_request(const Client& client, const Match& match) {
-    const Head& head = client.request;
-    Request request;
-    request.method = head.method;
-    if (const auto other = method_override(head); !other.empty()) request.method.append(1, ' ').append(other);
-    if (is_plain_path(head.path)) {
-        request.path =
-            head.path.substr(0, head.path.size() - (head.path.size() > 1 && head.path.ends_with('/') ? 1 : 0));
-    } else {
-        auto normal = http::parse_target(head.path);
-        request.path = normal ? std::move(normal->path) : std::string(head.path);
-    }
-    request.query = head.query;
-    request.content_type = head.value("Content-Type");
-    request.body = client.body;
-    request.headers.reserve(head.fields.size() + 1);
-    for (const Field& field : head.fields)
-        if (!is_withheld(client, field.name) || http::same_name(field.name, client.route->key_header))
-            request.headers.push_back({std::string(field.name), std::string(field.value)});
-    request.headers.push_back({"Host", std::string(head.host)});
-    request.request_id = http::sane_request_id(head.value("X-Request-Id"));
-    match.pattern->matches(match.reading.empty() ? head.path : match.reading, &request.parameters);
-    return request;
-}
-
-void apply_identity(Request& request, const Identity& identity, const Client& client) {
-    request.principal = identity.principal;
-    request.binding = identity.binding;
-    request.tenant =
-        client.route->hosts.empty() ? identity.tenant : host_name(client.request.host) + "/" + identity.tenant;
+Request request_of(const Client& client, const Match& match) {
+    return engine_request(client.request, match, client.body,
+                          [&](std::string_view name) { return is_withheld(client, name); });
 }
 
 std::function<Result<Identity>()> identify_job(const Route& route, Request request, Origin origin) {
@@ -167,7 +140,7 @@ Task<bool> protect(Client& client, const Match& match) {
         co_return true;
     }
 
-    Request request = engine_request(client, match);
+    Request request = request_of(client, match);
     const Origin origin{client.peer, client.trusted, client.socket.secure(), std::string(client.request.target)};
     std::optional<Result<Identity>> identity = route.caller->identify(request, origin);
     if (!identity) {
@@ -179,7 +152,7 @@ Task<bool> protect(Client& client, const Match& match) {
         co_return !never_refuses;
     }
     const Identity& caller = **identity;
-    apply_identity(request, caller, client);
+    apply_identity(request, caller, route, client.request.host);
     if (match.issues_token) {
         issue_token(client, request);
         co_return true;
@@ -198,8 +171,8 @@ Task<bool> protect(Client& client, const Match& match) {
     std::optional<Answer> answer = co_await call.run(std::move(request));
     if (answer && has_invalid_body(*answer) && !route.key_header.empty()) {
         // It is for the service to reject the body.
-        request = engine_request(client, match);
-        apply_identity(request, caller, client);
+        request = request_of(client, match);
+        apply_identity(request, caller, route, client.request.host);
         treat_body_as_bytes(request);
         answer = co_await call.run(std::move(request));
     }
@@ -208,8 +181,8 @@ Task<bool> protect(Client& client, const Match& match) {
         co_return true;
     }
     if (answer->outcome == Outcome::mismatch && !caller.binding.empty()) {
-        request = engine_request(client, match);
-        apply_identity(request, caller, client);
+        request = request_of(client, match);
+        apply_identity(request, caller, route, client.request.host);
         auto lookup = client.run_blocking(mismatch_job(client, std::move(request)));
         const std::optional<std::string_view> problem = co_await lookup;
         // A mismatch tells the client to use a new key, so it is never a guess.

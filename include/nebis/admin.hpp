@@ -166,6 +166,8 @@ std::string format_time(StoreMillis time);
 
 // The JSON of the admin API and of `-o json`. It is valid UTF-8 whatever the records hold.
 
+/// A JSON string, with every character escaped that could control a terminal.
+std::string to_json(std::string_view text);
 /// `bodies`: whether to include the stored request and response.
 std::string to_json(const RecordView& record, bool bodies = false);
 std::string to_json(const ActionResult& result);

@@ -24,6 +24,8 @@ struct Checkup {
     std::vector<std::string> cautions;   ///< the same texts as `Engine::warnings`
     std::optional<KeyReport> key;        ///< empty if the unique index was not checked
     std::chrono::milliseconds ahead{0};  ///< how far the store's clock is ahead of this machine's
+    /// UNKNOWN records, counted up to `BacklogCensus::most_rows`; empty if the store cannot count them.
+    std::optional<std::size_t> unknown = {};
 };
 
 /// Checks the tables that the configuration file names for one data source, or only `table` if that is not empty. It

@@ -2,6 +2,7 @@
 #include "nebis/checkup.hpp"
 
 #include "admin/configured_tables.hpp"
+#include "nebis/backlog.hpp"
 #include "nebis/extend.hpp"
 #include "runtime/engine/startup_advice.hpp"
 
@@ -26,6 +27,17 @@ Result<milliseconds> ahead_of_here(Store& store, Deadline deadline) {
     return milliseconds(*there) - (asked + here()) / 2;
 }
 
+std::optional<std::size_t> count_unknown(Store& store, Deadline deadline) {
+    const auto session = store.open(deadline);
+    auto* const census = session ? dynamic_cast<BacklogCensus*>(session->get()) : nullptr;
+    if (!census) return std::nullopt;
+    const auto backlog = census->backlog(deadline);
+    if (!backlog) return std::nullopt;
+    std::size_t unknown = 0;
+    for (const Backlog::Open& open : backlog->open) unknown += open.status == RecordStatus::unknown ? open.records : 0;
+    return unknown;
+}
+
 Error damaged(const std::string& table, const KeyReport& key) {
     return Error(ErrorKind::corrupt, "the unique key of " + table + " is damaged",
                  std::to_string(key.astray) + " of " + std::to_string(key.records) +
@@ -41,6 +53,7 @@ Result<void> look(Store& store, Checkup& found, Deadline deadline) {
     auto ahead = ahead_of_here(store, deadline);
     if (!ahead) return std::move(ahead).error();
     found.ahead = *ahead;
+    found.unknown = count_unknown(store, deadline);
     auto* const index = dynamic_cast<KeyCheck*>(&store);
     if (!index) return {};
     auto key = index->check_key(deadline);

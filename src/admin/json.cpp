@@ -105,6 +105,8 @@ std::string UnknownCause::summary() const {
     return "The attempt ended without a known outcome. Its instance's log has the cause.";
 }
 
+std::string to_json(std::string_view text) { return base::json_string(text); }
+
 std::string to_json(const RecordView& view, bool bodies) {
     const Record& record = view.record;
     return JsonObject()

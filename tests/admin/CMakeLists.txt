@@ -7,3 +7,4 @@ if(TARGET nebis)
 endif()
 nebis_script_test(admin.alerts COMMAND promtool test rules "${Nebis_SOURCE_DIR}/deploy/prometheus/alerts_test.yaml"
                   LABELS integration TIMEOUT 120)
+nebis_test(admin_test SOURCES admin_test.cpp LINK Nebis::starter Nebis::core LABELS integration)

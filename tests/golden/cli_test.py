@@ -24,7 +24,7 @@ stderr.
 | 0 | done |
 | 1 | failed |
 | 2 | invalid command line |
-| 3 | `migrate status` found that `migrate up` is needed |
+| 3 | `migrate up` is needed |
 | 4 | refused: an operator must decide or repair something first |
 | 5 | invalid configuration, or missing privileges |
 | 6 | the store is unavailable or busy; retry later |
@@ -58,8 +58,9 @@ class CommandLine(unittest.TestCase):
         text = nebis("--help").stdout
         self.assertLessEqual(len(text.splitlines()), 24)
         self.assertLessEqual(max(map(len, text.splitlines())), 80)
-        self.assertEqual(subcommands(text), ["gateway", "conformance", "config", "doctor", "drain", "migrate", "reseal",
-                                             "selftest", "split", "v1"])
+        self.assertEqual(subcommands(text), ["gateway", "dashboard", "conformance", "records", "stats", "key", "lint",
+                                             "config", "doctor", "drain", "migrate", "reseal", "selftest", "split",
+                                             "v1", "completion"])
 
     def test_mistyped_subcommand_gets_a_suggestion(self):
         for typed, meant in [("migarte up", "migrate"), ("Doctor", "doctor"), ("self-test", "selftest"),

@@ -34,6 +34,8 @@ std::vector<std::string> words_of(std::string_view name) {
     return words;
 }
 
+}  // namespace
+
 bool looks_unstable(std::string_view name) {
     constexpr std::string_view request_id = "requestid";
     std::string letters;
@@ -43,6 +45,8 @@ bool looks_unstable(std::string_view name) {
     }
     return letters == request_id || letters == "xrequestid" || letters == "traceparent" || letters == "correlationid";
 }
+
+namespace {
 
 void warn_about(std::vector<std::string>& warnings, std::string_view what, std::string_view name) {
     if (!looks_unstable(name)) return;

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "records/shared.hpp"
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include <array>
+#include <cstdlib>
+#include <utility>
+
+namespace nebis::app {
+
+std::string operator_name() {
+    const passwd* const user = getpwuid(getuid());  // NOLINT(concurrency-mt-unsafe): one thread calls it
+    const char* const sudo = getuid() == 0 ? std::getenv("SUDO_USER") : nullptr;  // NOLINT(concurrency-mt-unsafe)
+    std::array<char, 256> host{};
+    (void)gethostname(host.data(), host.size() - 1);
+    return (sudo ? sudo : user ? user->pw_name : std::to_string(getuid())) + "@" + host.data();
+}
+
+Result<std::vector<RecordView>> search_everywhere(const Admin& admin, const std::string& text) {
+    Progress progress("records read; the search index does not have it, so this reads the whole table");
+    for (std::string cursor;;) {
+        auto page = admin.search(text, cursor);
+        if (!page) return std::move(page).error();
+        if (page->next.empty()) return std::move(page->records);
+        progress.advance(page->scanned);
+        cursor = std::move(page->next);
+    }
+}
+
+Result<RecordView> find_one(const Admin& admin, const std::string& text, bool by_id_only) {
+    auto shown = admin.show(text);
+    if (shown) return shown;
+    const std::string& code = shown.error().code();
+    if (code != "record-not-found" && (code != "invalid" || by_id_only)) return shown;
+    const auto found = search_everywhere(admin, text);
+    if (!found) return found.error();
+    if (found->empty())
+        return Error(ErrorKind::rejected_input, "there is no such record", {}, "it may have expired or been purged")
+            .with_code("record-not-found");
+    if (by_id_only) return admin.show(text);
+    if (found->size() == 1) return admin.show(found->front().id);
+    std::string ids;
+    for (const RecordView& view : *found) ids += (ids.empty() ? "" : ", ") + view.id;
+    return Error(ErrorKind::rejected_input, "several records match", ids,
+                 "pass one id; `nebis records find` lists them");
+}
+
+std::string status_name(RecordStatus status) { return CLI::detail::to_lower(std::string(to_string(status))); }
+
+void print_records(const std::vector<RecordView>& records) {
+    std::vector<Row> rows{{"ID", "OPERATION", "STATUS", "AGE", "VERSION", "CALLER", "KEY"}};
+    for (const RecordView& view : records) {
+        const Record& record = view.record;
+        const std::string caller = view.tenant.empty() ? view.caller : view.tenant + "/" + view.caller;
+        rows.push_back({view.id, record.operation, status_name(record.status),
+                        short_duration(std::chrono::milliseconds(record.now - record.create_time)),
+                        std::to_string(record.version), caller.empty() ? "-" : caller,
+                        view.readable ? view.key : "(hashed)"});
+    }
+    print_rows(rows);
+}
+
+std::vector<Row> record_rows(const RecordView& view) {
+    const Record& record = view.record;
+    std::vector<Row> rows;
+    const auto add = [&](const char* name, std::string value) {
+        if (!value.empty()) rows.push_back({name, std::move(value)});
+    };
+    add("id", view.id);
+    add("operation", record.operation);
+    add("status", status_name(record.status) + (view.archived ? ", archived" : ""));
+    if (const auto& cause = view.cause) {
+        add(record.status == RecordStatus::unknown ? "why" : "was unknown", cause->summary());
+        add("detail", cause->detail);
+        add("request", cause->path.empty() ? "" : cause->method + " " + cause->path);
+        add("request id", cause->request_id);
+    }
+    add("key", view.readable ? view.key : "(only its digest is stored)");
+    add("caller", view.caller == "-" ? "" : view.caller);
+    add("tenant", view.tenant);
+    add("version", std::to_string(record.version));
+    add("attempts", std::to_string(record.attempts));
+    add("created", format_time(record.create_time) + " (" +
+                       short_duration(std::chrono::milliseconds(record.now - record.create_time)) + " ago)");
+    add("updated", format_time(record.update_time));
+    if (record.status == RecordStatus::processing) add("lease ends", format_time(record.lease_expire_time));
+    if (is_final(record.status)) add("expires", format_time(record.expire_time));
+    add("instance", record.instance);
+    add("transaction", record.outcome_ref);
+    add("table", view.data_source + "/" + view.table);
+    if (const auto& response = record.response)
+        add("response", response->tombstone ? "not stored"
+                                            : "status " + std::to_string(response->status) + ", " +
+                                                  std::to_string(response->body.size()) + " bytes");
+    add("bodies", view.bodies_error);
+    return rows;
+}
+
+}  // namespace nebis::app

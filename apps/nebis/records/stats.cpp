@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "records/shared.hpp"
+#include "subcommands.hpp"
+
+namespace nebis::app {
+namespace {
+
+struct StatsFlags : OperatorFlags {
+    std::string since = "24h", operation;
+};
+
+void print_section(const std::vector<Row>& rows) {
+    if (rows.size() < 2) return;
+    print_line("");
+    print_rows(rows);
+}
+
+ExitCode show_stats(const Admin& admin, const StatsFlags& flags) {
+    const auto range = parse_time_range(flags.since);
+    if (!range) return report(range.error());
+    const auto stats = admin.stats(*range, flags.operation);
+    if (!stats) return report(stats.error());
+    if (stats->truncated) print_note("there are too many summaries to read them all; choose a shorter time");
+    if (flags.json) {
+        print_line(to_json(*stats));
+        return ExitCode::done;
+    }
+    if (stats->operations.empty()) {
+        print_note("no requests were counted; instances report every few seconds unless analysis.enabled is false");
+        return ExitCode::done;
+    }
+    using std::to_string;
+    print_line("since " + format_time(stats->from));
+    std::vector<Row> rows{{"OPERATION", "REQUESTS", "REPLAYS", "IN PROGRESS", "MISMATCHES", "UNKNOWN", "DUPLICATES"}};
+    for (const auto& [operation, n] : stats->operations)
+        rows.push_back({operation, to_string(n.requests()), to_string(n.replays), to_string(n.in_progress),
+                        to_string(n.mismatches), to_string(n.unknown), percent(n.duplicate_rate())});
+    print_section(rows);
+    const auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
+    rows = {{"DUPLICATES", "OPERATION", "CALLER"}};
+    for (const Stats::Caller& one : stats->callers)
+        rows.push_back({to_string(one.duplicates), one.operation, or_dash(one.caller)});
+    print_section(rows);
+    rows = {{"DUPLICATES", "OPERATION", "RECORD", "CALLER", "KEY"}};
+    for (const Stats::Key& one : stats->keys)
+        rows.push_back(
+            {to_string(one.duplicates), one.operation, one.record_id, or_dash(one.caller), or_dash(one.key)});
+    print_section(rows);
+    rows = {{"ANOMALY", "OPERATION", "LAST 15 MINUTES", "USUALLY", "CHECK"}};
+    for (const Anomaly& one : stats->anomalies) {
+        const bool jumped = one.kind == Anomaly::Kind::jumped;
+        rows.push_back({jumped ? "duplicates jumped" : "duplicates vanished", one.operation, percent(one.rate),
+                        percent(one.usual_rate),
+                        jumped ? "retrying clients, or a key that is too wide" : "the key rule"});
+    }
+    print_section(rows);
+    return ExitCode::done;
+}
+
+}  // namespace
+
+void add_stats(CLI::App& app, ExitCode& code) {
+    const auto flags = std::make_shared<StatsFlags>();
+    CLI::App* const command =
+        add_admin_command(app, "stats", "Show duplicates by operation, caller and key", flags, &show_stats, code);
+    command->add_option("--since", flags->since, "How far back, up to 90d")->capture_default_str();
+    command->add_option("--operation", flags->operation, "Only this operation");
+    command->footer(
+        "The figures cover all instances that use this data source.\n\n"
+        "Examples:\n"
+        "  nebis stats --data nebis.db\n"
+        "  nebis stats --config nebis.yaml --since 1h -o json\n\n"
+        "Exit codes: 0 done, 2 usage, 3 `migrate up` is needed, 5 invalid configuration, 6 store unavailable.");
+}
+
+}  // namespace nebis::app

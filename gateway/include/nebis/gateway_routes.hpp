@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/configuration.hpp"
+
+#include <memory>
+#include <vector>
+
+namespace nebis::gateway {
+
+struct Setup;
+
+/// The routes of a gateway, for tools that examine requests without serving them.
+class Routes {
+public:
+    static Result<Routes> load(const Configuration& configuration);
+
+    /// Those of the protected routes.
+    std::vector<Policy> policies() const;
+
+    /// Turns `request` into what the gateway would pass to the engine, and returns its operation; empty if no protected
+    /// route matches. A request that has a principal keeps it. If the route's caller check needs the network or fails,
+    /// as for an expired token, the principal is a digest of the credential, and `verified` becomes false.
+    /// **Errors**: `rejected_input` if the gateway would refuse it as malformed.
+    Result<std::string> translate(Request& request, bool& verified) const;
+
+private:
+    explicit Routes(std::shared_ptr<const Setup> setup) : setup_(std::move(setup)) {}
+
+    std::shared_ptr<const Setup> setup_;
+};
+
+}  // namespace nebis::gateway

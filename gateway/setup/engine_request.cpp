@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "setup/engine_request.hpp"
+
+#include "headers.hpp"
+
+namespace nebis::gateway {
+
+Request engine_request(const Head& head, const Match& match, std::string body,
+                       const std::function<bool(std::string_view name)>& withheld) {
+    Request request;
+    request.method = head.method;
+    if (const auto other = method_override(head); !other.empty()) request.method.append(1, ' ').append(other);
+    if (is_plain_path(head.path)) {
+        request.path =
+            head.path.substr(0, head.path.size() - (head.path.size() > 1 && head.path.ends_with('/') ? 1 : 0));
+    } else {
+        auto normal = http::parse_target(head.path);
+        request.path = normal ? std::move(normal->path) : std::string(head.path);
+    }
+    request.query = head.query;
+    request.content_type = head.value("Content-Type");
+    request.body = std::move(body);
+    request.headers.reserve(head.fields.size() + 1);
+    for (const Field& field : head.fields)
+        if (!withheld(field.name) || http::same_name(field.name, match.route->key_header))
+            request.headers.push_back({std::string(field.name), std::string(field.value)});
+    request.headers.push_back({"Host", std::string(head.host)});
+    request.request_id = http::sane_request_id(head.value("X-Request-Id"));
+    match.pattern->matches(match.reading.empty() ? head.path : match.reading, &request.parameters);
+    return request;
+}
+
+void apply_identity(Request& request, const Identity& identity, const Route& route, std::string_view host) {
+    request.principal = identity.principal;
+    request.binding = identity.binding;
+    request.tenant = route.hosts.empty() ? identity.tenant : host_name(host) + "/" + identity.tenant;
+}
+
+}  // namespace nebis::gateway

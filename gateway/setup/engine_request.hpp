@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "setup/router.hpp"
+
+#include <string>
+#include <utility>
+
+namespace nebis::gateway {
+
+/// The request as the engine sees it, without the fields for which `withheld(name)` is true. Spellings of a path that
+/// mean the same have one hash.
+Request engine_request(const Head& head, const Match& match, std::string body,
+                       const std::function<bool(std::string_view name)>& withheld);
+
+void apply_identity(Request& request, const Identity& identity, const Route& route, std::string_view host);
+
+}  // namespace nebis::gateway
