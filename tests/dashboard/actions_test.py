@@ -55,7 +55,7 @@ class Actions(PageTest):
         self.confirm("asked the bank")
         self.find("h1", "Rejected")
         retry = self.pay("pay-1")
-        self.assertEqual((retry.status, retry.body), (422, b"card declined"))
+        self.assertEqual((retry.status, retry.json()["detail"]), (422, "card declined"))
         self.find("main", "Bodies are hidden")
 
         self.click("main button", "Purge")
@@ -155,12 +155,11 @@ class Actions(PageTest):
 
     def test_hostile_keys_bodies_and_reasons_stay_text(self):
         self.start_admin({"show_bodies": True}, pay={"key_expression": "#request.key", "store_request": True})
-        key, shown_key = f"=1+1{MARKUP}\u202egpj\u200b", f"=1+1{MARKUP}\\u202Egpj\\u200B"
+        key = f'=1+1"{MARKUP}'  # a key with other than printable ASCII is stored as a digest
         reason, shown_reason = f'@SUM(1);-2"{MARKUP}\u2066x', f'@SUM(1);-2"{MARKUP}\\u2066x'
         self.service.handler = lambda connection, _: connection.close()
-        for _ in range(2):
-            self.pay(None, json.dumps({"key": key}).encode())
-        self.pay(None, json.dumps({"key": key, "another": "body"}).encode())
+        for note in ("\u202egpj\u200b", "a mismatch, which counts as a duplicate"):
+            self.pay(None, json.dumps({"key": key, "note": note}, ensure_ascii=False).encode())
 
         def assert_text(selector, expected):
             self.find(selector, expected)
@@ -168,9 +167,9 @@ class Actions(PageTest):
             self.assertNotRegex(self.text("body"), "[\x00\x1b\u200b\u202e\u2066]")
 
         self.visit("unknown")
-        assert_text("tr", shown_key)
+        assert_text("tr", key)
         self.click("td button", "Happened")
-        assert_text("dialog", shown_key)
+        assert_text("dialog", key)
         self.paste("[name=contentType]", "text/html")
         self.paste("[name=body]", f"{MARKUP}\n\x1b[2J\u202e")
         self.confirm(reason)
@@ -180,21 +179,21 @@ class Actions(PageTest):
         self.paste("#search", key)
         self.press(ENTER)
         self.find("h2", "Search results")
-        self.click("td a", shown_key)
-        assert_text("h1", shown_key)
+        self.click("td a", key)
+        assert_text("h1", key)
         assert_text("tr", shown_reason)
         self.click("button", "Show the body")
         assert_text("pre", f"{MARKUP}\n\\u001B[2J\\u202E")
         self.click("button", "Show the body")
-        assert_text("pre", '"key"')
+        assert_text("pre", "\\u202Egpj\\u200B")
         self.go("duplicates")
-        assert_text("li", shown_key)
+        assert_text("li", key)
 
         self.go("audit")
         assert_text("tr", shown_reason)
         self.assertEqual([row["reason"] for row in self.export("nebis-audit.csv")], ["'" + shown_reason.replace(";", ";'")])
         self.go("records")
-        self.assertEqual([row["key"] for row in self.export("nebis-records.csv")], ["'" + shown_key])
+        self.assertEqual([row["key"] for row in self.export("nebis-records.csv")], ["'" + key])
 
     def test_settling_with_the_keyboard_alone(self):
         def wait_for_focus(selector):

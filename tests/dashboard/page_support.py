@@ -23,6 +23,7 @@ class PageTest(AdminTest):
 
     def setUp(self):
         super().setUp()
+        self.origin = ""
         self.resize(1280, 900)
 
     def tearDown(self):

@@ -28,12 +28,12 @@ for (const name in calls) {
 class Pages(PageTest):
     def start_with_traffic(self, **options):
         self.start_admin({"show_bodies": True}, **options)
-        for key in ("pay-1", "pay-1", "pay-1", "long-" + "w" * 200, "long-" + "w" * 200):
+        for key in ("pay-1", "pay-1", "pay-1", "long-" + "w" * 110, "long-" + "w" * 110):
             self.pay(key)
         self.post("ship-1", target="/ship")
         self.settled_record = self.unknown("pay-2")
         self.assert_result(self.api.act(self.settled_record, "settle", outcome="happened", body="b" * 500, reason="r" * 300))
-        self.open_record = self.unknown("pay-3-" + "w" * 200)
+        self.open_record = self.unknown("pay-3-" + "w" * 110)
         eventually(lambda: self.api.read("stats")["totals"]["requests"] == 8, "the figures")
 
     def tour(self):
@@ -101,7 +101,7 @@ class Pages(PageTest):
         self.press(ENTER)
         self.find(".empty", "No record matches")
         self.go("records?status=nonsense")
-        self.find("[role=alert]", "nonsense")
+        self.find("[role=alert]", "there is no such status")
 
     def test_a_sub_path(self):
         self.start_admin({"base_path": "/ops/nebis"})

@@ -21,7 +21,7 @@ function send(action: Action, record: StoredRecord, reason: string, draft: Respo
   const response = takesResponse(action) && {
     status: draft.status ? Number(draft.status) : undefined,
     body: draft.body || undefined,
-    content_type: draft.contentType.trim() || undefined,
+    content_type: (action === "happened" && draft.contentType.trim()) || undefined,
   };
   return post(`${path}/settle`, { ...common, outcome: action, ...response });
 }

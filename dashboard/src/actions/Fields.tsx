@@ -37,6 +37,7 @@ function isBrokenJson(body: string): boolean {
 
 interface ResponseProps {
   value: ResponseDraft;
+  /** The body of a refusal is its message. It has no content type of its own. */
   refusal: boolean;
   onChange: (value: ResponseDraft) => void;
 }
@@ -54,18 +55,20 @@ export function ResponseFields({ value, refusal, onChange }: ResponseProps) {
         <span>{t.actions.status}</span>
         <input {...bind("status")} type="number" min={200} max={599} placeholder={refusal ? "422" : "200"} autofocus />
       </label>
-      <label class="field">
-        <span>{t.actions.contentType}</span>
-        <input {...bind("contentType")} placeholder={t.actions.guessed} />
-      </label>
+      {!refusal && (
+        <label class="field">
+          <span>{t.actions.contentType}</span>
+          <input {...bind("contentType")} placeholder={t.actions.guessed} />
+        </label>
+      )}
       <label class="field">
         <span>
-          {t.actions.body} <span class="muted">{t.common.optional}</span>
+          {refusal ? t.actions.message : t.actions.body} <span class="muted">{t.common.optional}</span>
         </span>
         <textarea {...bind("body")} class="mono" rows={3} autocapitalize="off" />
         <small aria-live="polite">
           {!refusal && !value.status && !value.body && t.actions.noResponse}
-          {isBrokenJson(value.body) && t.actions.notJson}
+          {!refusal && isBrokenJson(value.body) && t.actions.notJson}
         </small>
       </label>
     </div>

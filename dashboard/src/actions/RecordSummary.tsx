@@ -1,6 +1,7 @@
 import type { StoredRecord } from "../api/types";
 import { StatusBadge } from "../components/Badge";
-import { Caller, Key, Text } from "../components/Text";
+import { Caller, Text } from "../components/Text";
+import { t } from "../i18n";
 
 /** Says which record a dialog is about. */
 export function RecordSummary({ record }: { record: StoredRecord }) {
@@ -8,10 +9,17 @@ export function RecordSummary({ record }: { record: StoredRecord }) {
     <div class="record-summary">
       <div>
         <strong class="clamp">
-          <Key value={record.key} />
+          <Text value={record.key ?? record.id} mono />
         </strong>
         <small>
-          <Text value={record.operation} /> · <Caller value={record.caller} /> · <Text value={record.id} mono />
+          <Text value={record.operation} /> ·{" "}
+          {record.key === null ? (
+            t.common.digestOnly
+          ) : (
+            <>
+              <Caller value={record.caller} /> · <Text value={record.id} mono />
+            </>
+          )}
         </small>
       </div>
       <StatusBadge status={record.status} />

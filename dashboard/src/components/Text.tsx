@@ -16,10 +16,6 @@ export function Prose({ text }: { text: string }) {
   return <>{text.split("`").map((part, index) => (index % 2 ? <code>{part}</code> : part))}</>;
 }
 
-export function Key({ value }: { value: string | null }) {
-  return value === null ? <span class="muted">{t.common.digestOnly}</span> : <Text value={value} mono />;
-}
-
 export function Caller({ value }: { value: string | null }) {
   if (value === null) return <span class="muted">–</span>;
   if (value === "") return <span class="muted">{t.common.anonymous}</span>;

@@ -56,7 +56,7 @@ export const en = {
     exporting: (rows: string) => `Exporting… ${rows}`,
     exported: (rows: string) => `Rows exported: ${rows}.`,
     exportCut: (rows: string) => `Only the first ${rows} rows were exported. The command line can list all.`,
-    digestOnly: "Only a digest is stored",
+    digestOnly: "The key is stored only as a digest",
     anonymous: "Anonymous",
     credentialBound: "Bound to a credential",
     optional: "optional",
@@ -287,7 +287,7 @@ export const en = {
       happened: "The request will not run again. Every retry gets the response below.",
       "did-not-happen":
         "The next retry runs the request again. If the first attempt did take effect, or still can, the effect happens twice.",
-      refused: "The request will not run again. Every retry gets the refusal below.",
+      refused: "The request will not run again. Every retry is refused with the status and message below.",
       ask: "The operation's resolver looks for the effect. If it finds out, the record is settled with its answer. Otherwise nothing changes.",
       purge:
         "The record and its stored response are deleted for good. The next request with this key runs as a new one, so its effect may happen twice.",
@@ -308,6 +308,7 @@ export const en = {
     contentType: "Content type",
     guessed: "guessed from the body",
     body: "Response body",
+    message: "Message for the client",
     noResponse: "Without a status and a body, a retry learns only that the request is done.",
     notJson: "This looks like JSON, but is not valid JSON. It will be stored as typed.",
     reason: "Reason",

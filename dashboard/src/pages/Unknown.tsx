@@ -12,7 +12,9 @@ import { t } from "../i18n";
 import { useShell } from "../lib/context";
 
 function Why({ cause }: { cause: Cause | null }) {
-  const clues = cause ? [`${cause.method} ${cause.path}`.trim(), cause.exception_type, cause.detail] : [];
+  const clues = cause
+    ? [`${cause.method} ${cause.path}`.trim(), cause.kind === "exception" && cause.exception_type, cause.detail]
+    : [];
   return (
     <>
       {t.causes[cause?.kind ?? "unrecorded"]}
@@ -36,7 +38,8 @@ function UnknownTable({ records, mayAct }: { records: StoredRecord[]; mayAct: bo
             <>
               <RecordLink id={record.id} recordKey={record.key} />
               <small class="clamp">
-                <Text value={record.operation} /> · <Caller value={record.caller} />
+                <Text value={record.operation} /> ·{" "}
+                {record.key === null ? t.common.digestOnly : <Caller value={record.caller} />}
               </small>
             </>
           ),

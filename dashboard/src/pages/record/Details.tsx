@@ -1,7 +1,7 @@
 import type { Cause, StoredRecord } from "../../api/types";
 import { Icon } from "../../components/Icon";
 import { Card, Fact, Facts } from "../../components/Layout";
-import { Ago, Caller, Key, Text, Timestamp } from "../../components/Text";
+import { Ago, Caller, Text, Timestamp } from "../../components/Text";
 import { t } from "../../i18n";
 import { useShell } from "../../lib/context";
 import { visible } from "../../lib/visible";
@@ -33,7 +33,7 @@ export function CauseCard({ cause, open }: { cause: Cause; open: boolean }) {
         <Facts>
           <Fact name={t.fields.request}>{mono(`${cause.method} ${cause.path}`.trim())}</Fact>
           <Fact name={t.fields.requestId}>{cause.request_id && <Copyable value={cause.request_id} />}</Fact>
-          <Fact name={t.fields.exception}>{mono(cause.exception_type)}</Fact>
+          <Fact name={t.fields.exception}>{cause.kind === "exception" && mono(cause.exception_type)}</Fact>
           <Fact name={t.fields.detail}>{cause.detail && <Text value={cause.detail} block />}</Fact>
         </Facts>
       </div>
@@ -49,13 +49,13 @@ export function Details({ record }: { record: StoredRecord }) {
           <Fact name={t.fields.id}>
             <Copyable value={record.id} />
           </Fact>
-          <Fact name={t.fields.key}>{record.key ? <Copyable value={record.key} /> : <Key value={record.key} />}</Fact>
+          <Fact name={t.fields.key}>
+            {record.key ? <Copyable value={record.key} /> : <span class="muted">{t.common.digestOnly}</span>}
+          </Fact>
           <Fact name={t.fields.operation}>
             <Text value={record.operation} />
           </Fact>
-          <Fact name={t.fields.caller}>
-            <Caller value={record.caller} />
-          </Fact>
+          <Fact name={t.fields.caller}>{record.caller !== null && <Caller value={record.caller} />}</Fact>
           <Fact name={t.fields.tenant}>{record.tenant && <Text value={record.tenant} />}</Fact>
           <Fact name={t.fields.attempts}>{record.attempts}</Fact>
           <Fact name={t.fields.version}>{mono(String(record.version))}</Fact>
