@@ -1,4 +1,5 @@
-# The page in Chromium, served by the real program. To run one: tests/dashboard/actions_test.py build/dev/bin/nebis [-k NAME]
+# The page in Chromium, served by the real program.
+# To run one: tests/dashboard/actions_test.py build/dev/bin/nebis [-k NAME]
 if(NEBIS_BUILD_DASHBOARD)
     foreach(topic actions pages)
         nebis_script_test(dashboard.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>

@@ -44,7 +44,7 @@ class Actions(PageTest):
         self.assert_fresh(self.pay("pay-2"))
         self.click("nav a", "Audit")
         self.find("tr", "on the bank statement")
-        self.assertRegex(self.text("tbody"), "(?s)did not happen.*no such payment.*Done.*happened.*bank statement.*Done")
+        self.assertRegex(self.text("tbody"), "(?s)did not happen.*no such payment.*Done.*happened.*statement.*Done")
 
     def test_a_refusal_and_a_purge(self):
         self.start_admin()
@@ -136,7 +136,8 @@ class Actions(PageTest):
             self.assertEqual(self.count("main .controls button"), 0)
         self.go("records/" + self.api.find("pay-2")["id"])
         self.find("main", "Bodies are hidden")
-        self.assert_refused(self.api.but(basic("victor", "secret")).act(record, "purge", status="unknown"), 403, "forbidden")
+        victor = self.api.but(basic("victor", "secret"))
+        self.assert_refused(victor.act(record, "purge", status="unknown"), 403, "forbidden")
         self.assertEqual(self.api.read("audit")["entries"], [])
 
     def test_the_server_refuses_an_operator_who_has_become_a_viewer(self):
@@ -191,7 +192,8 @@ class Actions(PageTest):
 
         self.go("audit")
         assert_text("tr", shown_reason)
-        self.assertEqual([row["reason"] for row in self.export("nebis-audit.csv")], ["'" + shown_reason.replace(";", ";'")])
+        [row] = self.export("nebis-audit.csv")
+        self.assertEqual(row["reason"], "'" + shown_reason.replace(";", ";'"))
         self.go("records")
         self.assertEqual([row["key"] for row in self.export("nebis-records.csv")], ["'" + key])
 

@@ -8,12 +8,14 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[1] / folder) for folder in 
 
 from admin_support import AdminTest, basic, eventually, main  # noqa: E402
 from chromium import start_chromium  # noqa: E402
+from support import order  # noqa: E402
 
-__all__ = ["ENTER", "ESCAPE", "TAB", "PageTest", "basic", "eventually", "main"]
+__all__ = ["ENTER", "ESCAPE", "TAB", "PageTest", "basic", "eventually", "main", "order"]
 
 TAB, ENTER, ESCAPE = "\ue004", "\ue007", "\ue00c"  # WebDriver's codes
 FIND = """const [selector, text] = arguments;
 return [...document.querySelectorAll(selector)].find(one => one.checkVisibility() && one.innerText.includes(text))"""
+TEXTS = "return [...document.querySelectorAll(arguments[0])].map(one => one.innerText)"
 
 
 class PageTest(AdminTest):
@@ -31,8 +33,8 @@ class PageTest(AdminTest):
         self.browser.open("about:blank")
         self.browser.devtools("Storage.clearDataForOrigin", origin=self.origin, storageTypes="local_storage")
         log = self.browser.call("POST", "/se/log", {"type": "browser"})
-        failed_api_call = re.compile(r"^\S*/api/v1/\S* - Failed to load resource")
-        self.assertEqual([line for line in log if line["level"] == "SEVERE" and not failed_api_call.match(line["message"])], [])
+        errors = [line["message"] for line in log if line["level"] == "SEVERE"]
+        self.assertEqual([error for error in errors if not re.match(r"\S*/api/v1/\S* - Failed to load", error)], [])
 
     def resize(self, width, height):
         self.browser.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1,
@@ -60,17 +62,18 @@ class PageTest(AdminTest):
     def find(self, selector, text=""):
         """Waits for a visible element that contains the text."""
         try:
-            [element] = eventually(lambda: self.browser.script(FIND, selector, text), f"{selector} with {text!r}").values()
+            found = eventually(lambda: self.browser.script(FIND, selector, text), f"{selector} with {text!r}")
         except AssertionError as error:
             error.add_note(self.text("body"))
             raise
+        [element] = found.values()
         return element
 
     def count(self, selector):
         return self.browser.script("return document.querySelectorAll(arguments[0]).length", selector)
 
     def texts(self, selector):
-        return self.browser.script("return [...document.querySelectorAll(arguments[0])].map(one => one.innerText)", selector)
+        return self.browser.script(TEXTS, selector)
 
     def text(self, selector):
         return "\n".join(self.texts(selector))

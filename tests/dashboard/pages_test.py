@@ -4,7 +4,7 @@ import contextlib
 import re
 import sqlite3
 
-from page_support import ENTER, PageTest, eventually, main
+from page_support import ENTER, PageTest, eventually, main, order
 
 ROUTES = ["", "unknown", "records", "records?from=2020-01-01T00:00:00Z", "operations", "duplicates", "audit"]
 # The page's own texts: everything except what came from the server, which is marked as not to be translated.
@@ -32,7 +32,8 @@ class Pages(PageTest):
             self.pay(key)
         self.post("ship-1", target="/ship")
         self.settled_record = self.unknown("pay-2")
-        self.assert_result(self.api.act(self.settled_record, "settle", outcome="happened", body="b" * 500, reason="r" * 300))
+        self.assert_result(self.api.act(self.settled_record, "settle", outcome="happened", body="b" * 500,
+                                        reason="r" * 300))
         self.open_record = self.unknown("pay-3-" + "w" * 110)
         eventually(lambda: self.api.read("stats")["totals"]["requests"] == 8, "the figures")
 
@@ -46,7 +47,7 @@ class Pages(PageTest):
         yield "a body"
         self.go("records/" + self.open_record["id"])
         yield "an unknown record"
-        for button in (".page-header button:nth-child(1)", ".page-header button:nth-child(2)", ".danger", ".page-footer button"):
+        for button in ("main button:nth-child(1)", "main button:nth-child(2)", ".danger", ".page-footer button"):
             self.click(button)
             self.find("dialog")
             yield button
@@ -94,7 +95,8 @@ class Pages(PageTest):
             self.paste("#search", text)
             self.press(ENTER)
             eventually(lambda: self.address() == "#/records?found=" + record["id"], "the result")
-        self.assertNotIn("secret-key", self.browser.script("return JSON.stringify([localStorage, performance.getEntries()])"))
+        traces = self.browser.script("return JSON.stringify([localStorage, performance.getEntries()])")
+        self.assertNotIn("secret-key", traces)
         self.browser.call("POST", "/refresh", {})
         self.find("tr", "secret-key")
         self.paste("#search", "no such key")
@@ -102,6 +104,22 @@ class Pages(PageTest):
         self.find(".empty", "No record matches")
         self.go("records?status=nonsense")
         self.find("[role=alert]", "there is no such status")
+
+    def test_a_search_reads_the_rest_of_the_table_on_request(self):
+        self.start_admin(top={"search": {"enabled": False}})
+        self.pay("needle")
+        connection = self.connect()
+        for number in range(520):  # more than the first search reads
+            connection.send(order(f"hay-{number}", target="/pay")).response()
+        self.visit("records")
+        self.paste("#search", ' "needle" ')
+        self.press(ENTER)
+        self.find(".empty", "No record matches")
+        self.click("button", "Search the rest of the table")
+        self.click("td a", "needle")
+        self.find("h1", "Success")
+        self.browser.call("POST", "/back", {})
+        self.find("tr", "needle")
 
     def test_a_sub_path(self):
         self.start_admin({"base_path": "/ops/nebis"})
@@ -121,26 +139,29 @@ class Pages(PageTest):
         self.start_with_traffic()
         self.resize(390, 800)
         self.visit()
-        names = {"API", "CSV", "HTTP", "ID", "English", "pay", "ship", "p99"}
+        zone = self.browser.script("return Intl.DateTimeFormat().resolvedOptions().timeZone")
+        names = {"API", "CSV", "HTTP", "ID", "English", "中文", "pay", "ship", "p99", *re.findall("[A-Za-z]+", zone)}
         for language, foreign in (("en", "[\u3000-\u9fff]+|undefined|NaN"), ("zh", "[A-Za-z][A-Za-z0-9]+")):
             self.choose("language", language)
-            zone = set(re.findall(foreign, self.browser.script("return Intl.DateTimeFormat().resolvedOptions().timeZone")))
             for place in self.tour():
                 with self.subTest(language=language, place=place):
-                    self.assertEqual(set(re.findall(foreign, self.browser.script(OWN_TEXTS))) - names - zone - {"中文"}, set())
+                    self.assertEqual(set(re.findall(foreign, self.browser.script(OWN_TEXTS))) - names, set())
                     self.assertEqual(self.browser.script(TOO_WIDE), [])
         self.visit()
-        self.assertEqual(self.browser.script("return [document.documentElement.lang, document.title]"), ["zh-CN", "概览 · Nebis"])
+        self.assertEqual(self.browser.script("return document.documentElement.lang"), "zh-CN")
+        self.assertEqual(self.browser.call("GET", "/title"), "概览 · Nebis")
 
     def test_the_theme_follows_the_system_until_one_is_chosen(self):
         def wait_for_theme(theme):
-            eventually(lambda: self.browser.script("return getComputedStyle(document.body).colorScheme") == theme, theme)
+            read_scheme = "return getComputedStyle(document.body).colorScheme"
+            eventually(lambda: self.browser.script(read_scheme) == theme, theme)
 
         self.start_admin()
         self.visit()
         self.addCleanup(self.browser.devtools, "Emulation.setEmulatedMedia", features=[])
         for theme in ("light", "dark"):
-            self.browser.devtools("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": theme}])
+            self.browser.devtools("Emulation.setEmulatedMedia",
+                                  features=[{"name": "prefers-color-scheme", "value": theme}])
             wait_for_theme(theme)
         self.choose("theme", "light")
         self.visit()
@@ -177,8 +198,9 @@ class Pages(PageTest):
     def test_empty_pages_and_a_server_that_stops(self):
         self.start_admin(top={"analysis": {"enabled": False}})
         self.visit()
-        for route, text in (("", "Analysis is turned off"), ("duplicates", "Analysis is turned off"), ("audit", "No actions yet"),
-                            ("unknown", "Nothing to settle"), ("records", "No records yet")):
+        for route, text in (("", "Analysis is turned off"), ("duplicates", "Analysis is turned off"),
+                            ("audit", "No actions yet"), ("unknown", "Nothing to settle"),
+                            ("records", "No records yet")):
             self.go(route)
             self.find(".empty", text)
         self.pay("pay-1")

@@ -50,8 +50,9 @@ def start_chromium():
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="nebis-web-", ignore_cleanup_errors=True)))
         log = folder / "chromedriver.log"
-        driver = stack.enter_context(subprocess.Popen(["chromedriver", "--port=0"], env=ENVIRONMENT | {"HOME": str(folder)},
-                                                      stdout=stack.enter_context(log.open("wb"))))
+        driver = stack.enter_context(subprocess.Popen(
+            ["chromedriver", "--port=0"], env=ENVIRONMENT | {"HOME": str(folder)},
+            stdout=stack.enter_context(log.open("wb"))))
         stack.callback(driver.terminate)
         started = eventually(lambda: re.search(r"successfully on port (\d+)\.", log.read_text()), "chromedriver")
         browser = Chromium(int(started[1]), folder)

@@ -1,9 +1,9 @@
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, asApiError, post } from "../api/client";
 import type { Action, ActionResult, StoredRecord } from "../api/types";
 import { refreshAll } from "../api/useQuery";
 import { Dialog } from "../components/Dialog";
-import { ErrorNotice, Notice } from "../components/States";
+import { ErrorNotice, explain, Notice } from "../components/States";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
 import { duration } from "../lib/format";
@@ -46,6 +46,8 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
   const [reason, setReason] = useState("");
   const [busy, setBusy] = useState(false);
   const [error, setError] = useState<ApiError>();
+  const closed = useRef(false);
+  useLayoutEffect(() => () => void (closed.current = true), []);
 
   async function submit() {
     if (busy) return;
@@ -55,7 +57,9 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
       notify(describe(action, await send(action, record, reason.trim(), response)));
       onClose();
     } catch (failure) {
-      setError(asApiError(failure));
+      const error = asApiError(failure);
+      if (closed.current) notify(error.problem.code === "stale" ? t.stale.notApplied : explain(error).title);
+      setError(error);
     }
     setBusy(false);
     refreshAll();

@@ -112,6 +112,14 @@ export const en = {
     unknown: "Unknown",
     other: "Other",
   },
+  answerMeanings: {
+    fresh: "The handler ran.",
+    replays: "Duplicates of a finished request.",
+    in_progress: "Duplicates that arrived while the first request was running.",
+    mismatches: "A known key with different content.",
+    unknown: "Attempts that ended without a known outcome, and each retry of them.",
+    other: "Refused, unavailable or unprotected.",
+  },
   causes: {
     exception: "The handler threw an exception",
     "upstream-failure": "The service gave no clear answer",

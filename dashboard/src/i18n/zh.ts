@@ -108,6 +108,14 @@ export const zh: Messages = {
     unknown: "未知",
     other: "其他",
   },
+  answerMeanings: {
+    fresh: "业务代码被执行。",
+    replays: "已完成请求的重复请求。",
+    in_progress: "首个请求仍在执行时到达的重复请求。",
+    mismatches: "键相同，但内容不同。",
+    unknown: "结果未知的执行，以及对它们的每次重试。",
+    other: "被拒绝、不可用或未受保护。",
+  },
   causes: {
     exception: "业务代码抛出了异常",
     "upstream-failure": "上游服务没有给出明确应答",

@@ -19,6 +19,9 @@ export const millisUntil = (time: string) => Date.parse(time) - Date.now() - clo
 const format = (value: number, options?: Intl.NumberFormatOptions) =>
   value.toLocaleString(preferences.language, options);
 
+/** Chinese text has a space between digits and characters, which `Intl` leaves out. */
+const spaced = (text: string) => text.replace(/(\d)(\p{Script=Han})/u, "$1 $2");
+
 export const count = (value: number) => format(value);
 
 export const compactCount = (value: number) => format(value, { notation: "compact" });
@@ -31,7 +34,7 @@ export const limitedCount = (value: number, limit: number) => count(value) + (va
 export function duration(millis: number): string {
   const [unit, size] = units.find(([, size]) => millis >= size) ?? ["millisecond", 1];
   const value = millis / size;
-  return format(value, { style: "unit", unit, maximumFractionDigits: value < 10 ? 1 : 0 });
+  return spaced(format(value, { style: "unit", unit, maximumFractionDigits: value < 10 ? 1 : 0 }));
 }
 
 export function relativeTime(time: string): string {
@@ -39,7 +42,7 @@ export function relativeTime(time: string): string {
   const [unit, size] = units.find(([, size]) => Math.abs(millis) >= size) ?? ["second", 1000];
   const value = Math.trunc(millis / size);
   const options = { style: "short", numeric: value === 0 ? "auto" : "always" } as const;
-  return new Intl.RelativeTimeFormat(preferences.language, options).format(value, unit);
+  return spaced(new Intl.RelativeTimeFormat(preferences.language, options).format(value, unit));
 }
 
 /** Returns "2026-01-31 09:30:00" in the browser's time zone, or nothing for an invalid time. */

@@ -28,7 +28,7 @@ export function AnswersChart({ stats }: { stats: Stats }) {
       <Chart {...axis} kind="bars" label={t.overview.byAnswer} series={series} formatValue={compactCount} />
       <dl class="legend">
         {answers.map((answer) => (
-          <div style={{ "--swatch": `var(--${answer})` }}>
+          <div title={t.answerMeanings[answer]} style={{ "--swatch": `var(--${answer})` }}>
             <dt>{t.answers[answer]}</dt>
             <dd>{count((point ?? stats.totals)[answer])}</dd>
           </div>
