@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "dashboard/assets.hpp"
+#include "assets.hpp"
 
 namespace nebis::dashboard {
 

@@ -99,12 +99,12 @@ class Actions(PageTest):
 
         self.confirm("not in my copy of the ledger")
         self.find("dialog", "was not applied")
-        self.assertRegex(self.text("dialog"), "(?s)Unknown.*Success.*grace.*Settled: happened.*seen in the ledger")
+        self.assertRegex(self.text("dialog"), "(?s)Unknown.*Success.*grace.*Settle as happened.*seen in the ledger")
         self.assertEqual(self.count("dialog [type=submit]"), 0)
         self.assertEqual(self.pay("pay-1").body, b"paid")
         self.click("dialog a", "Open the record")
-        self.find("tr", "Too late")
-        self.assertRegex(self.text("tbody"), "(?s)ada.*Too late.*grace.*Done")
+        self.find("tr", "Not applied")
+        self.assertRegex(self.text("tbody"), "(?s)ada.*Not applied.*grace.*Done")
 
     def test_an_open_dialog_keeps_its_version_when_the_page_refreshes(self):
         self.start_with_logins()

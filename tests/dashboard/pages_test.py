@@ -105,6 +105,20 @@ class Pages(PageTest):
         self.go("records?status=nonsense")
         self.find("[role=alert]", "there is no such status")
 
+    def test_times_are_local_on_the_page_and_utc_in_the_address(self):
+        self.start_admin()
+        self.pay("pay-1")
+        self.browser.devtools("Emulation.setTimezoneOverride", timezoneId="Asia/Shanghai")
+        self.addCleanup(self.browser.devtools, "Emulation.setTimezoneOverride", timezoneId="")
+        self.visit("records?from=2020-01-01T20:00:00Z")
+        self.find("tr", "pay-1")
+        self.assertEqual(self.browser.script("return document.querySelector('[name=from]').value"), "2020-01-02T04:00")
+        self.browser.script("""const field = document.querySelector("[name=to]");
+                               field.value = "2021-01-01T09:30";
+                               field.dispatchEvent(new Event("change"))""")
+        self.find(".empty", "No record matches these filters")
+        self.assertEqual(self.address(), "#/records?from=2020-01-01T20:00:00Z&to=2021-01-01T01:30:00.000Z")
+
     def test_a_search_reads_the_rest_of_the_table_on_request(self):
         self.start_admin(top={"search": {"enabled": False}})
         self.pay("needle")

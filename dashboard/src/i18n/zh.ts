@@ -156,7 +156,7 @@ export const zh: Messages = {
   },
   overview: {
     inRange: (range) => `最近 ${range}`,
-    duplicates: (count) => `已拦截 ${count} 次`,
+    duplicates: (count) => `重复 ${count} 次`,
     processing: "正在执行",
     oldest: (age) => `最久：${age}`,
     nothingToSettle: "没有待裁定的记录",
@@ -261,7 +261,7 @@ export const zh: Messages = {
       ask: "询问核实器",
       "accept-key-rule": "接受键规则",
     },
-    results: { started: "已开始", done: "已完成", stale: "已过时", failed: "失败", uncertain: "不确定" },
+    results: { started: "已开始", done: "已完成", stale: "未执行", failed: "失败", uncertain: "不确定" },
     empty: "还没有处理记录",
     emptyHelp: "在这里或通过命令行裁定、清除记录后，会留下一条日志。",
   },

@@ -1,3 +1,4 @@
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Parameters } from "../../api/client";
 import { statuses } from "../../api/types";
 import { statusTones } from "../../components/Badge";
@@ -27,6 +28,12 @@ function StatusFilter({ value = "" }: { value?: string }) {
 
 /** The field shows local time. The address has UTC, so that it means the same to a colleague elsewhere. */
 function TimeField({ name, value = "" }: { name: "from" | "to"; value?: string }) {
+  const field = useRef<HTMLInputElement>(null);
+  // A `value` property would erase a half-typed time at each refresh.
+  useLayoutEffect(() => {
+    const shown = localTime(value).slice(0, 16).replace(" ", "T");
+    if (field.current && field.current.value !== shown) field.current.value = shown;
+  }, [value]);
   return (
     <label class="inline-field">
       {t.records[name]}
@@ -34,7 +41,7 @@ function TimeField({ name, value = "" }: { name: "from" | "to"; value?: string }
         type="datetime-local"
         name={name}
         max="9999-12-31T23:59"
-        defaultValue={localTime(value).slice(0, 16).replace(" ", "T")}
+        ref={field}
         onChange={({ currentTarget: input }) => {
           if (input.value && input.validity.valid) setFilters({ [name]: new Date(input.value).toISOString() });
           else if (name === "to" && !input.validity.badInput) setFilters({ to: undefined });
