@@ -47,6 +47,16 @@ std::string hex_parameter(const Input& input, std::string_view name, std::size_t
     return *std::move(id);
 }
 
+/// Returns 0 if it is absent.
+StoreMillis time_parameter(const Input& input, std::string_view name) {
+    std::string text = input.text(name, max_name_bytes);
+    // The unescaped + of an offset arrives as a space.
+    if (const auto space = text.rfind(' '); space != std::string::npos && text.find(':') < space &&
+                                            space + 1 < text.size() && base::is_digit(text[space + 1]))
+        text[space] = '+';
+    return text.empty() ? 0 : parsed(name, parse_time(text));
+}
+
 std::string record_id_of(const ApiCall& call) {
     auto id = hex_id(call.record_id, 16);
     if (!id)
@@ -88,14 +98,11 @@ std::string serve_operations(const ApiCall& call) {
 
 std::string serve_records(const ApiCall& call) {
     const Input& input = call.input;
-    const auto time = [&](std::string_view name) {
-        return input.has(name) ? parsed(name, parse_time(input.text(name, max_name_bytes))) : 0;
-    };
-    const std::string order = input.text("order", max_name_bytes), statuses = input.text("status", max_name_bytes);
+    const std::string order = input.word("order"), statuses = input.text("status", max_name_bytes);
     if (!order.empty() && order != "newest" && order != "oldest") refuse_parameter("order", "must be newest or oldest");
     RecordFilter filter{.operation = input.text("operation", max_name_bytes),
-                        .from = time("from"),
-                        .to = time("to"),
+                        .from = time_parameter(input, "from"),
+                        .to = time_parameter(input, "to"),
                         .oldest_first = order == "oldest",
                         .archive = input.flag("archive"),
                         .cursor = input.text("cursor", max_cursor_bytes),
@@ -175,7 +182,7 @@ std::string action_json(const ApiCall& call, const Action& action, const ActionR
 }
 
 Resolution resolution_of(const Input& input) {
-    const std::string outcome = input.text("outcome", max_name_bytes);
+    const std::string outcome = input.word("outcome");
     if (outcome == "did-not-happen") {
         for (const char* name : {"status", "body", "content_type"})
             if (!input.document(name).value_or("").empty())

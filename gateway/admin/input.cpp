@@ -63,7 +63,8 @@ void Input::read_body(const Request& request, std::span<const std::string_view> 
     std::string_view json = request.body;
     if (json.starts_with("\xEF\xBB\xBF")) json.remove_prefix(3);
     const auto object = callers::parse_object(json);
-    if (!object) refuse(400, "invalid", "the body is not a JSON object in UTF-8");
+    if (!object)
+        refuse(400, "invalid", "the body is not a JSON object in UTF-8", "it may have no comments or trailing commas");
     for (const auto& member : *object) {
         const std::string name(member.key());
         check_parameter_name(name, names);
@@ -88,6 +89,12 @@ std::string Input::text(std::string_view name, std::size_t max_bytes) const {
     return text;
 }
 
+std::string Input::word(std::string_view name) const {
+    std::string word(base::trim(text(name, 64)));
+    std::ranges::transform(word, word.begin(), base::lower);
+    return word;
+}
+
 std::optional<std::string> Input::document(std::string_view name) const {
     const auto found = values_.find(name);
     return found == values_.end() ? std::nullopt : std::optional(found->second.text);
@@ -96,7 +103,9 @@ std::optional<std::string> Input::document(std::string_view name) const {
 std::optional<std::uint64_t> Input::number(std::string_view name, std::uint64_t min, std::uint64_t max) const {
     const auto text = document(name);
     if (!text) return std::nullopt;
-    const auto value = base::parse_number<std::uint64_t>(*text);
+    std::string_view digits = *text;
+    if (digits.ends_with(".0")) digits.remove_suffix(2);  // from clients that keep all numbers as floats
+    const auto value = base::parse_number<std::uint64_t>(digits);
     if (!value || *value < min || *value > max)
         refuse_parameter(name, "must be a whole number from " + std::to_string(min) + " to " + std::to_string(max));
     return value;

@@ -22,6 +22,8 @@ public:
     bool has(std::string_view name) const { return values_.contains(name); }
     /// UTF-8 without NUL. Empty if absent.
     std::string text(std::string_view name, std::size_t max_bytes) const;
+    /// Trimmed and in lower case.
+    std::string word(std::string_view name) const;
     /// A string, or any other JSON value as it was written.
     std::optional<std::string> document(std::string_view name) const;
     std::optional<std::uint64_t> number(std::string_view name, std::uint64_t min, std::uint64_t max) const;

@@ -54,7 +54,7 @@ class Settle(AdminTest):
                          ("stale", "success", winner))
 
     def test_dry_run_and_bad_input_change_nothing(self):
-        self.assert_result(self.api.act(self.record, "settle", outcome="happened", dry_run=True))
+        self.assert_result(self.api.act(self.record, "settle", outcome=" Happened", status=201.0, dry_run=True))
         self.assert_result(self.api.act(self.record, "purge", status="unknown", dry_run=True))
         for reason in (None, "", "  "):
             self.assert_refused(self.api.act(self.record, "settle", outcome="happened", reason=reason), 400,
@@ -117,7 +117,8 @@ class Read(AdminTest):
         self.assertEqual(keys("order=oldest"), keys("")[::-1])
         for query, expected in [("operation=pay&status=success", "abcde"), ("operation=ship&from=1h&to=", ["parcel"]),
                                 ("status=UNKNOWN%2C+fail", ["lost"]), ("status=fail&status=unknown", ["lost"]),
-                                ("to=2020-01-01T00:00:00%2B02:00", []), ("archive=true", []), ("operation=%27--", [])]:
+                                ("to=2020-01-01T00:00:00%2B02:00", []), ("to=2020-01-01T00:00+02:00", []),
+                                ("archive=true", []), ("operation=%27--", [])]:
             self.assertEqual(sorted(keys(query)), list(expected), query)
         eventually(lambda: self.api.read("stats")["totals"]["requests"] == 8, "the summaries")
         self.assertEqual(self.api.read("stats?range=24h&operation=pay")["totals"]["replays"], 1)
