@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """Listing, settling and purging records through the admin API of a gateway on SQLite."""
 import json
+import re
+import shlex
+import shutil
 from concurrent.futures import ThreadPoolExecutor
 
-from admin_support import NEBIS, AdminTest, eventually, main
+from admin_support import NEBIS, ROOT, AdminTest, eventually, main
 
 
 class Settle(AdminTest):
@@ -81,6 +84,17 @@ class Settle(AdminTest):
         self.assertEqual(self.api.find("pay-1")["status"], "unknown")
         self.assertEqual(self.api.read("audit"), {"entries": [], "next": None})
 
+    def test_commands_of_the_troubleshooting_page(self):
+        page = (ROOT / "docs/operate/troubleshoot.md").read_text().replace("\\\n", "")
+        (self.folder / "response.json").write_text('{"id": 7}')
+        commands = re.findall("^nebis (records .*)", page.replace("9f2c41d07be35a68", self.record["id"]), re.MULTILINE)
+        self.assertEqual(len(commands), 3)
+        for command in commands:
+            result = self.run_program(NEBIS, *shlex.split(command), *["--yes"] * ("settle" in command))
+            self.assertEqual(result.returncode, 0, result.stderr)
+        retry = self.pay("pay-1")
+        self.assertEqual((retry.status, retry.json()), (201, {"id": 7}))
+
     def test_dashboard_command_settles_for_a_running_gateway(self):
         for key, source in (("pay-2", ["--data", "records.db"]), ("pay-3", ["--config", "nebis.yaml"])):
             api = self.start_dashboard(*source, "--show-bodies")
@@ -127,6 +141,16 @@ class Read(AdminTest):
         for key in "abcd":
             self.assert_result(self.api.act(self.api.find(key), "purge", status="success", reason=key))
         self.assertEqual(sorted(entry["reason"] for entry in self.pages("audit?limit=2", "entries")), list("abcd"))
+
+    def test_database_of_an_earlier_release_is_listed_and_can_be_migrated_while_it_is_served(self):
+        shutil.copyfile(ROOT / "tests/compat/data/sqlite.sqlite3", self.folder / "old.db")
+        self.configure({"datasources": {"primary": {"driver": "sqlite", "path": "old.db"}}})
+        api = self.start_dashboard("--data", "old.db")
+        record = api.read("records?status=success")["records"][0]
+        for response in (api.get("audit"), api.get("stats"), api.act(record, "purge", status="success")):
+            self.assert_refused(response, 503, "admin-tables-missing", "nebis migrate up")
+        self.assertEqual(self.run_program(NEBIS, "migrate", "up").returncode, 0)
+        self.assert_result(api.act(record, "purge", status="success"))
 
     def test_bad_parameters_are_named(self):
         self.start_admin()
