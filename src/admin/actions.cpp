@@ -199,6 +199,7 @@ Result<ActionResult> Admin::purge(const Action& action) const {
     auto gate = state_->core.registry().open_gate(change->operation.lock);
     if (!gate) return std::move(gate).error();
     target.gate = *std::move(gate);
+    target.find_without_bodies = [&] { return admin::find_without_bodies(change->found.table, target.trace_id); };
     auto result = change->run("purge", std::nullopt, [&](admin::AuditTrail&) {
         return admin::kind_of(runtime::purge_record(target, state_->core.scheduler(), action.reason,
                                                     action.seen_version, change->record().status));

@@ -15,22 +15,6 @@ namespace nebis {
 namespace admin {
 namespace {
 
-/// Reads a record whose bodies cannot be opened, and leaves them out.
-Result<std::optional<Record>> find_without_bodies(const Table& table, const std::string& trace_id) {
-    const Deadline deadline = runtime::admin_deadline();
-    auto session = table.shard.admin->store().open(deadline);
-    if (!session) return std::move(session).error();
-    const FindRequest request{trace_id};
-    Result<FindOutcome> found = FindOutcome{};
-    (*session)->find({&request, 1}, {&found, 1}, deadline);
-    if (!found) return std::move(found).error();
-    if (found->record) {
-        found->record->response.reset();
-        found->record->request_body.clear();
-    }
-    return std::move(found->record);
-}
-
 Result<std::optional<Located>> find_live(const Fleet& fleet, const std::string& trace_id) {
     std::optional<Located> newest;  // during a split, two tables may have the record
     for (const Table& table : fleet.tables) {
@@ -71,6 +55,21 @@ Result<std::optional<Located>> find_in_archives(const Fleet& fleet, const payloa
 }
 
 }  // namespace
+
+Result<std::optional<Record>> find_without_bodies(const Table& table, const std::string& trace_id) {
+    const Deadline deadline = runtime::admin_deadline();
+    auto session = table.shard.admin->store().open(deadline);
+    if (!session) return std::move(session).error();
+    const FindRequest request{trace_id};
+    Result<FindOutcome> found = FindOutcome{};
+    (*session)->find({&request, 1}, {&found, 1}, deadline);
+    if (!found) return std::move(found).error();
+    if (found->record) {
+        found->record->response.reset();
+        found->record->request_body.clear();
+    }
+    return std::move(found->record);
+}
 
 Error invalid(std::string message, std::string hint) {
     return Error(ErrorKind::rejected_input, std::move(message), {}, std::move(hint)).with_code("invalid");

@@ -37,6 +37,9 @@ struct Located {
     Table table;
 };
 
+/// Reads a record whose bodies cannot be opened, and leaves them out.
+Result<std::optional<Record>> find_without_bodies(const Table& table, const std::string& trace_id);
+
 Error invalid(std::string message, std::string hint = {});
 /// True if the store has no admin tables, so that trying again does not help.
 bool lacks_admin_tables(const Error& error);

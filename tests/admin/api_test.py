@@ -150,7 +150,11 @@ class Read(AdminTest):
         for response in (api.get("audit"), api.get("stats"), api.act(record, "purge", status="success")):
             self.assert_refused(response, 503, "admin-tables-missing", "nebis migrate up")
         self.assertEqual(self.run_program(NEBIS, "migrate", "up").returncode, 0)
-        self.assert_result(api.act(record, "purge", status="success"))
+        # Some are sealed, and this program has no key.
+        records = api.read("records?status=success")["records"]
+        self.assertTrue(any(api.read("records/" + one["id"])["bodies_error"] for one in records))
+        for one in records:
+            self.assert_result(api.act(one, "purge", status="success"))
 
     def test_bad_parameters_are_named(self):
         self.start_admin()

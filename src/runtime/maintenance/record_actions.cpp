@@ -126,6 +126,8 @@ Result<bool> purge_record(const RecordTarget& target, Scheduler& scheduler, std:
                           std::optional<std::uint64_t> seen_version, std::optional<RecordStatus> seen_status) {
     const auto find_as_seen = [&] {
         auto found = find_record(*target.store, target.trace_id);
+        if (!found && found.error().kind() == ErrorKind::corrupt && target.find_without_bodies)
+            found = target.find_without_bodies();
         if (found && *found &&
             (seen_version.value_or((*found)->version) != (*found)->version ||
              seen_status.value_or((*found)->status) != (*found)->status))

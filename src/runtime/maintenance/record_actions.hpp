@@ -3,6 +3,7 @@
 
 #include "runtime/maintenance/scheduler.hpp"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +22,8 @@ struct RecordTarget {
     std::string trace_id;
     std::chrono::milliseconds lease, retention;
     bool atomic = false;
+    /// If set, a purge uses it for a record whose bodies cannot be opened.
+    std::function<Result<std::optional<Record>>()> find_without_bodies = {};
 };
 
 /// Returns the result of a job, or the reason why it has none.
