@@ -68,9 +68,17 @@ public:
     std::string index_hint(const ListedTable& table) const override { return " FORCE INDEX (" + table.index + ")"; }
     std::string index_condition() const override { return {}; }
 
-    /// The server answers it with a loose index scan.
-    std::string operations_in(const ListedTable& table) const override {
-        return "SELECT biz_type FROM " + quoted(table.name) + index_hint(table) + " GROUP BY biz_type";
+    /// With stale statistics, the server reads the whole index for a GROUP BY.
+    Result<std::vector<SqlRow>> operations_in(const ListedTable& table, Deadline deadline) override {
+        std::vector<SqlRow> all;
+        for (std::string after;; after = " WHERE biz_type > " + text(all.back().front().bytes)) {
+            auto next = read(
+                "SELECT biz_type FROM " + quoted(table.name) + index_hint(table) + after + " ORDER BY biz_type LIMIT 1",
+                deadline);
+            if (!next) return next;
+            if (next->empty()) return all;
+            all.push_back(std::move(next->front()));
+        }
     }
 
     /// The server does not turn a comparison of rows into an index range.

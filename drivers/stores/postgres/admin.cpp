@@ -56,6 +56,8 @@ public:
 
     std::string now() const override { return "((date_part('epoch', statement_timestamp()) * 1000000)::int8 / 1000)"; }
 
+    bool has_lateral() const override { return true; }
+
     std::string delete_first(std::string_view table, const std::string& condition, std::size_t limit) const override {
         const std::string name(table);
         return "DELETE FROM " + name + " WHERE ctid = ANY (ARRAY(SELECT ctid FROM " + name + " WHERE " + condition +

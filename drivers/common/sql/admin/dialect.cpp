@@ -6,14 +6,15 @@
 
 namespace nebis::driver {
 
-std::string AdminDialect::operations_in(const ListedTable& table) const {
+Result<std::vector<SqlRow>> AdminDialect::operations_in(const ListedTable& table, Deadline deadline) {
     const std::string next =
         "(SELECT biz_type FROM " + quoted(table.name) + index_hint(table) + " WHERE " + index_condition();
     const std::string first_only = " ORDER BY biz_type LIMIT 1)";
-    return "WITH RECURSIVE nebis_step (nebis_operation) AS (SELECT " + next + first_only + " UNION ALL SELECT " + next +
-           " AND biz_type > nebis_operation" + first_only +
-           " FROM nebis_step WHERE nebis_operation IS NOT NULL) "
-           "SELECT nebis_operation FROM nebis_step WHERE nebis_operation IS NOT NULL";
+    return read("WITH RECURSIVE nebis_step (nebis_operation) AS (SELECT " + next + first_only + " UNION ALL SELECT " +
+                    next + " AND biz_type > nebis_operation" + first_only +
+                    " FROM nebis_step WHERE nebis_operation IS NOT NULL) "
+                    "SELECT nebis_operation FROM nebis_step WHERE nebis_operation IS NOT NULL",
+                deadline);
 }
 
 std::string AdminDialect::beyond(std::string_view relation, const std::string& time,

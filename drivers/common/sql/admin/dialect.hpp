@@ -58,8 +58,10 @@ public:
     /// The condition of the list index; empty if it has all rows. A partial index lacks the PROCESSING rows. The sum
     /// keeps the planner from proving the condition for any statement that does not repeat it.
     virtual std::string index_condition() const { return "status + 0 <> 0"; }
-    /// Selects the distinct operations in the list index, with one probe for each.
-    virtual std::string operations_in(const ListedTable& table) const;
+    /// Returns the distinct operations in the list index, one in each row. It probes the index once for each.
+    virtual Result<std::vector<SqlRow>> operations_in(const ListedTable& table, Deadline deadline);
+    /// True if one LATERAL subquery can read many ranges. That saves planning each of them.
+    virtual bool has_lateral() const { return false; }
     /// Compares (create_time, trace_id) with two values. `relation` is "<" or ">".
     virtual std::string beyond(std::string_view relation, const std::string& time, const std::string& trace_id) const;
     /// Follows an INSERT: if a row with this `key` exists, sets these two columns instead.

@@ -77,7 +77,7 @@ private:
 
     Result<void> read_indexed() {
         if (!query_.operation.empty()) return read_operations(std::span(&query_.operation, 1));
-        auto rows = sql_.read(sql_.operations_in(table_), deadline_);
+        auto rows = sql_.operations_in(table_, deadline_);
         if (!rows) return std::move(rows).error();
         std::vector<std::string> operations;
         for (SqlRow& row : *rows) operations.push_back(std::move(row.front().bytes));
@@ -92,13 +92,21 @@ private:
     Result<void> read_operations(std::span<const std::string> operations) {
         std::string filter = bounds();
         if (const std::string partial = sql_.index_condition(); !partial.empty()) filter += " AND " + partial;
-        std::string ranges;
+        std::string ranges, groups;
         for (const std::string& operation : operations) {
-            const std::string of_operation = " AND biz_type = " + sql_.text(operation) + filter;
-            for (const RecordStatus status : statuses_)
-                add_range(ranges, sql_.index_hint(table_), has_status(status) + of_operation);
+            const std::string name = sql_.text(operation);
+            for (const RecordStatus status : statuses_) {
+                if (sql_.has_lateral())
+                    append_item(groups, "(" + name + ", " + std::to_string(static_cast<int>(status)) + ")");
+                else
+                    add_range(ranges, sql_.index_hint(table_),
+                              has_status(status).append(" AND biz_type = ").append(name).append(filter));
+            }
         }
-        return merge(ranges);
+        if (!sql_.has_lateral()) return merge(ranges);
+        return merge("SELECT create_time, trace_id FROM (VALUES " + groups +
+                     ") AS wanted (its_operation, its_status), LATERAL " +
+                     range({}, "status = its_status AND biz_type = its_operation" + filter));
     }
 
     /// Only the tightest bound of each side is written, because a planner may start its scan at any of them.
@@ -126,11 +134,13 @@ private:
                sql_limit(query_.limit);
     }
 
+    std::string range(const std::string& hint, const std::string& condition) const {
+        return "(SELECT create_time, trace_id FROM " + sql_.quoted(table_.name) + hint + " WHERE " + condition +
+               first_page() + ") AS one_range";
+    }
+
     void add_range(std::string& ranges, const std::string& hint, const std::string& condition) const {
-        append_item(ranges,
-                    "SELECT * FROM (SELECT create_time, trace_id FROM " + sql_.quoted(table_.name) + hint + " WHERE " +
-                        condition + first_page() + ") AS one_range",
-                    " UNION ALL ");
+        append_item(ranges, "SELECT * FROM " + range(hint, condition), " UNION ALL ");
     }
 
     Result<void> merge(const std::string& ranges) {
