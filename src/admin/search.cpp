@@ -76,7 +76,7 @@ struct Matches {
     }
 };
 
-/// The index lacks the newest records, and those of an instance that crashed; the latter are still open.
+/// The index lacks the records of an instance that crashed, which are still open.
 Result<Matches> first_matches(Admin::State& state, const Fleet& fleet, const SearchText& text) {
     auto known = indexed(state, fleet, text.tags(), 4 * max_matches);
     if (!known) return std::move(known).error();
@@ -86,23 +86,36 @@ Result<Matches> first_matches(Admin::State& state, const Fleet& fleet, const Sea
         {.statuses = {RecordStatus::processing, RecordStatus::unknown}, .oldest_first = true, .limit = 1'000});
     if (!open) return open.error();
     matches.add(text, *open);
-    auto newest = walk(state, fleet, {}, 500);
-    if (!newest) return std::move(newest).error();
-    matches.add(text, *newest);
-    matches.next = std::move(newest->next);
     return matches;
 }
 
-Result<Matches> further_matches(Admin::State& state, const Fleet& fleet, const SearchText& text, std::string cursor) {
-    constexpr std::size_t records_per_call = 5'000;
-    Matches matches{{}, std::move(cursor), 0};
-    while (matches.trace_ids.empty() && !matches.next.empty() && matches.scanned < records_per_call) {
-        auto page = walk(state, fleet, matches.next, 1'000);
-        if (!page) return std::move(page).error();
-        matches.add(text, *page);
-        matches.next = std::move(page->next);
-    }
+/// Reads one page of the walk. Its first page has the records that are too new for the index. It is the last resort,
+/// because a Redis store reads all its records for one page.
+Result<Matches> walked_matches(Admin::State& state, const Fleet& fleet, const SearchText& text,
+                               std::string_view cursor) {
+    auto page = walk(state, fleet, cursor, cursor.empty() ? 500 : 1'000);
+    if (!page) return std::move(page).error();
+    Matches matches{{}, std::move(page->next), 0};
+    matches.add(text, *page);
     return matches;
+}
+
+/// The records that still exist, the newest first.
+Result<RecordPage> page_of(Admin::State& state, const Fleet& fleet, Result<Matches> matches) {
+    if (!matches) return std::move(matches).error();
+    RecordPage page{{}, {}, matches->scanned};
+    for (const std::string& trace_id : matches->trace_ids) {
+        auto found = state.locate(fleet, trace_id);
+        if (!found) return std::move(found).error();
+        if (!*found) continue;
+        RecordView& view = page.records.emplace_back(std::move((*found)->view));
+        view.record.response.reset();
+        view.record.request_body.clear();
+        if (page.records.size() == max_matches) break;
+    }
+    std::ranges::sort(page.records, std::greater(), [](const RecordView& view) { return view.record.create_time; });
+    if (page.records.empty()) page.next = std::move(matches->next);
+    return page;
 }
 
 }  // namespace
@@ -128,6 +141,11 @@ Result<admin::Located> Admin::State::locate_id(const admin::Fleet& fleet, std::s
         if (!matches) return matches.error();
         trace_id = with_id(matches->trace_ids);
     }
+    if (!trace_id) {
+        const auto matches = admin::walked_matches(*this, fleet, text, {});
+        if (!matches) return matches.error();
+        trace_id = with_id(matches->trace_ids);
+    }
     auto found = trace_id ? locate(fleet, *trace_id) : std::optional<admin::Located>();
     if (!found) return std::move(found).error();
     if (*found) return **std::move(found);
@@ -150,21 +168,14 @@ Result<RecordPage> Admin::search(std::string_view text, std::string_view cursor)
     const auto fleet = state_->fleet();
     if (!fleet) return fleet.error();
     const admin::SearchText wanted(text);
-    auto matches = cursor.empty() ? admin::first_matches(*state_, *fleet, wanted)
-                                  : admin::further_matches(*state_, *fleet, wanted, std::string(cursor));
-    if (!matches) return std::move(matches).error();
-    RecordPage page{{}, {}, matches->scanned};
-    for (const std::string& trace_id : matches->trace_ids) {
-        auto found = state_->locate(*fleet, trace_id);
-        if (!found) return std::move(found).error();
-        if (!*found) continue;
-        RecordView& view = page.records.emplace_back(std::move((*found)->view));
-        view.record.response.reset();
-        view.record.request_body.clear();
-        if (page.records.size() == admin::max_matches) break;
+    std::size_t scanned = 0;
+    if (cursor.empty()) {
+        auto page = admin::page_of(*state_, *fleet, admin::first_matches(*state_, *fleet, wanted));
+        if (!page || !page->records.empty()) return page;
+        scanned = page->scanned;
     }
-    std::ranges::sort(page.records, std::greater(), [](const RecordView& view) { return view.record.create_time; });
-    if (page.records.empty()) page.next = std::move(matches->next);
+    auto page = admin::page_of(*state_, *fleet, admin::walked_matches(*state_, *fleet, wanted, cursor));
+    if (page) page->scanned += scanned;
     return page;
 }
 
