@@ -108,3 +108,23 @@ ALTER TABLE "idempotent_record" RENAME COLUMN "nebis_response_body" TO "response
 INSERT INTO idempotent_meta (name, value) VALUES ('schema', 1), ('idempotent_record/schema', 1), ('idempotent_record/schema/1', 6112182486700846634) ON CONFLICT (name) DO NOTHING;
 UPDATE idempotent_meta SET value = 1 WHERE name IN ('schema', 'idempotent_record/schema') AND value < 1;
 
+-- make the table idempotent_search
+CREATE TABLE IF NOT EXISTS idempotent_search ( id bigint GENERATED ALWAYS AS IDENTITY, id_tag bigint, key_tag bigint, request_tag bigint, expire_time bigint NOT NULL, trace_id bytea NOT NULL, PRIMARY KEY (expire_time, id) );
+CREATE INDEX IF NOT EXISTS idempotent_search_id ON idempotent_search (id_tag) WHERE id_tag IS NOT NULL;
+CREATE INDEX IF NOT EXISTS idempotent_search_key ON idempotent_search (key_tag) WHERE key_tag IS NOT NULL;
+CREATE INDEX IF NOT EXISTS idempotent_search_request ON idempotent_search (request_tag) WHERE request_tag IS NOT NULL;
+
+-- make the table idempotent_note
+CREATE TABLE IF NOT EXISTS idempotent_note ( topic text COLLATE "C" NOT NULL, name text COLLATE "C" NOT NULL, expire_time bigint NOT NULL, body text NOT NULL, PRIMARY KEY (topic, name) );
+CREATE INDEX IF NOT EXISTS idempotent_note_expire ON idempotent_note (expire_time);
+
+-- make the table idempotent_audit
+CREATE TABLE IF NOT EXISTS idempotent_audit ( id text COLLATE "C" NOT NULL PRIMARY KEY, create_time bigint NOT NULL, actor text NOT NULL, source text NOT NULL, action text NOT NULL, operation text NOT NULL, record_id text COLLATE "C" NOT NULL, version bigint NOT NULL, reason text NOT NULL, result text NOT NULL, detail text NOT NULL );
+CREATE INDEX IF NOT EXISTS idempotent_audit_record ON idempotent_audit (record_id, id);
+
+-- record the admin tables
+INSERT INTO idempotent_meta (name, value) VALUES ('admin', 1) ON CONFLICT (name) DO NOTHING;
+
+-- index idempotent_record for lists
+CREATE INDEX CONCURRENTLY "idempotent_record_listing" ON "idempotent_record" (biz_type, status, create_time, trace_id) WHERE status + 0 <> 0;
+

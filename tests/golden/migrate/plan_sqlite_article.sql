@@ -4,6 +4,7 @@ PRAGMA journal_mode = WAL;
 -- set the table idempotent_record aside as idempotent_record_before
 DROP INDEX IF EXISTS idempotent_record_lease;
 DROP INDEX IF EXISTS idempotent_record_expire;
+DROP INDEX IF EXISTS idempotent_record_listing;
 ALTER TABLE idempotent_record RENAME TO idempotent_record_before;
 
 -- make what is missing
@@ -76,4 +77,25 @@ FROM idempotent_record_before;
 
 -- record the version
 UPDATE idempotent_meta SET value = 1 WHERE name IN ('schema', 'idempotent_record/schema') AND value < 1;
+
+-- make the table idempotent_search
+CREATE TABLE IF NOT EXISTS idempotent_search ( trace_id BLOB NOT NULL, id_tag INTEGER, key_tag INTEGER, request_tag INTEGER, expire_time INTEGER NOT NULL ) STRICT;
+CREATE INDEX IF NOT EXISTS idempotent_search_id ON idempotent_search (id_tag) WHERE id_tag IS NOT NULL;
+CREATE INDEX IF NOT EXISTS idempotent_search_key ON idempotent_search (key_tag) WHERE key_tag IS NOT NULL;
+CREATE INDEX IF NOT EXISTS idempotent_search_request ON idempotent_search (request_tag) WHERE request_tag IS NOT NULL;
+CREATE INDEX IF NOT EXISTS idempotent_search_expire ON idempotent_search (expire_time);
+
+-- make the table idempotent_note
+CREATE TABLE IF NOT EXISTS idempotent_note ( topic TEXT NOT NULL, name TEXT NOT NULL, expire_time INTEGER NOT NULL, body TEXT NOT NULL, PRIMARY KEY (topic, name) ) STRICT;
+CREATE INDEX IF NOT EXISTS idempotent_note_expire ON idempotent_note (expire_time);
+
+-- make the table idempotent_audit
+CREATE TABLE IF NOT EXISTS idempotent_audit ( id TEXT NOT NULL PRIMARY KEY, create_time INTEGER NOT NULL, actor TEXT NOT NULL, source TEXT NOT NULL, action TEXT NOT NULL, operation TEXT NOT NULL, record_id TEXT NOT NULL, version INTEGER NOT NULL, reason TEXT NOT NULL, result TEXT NOT NULL, detail TEXT NOT NULL ) STRICT;
+CREATE INDEX IF NOT EXISTS idempotent_audit_record ON idempotent_audit (record_id, id);
+
+-- record the admin tables
+INSERT INTO idempotent_meta (name, value) VALUES ('admin', 1) ON CONFLICT (name) DO NOTHING;
+
+-- index idempotent_record for lists
+CREATE INDEX IF NOT EXISTS idempotent_record_listing ON idempotent_record (biz_type, status, create_time, trace_id) WHERE status + 0 <> 0;
 

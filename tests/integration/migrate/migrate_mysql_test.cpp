@@ -130,7 +130,7 @@ TEST_F(MysqlMigrate, nothing_there_then_current_and_as_create_schema_makes_it) {
     EXPECT_EQ(run("plan").out, "");
     const std::string by_up = shape();
     EXPECT_EQ(run("down").code, 0);
-    EXPECT_EQ(count("tables"), "2");
+    EXPECT_EQ(count("tables"), "5");
     sql("DROP TABLE idempotent_meta, idempotent_key_rule");
     auto asked = options();
     asked.create_schema = true;
@@ -157,7 +157,7 @@ TEST_F(MysqlMigrate, articles_table_with_rows_is_taken_over_and_an_engine_goes_o
     const Ended status = run("status");
     EXPECT_EQ(status.code, 0) << status.out;
     EXPECT_EQ(count("triggers"), "0");
-    EXPECT_EQ(count("tables"), "4");
+    EXPECT_EQ(count("tables"), "7");
 
     OpenOptions open;
     open.use_environment = false;
@@ -322,7 +322,8 @@ TEST_F(MysqlMigrate, missing_pieces_are_brought_and_rows_stay) {
           "ALTER TABLE idempotent_record MODIFY id BIGINT NOT NULL",
           "ALTER TABLE idempotent_record MODIFY biz_type VARCHAR(64) NOT NULL",
           "ALTER TABLE idempotent_record MODIFY biz_type VARCHAR(255) COLLATE utf8mb4_general_ci NOT NULL",
-          "ALTER TABLE idempotent_record MODIFY attempts INT NOT NULL", "ALTER TABLE idempotent_record ENGINE = MyISAM",
+          "ALTER TABLE idempotent_record MODIFY attempts INT NOT NULL",
+          "ALTER TABLE idempotent_record DROP KEY idx_listing, ENGINE = MyISAM",
           "DELETE FROM idempotent_meta WHERE name <> 'schema'",
           "UPDATE idempotent_meta SET value = 0 WHERE name = 'schema'", "DROP TABLE idempotent_meta"}) {
         sql(damage);
@@ -443,7 +444,7 @@ TEST_F(MysqlMigrate, killed_anywhere_the_next_one_finishes) {
                       "was.id = now.id WHERE now.trace_id = CONCAT('||pay|', was.trace_id) OR was.trace_id = '订单'"),
                   "5005");
         EXPECT_EQ(count("triggers"), "0");
-        EXPECT_EQ(count("tables"), "4");
+        EXPECT_EQ(count("tables"), "7");
     }
     EXPECT_GT(unfinished, 15) << "the kills came too late to show anything";
     EXPECT_GT(interrupted, 3) << "none came while the copy was filled";

@@ -237,7 +237,7 @@ TEST(MysqlSchema, S14_what_is_missing_is_named) {
     EXPECT_EQ(after("MODIFY owner BINARY(16)"), "mysql-column");
     EXPECT_EQ(after("MODIFY trace_id VARCHAR(255) NOT NULL"), "mysql-column");
     EXPECT_EQ(after("MODIFY biz_type VARCHAR(255) COLLATE utf8mb4_general_ci NOT NULL"), "mysql-collation");
-    EXPECT_EQ(after("ENGINE=MyISAM"), "mysql-engine");
+    EXPECT_EQ(after("DROP KEY idx_listing, ENGINE=MyISAM"), "mysql-engine");
     EXPECT_EQ(after("DROP INDEX uk_trace_id"), "mysql-no-key");
     EXPECT_EQ(after("DROP INDEX uk_trace_id, ADD UNIQUE (trace_id(64))"), "mysql-no-key") << "a part decides nothing";
     EXPECT_EQ(after("DROP INDEX idx_lease"), "mysql-no-index");

@@ -152,7 +152,7 @@ TEST(MysqlCreateSchema, a_record_table_without_transactions_is_refused) {
     for (const std::string engine : {"MyISAM", "Aria"}) {
         if (engine == "Aria" && admin.is_mysql()) continue;  // only MariaDB has it
         const Table table(server().options());
-        admin.run("ALTER TABLE " + table.name() + " ENGINE=" + engine);
+        admin.run("ALTER TABLE " + table.name() + " DROP KEY idx_listing, ENGINE=" + engine);
         const auto refused = table.store().verify(soon());
         ASSERT_FALSE(refused);
         EXPECT_THAT(refused.error().text(), testing::AllOf(HasSubstr("InnoDB"), HasSubstr(engine)));

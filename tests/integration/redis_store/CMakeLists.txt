@@ -18,3 +18,5 @@ nebis_test(redis_store_sealed_test SOURCES sealed_redis_test.cpp LINK nebis_test
            LABELS integration TIMEOUT 120)
 nebis_test(redis_store_setups_test SOURCES setups_redis_test.cpp LINK nebis_test_redis Nebis::redis_store
            LABELS integration TIMEOUT 120)
+nebis_test(redis_store_admin_test SOURCES admin_redis_test.cpp LINK nebis_test_redis Nebis::redis_store
+           LABELS integration kill TIMEOUT 120)

@@ -13,3 +13,5 @@ nebis_test(sql_atomic_race_test SOURCES atomic_race_sql_test.cpp LINK nebis_test
            LABELS integration kill TIMEOUT 300)
 nebis_test(sql_sealed_test SOURCES sealed_sql_test.cpp LINK nebis_test_sql Nebis::local
            LABELS integration kill TIMEOUT 300 TOGETHER)
+nebis_test(sql_admin_test SOURCES admin_sql_test.cpp LINK nebis_test_sql Nebis::mysql Nebis::postgres
+           LABELS integration kill TIMEOUT 300 TOGETHER)

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Fault 56, C67, S57: two releases at work on one table, there and back again.
 #include "nebis/local.hpp"
+#include "nebis/migrate.hpp"
 #include "nebis/nebis.hpp"
 #include "previous_release.hpp"
+#include "support/eventually.hpp"
 #include "support/mariadb_server.hpp"
 #include "support/planted.hpp"
 #include "support/postgres_server.hpp"
@@ -27,11 +29,24 @@ struct Fleet {
     std::shared_ptr<Store> store;
     std::shared_ptr<TransactionRunner> runner;
     std::function<Dialect()> connect;  ///< each has a connection of its own
+    std::shared_ptr<Migrations> migrations;
+    std::string drop_list_index;
+    std::string checksum;  ///< of the schema of release 0.1.0
 };
+
+std::shared_ptr<Migrations> migrations_of(const std::string& driver, std::map<std::string, std::string> values) {
+    Drivers drivers;
+    postgres::add_to(drivers);
+    mysql::add_to(drivers);
+    return drivers.migrations.at(driver)({"primary", "idempotent_record", {values.begin(), values.end()}}).value();
+}
 
 Fleet on_postgres() {
     static const auto server = std::make_shared<PostgresServer>();
-    return {server, postgres::store(server->options()), postgres::runner(postgres::Database(server->options())), [] {
+    return {server,
+            postgres::store(server->options()),
+            postgres::runner(postgres::Database(server->options())),
+            [] {
                 const auto session = std::make_shared<ForeignSession>(server->address());
                 return Dialect{.run = [session](const std::string& sql) { return session->run(sql); },
                                .before_bytes = "'\\x",
@@ -41,12 +56,18 @@ Fleet on_postgres() {
                                .micros = "(extract(epoch FROM clock_timestamp()) * 1000000)::int8",
                                .insert = "INSERT",
                                .or_nothing = " ON CONFLICT DO NOTHING"};
-            }};
+            },
+            migrations_of("postgres", {{"address", server->address()}, {"username", "app"}}),
+            "DROP INDEX idempotent_record_listing",
+            "6112182486700846634"};
 }
 
 Fleet on_mariadb() {
     static const auto server = std::make_shared<MariadbServer>();
-    return {server, mysql::store(server->options()), mysql::runner(mysql::Database(server->options())), [] {
+    return {server,
+            mysql::store(server->options()),
+            mysql::runner(mysql::Database(server->options())),
+            [] {
                 const auto session = std::make_shared<ForeignMysql>(server->address());
                 return Dialect{.run = [session](const std::string& sql) { return session->run(sql); },
                                .before_bytes = "X'",
@@ -56,7 +77,12 @@ Fleet on_mariadb() {
                                .micros = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
                                .insert = "INSERT IGNORE",
                                .or_nothing = ""};
-            }};
+            },
+            migrations_of(
+                "mysql",
+                {{"address", server->address()}, {"database", "app"}, {"username", "app"}, {"password", "app-secret"}}),
+            "DROP INDEX idx_listing ON idempotent_record",
+            "5358348290118133048"};
 }
 
 /// The release of today.
@@ -246,6 +272,34 @@ TEST_P(TwoReleases, fault_56_side_by_side_and_back_again_nothing_runs_twice) {
         EXPECT_EQ(old.order(text, "2", work()).told, Told::mismatch);
     }
     EXPECT_EQ(runs_, keys);
+}
+
+TEST_P(TwoReleases, the_one_before_serves_during_and_after_the_migration_of_the_admin_tables) {
+    const Dialect database = fleet_.connect();
+    database.run("DROP TABLE idempotent_search, idempotent_note, idempotent_audit");
+    database.run("DELETE FROM idempotent_meta WHERE name = 'admin'");
+    database.run(fleet_.drop_list_index);
+    const std::string name = fresh("migrating") + "-";
+    {
+        const std::jthread serving([&, old = before()](const std::stop_token& stop) {
+            for (int key = 1; !stop.stop_requested(); ++key)
+                ASSERT_EQ(old.order(name + std::to_string(key), "1", work()).told, Told::ran);
+        });
+        ASSERT_TRUE(eventually([&] { return runs_ > 0; }));
+        EXPECT_EQ(fleet_.migrations->up({}, std::chrono::steady_clock::now() + std::chrono::seconds(60)).value().size(),
+                  5U);
+        ASSERT_TRUE(eventually([&, migrated_at = runs_.load()] { return runs_ > migrated_at; }));
+    }
+    // Release 0.1.0 checks these rows when it starts and when it migrates.
+    const auto meta = [&](const std::string& row) {
+        return database.run("SELECT value FROM idempotent_meta WHERE name = '" + row + "'");
+    };
+    EXPECT_EQ(meta("schema"), "1");
+    EXPECT_EQ(meta("idempotent_record/schema"), "1");
+    EXPECT_EQ(meta("idempotent_record/schema/1"), fleet_.checksum);
+    const std::string last = std::to_string(runs_);
+    EXPECT_EQ(before().order(name + "1", "1", work()).body, "order 1");
+    EXPECT_EQ(today().order(name + last, "1", handler()).response.body, "order " + last);
 }
 
 INSTANTIATE_TEST_SUITE_P(Postgres, TwoReleases, testing::Values(&on_postgres), [](const auto&) { return "postgres"; });

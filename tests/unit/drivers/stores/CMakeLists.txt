@@ -1,4 +1,5 @@
 nebis_test(store_conformance_test SOURCES store_conformance.cpp LINK Nebis::conformance Nebis::memory Nebis::sqlite LABELS unit)
+nebis_test(admin_store_test SOURCES admin_store_test.cpp LINK nebis_source_dir Nebis::memory Nebis::sqlite LABELS unit)
 nebis_test(sqlite_store_test SOURCES fakes_test.cpp ../../payload/response_format_test.cpp sqlite_atomic_test.cpp sqlite_commit_test.cpp sqlite_configured_test.cpp sqlite_places_test.cpp
                    sqlite_schema_test.cpp sqlite_wrapped_test.cpp
            LINK nebis_source_dir Nebis::memory Nebis::sqlite Nebis::local LABELS unit)

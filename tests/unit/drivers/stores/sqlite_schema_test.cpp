@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "sql/schema_text.hpp"
 #include "support/sqlite_bench.hpp"
 
 #include <sys/stat.h>
@@ -77,6 +78,9 @@ TEST_F(SqliteSchema, golden_file_is_what_is_made) {
     Sql by_hand(other.file("h.db"));
     std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/drivers/stores/sqlite/schema.sql");
     by_hand.run(std::string((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>()));
+    std::ifstream admin(std::string(NEBIS_SOURCE_DIR) + "/drivers/stores/sqlite/admin.sql");
+    for (const std::string& statement : driver::statements_in(std::string(std::istreambuf_iterator<char>(admin), {})))
+        by_hand.run(statement);
     const char* const all =
         "SELECT group_concat(sql, ';') FROM (SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL ORDER BY name)";
     EXPECT_EQ(Sql(path()).text(all), by_hand.text(all));
