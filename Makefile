@@ -129,6 +129,10 @@ bench-engines: deps  ## the same with Redis and PostgreSQL, on servers of its ow
 	$(call BUILD,release) --target nebis-bench-engines
 	build/release/bin/nebis-bench-engines --json build/bench-engines.json $(ARGS)
 
+bench-records: deps  ## lists and searches among 5 million records, in SQLite and PostgreSQL
+	$(call BUILD,release) --target nebis-bench-records
+	build/release/bin/nebis-bench-records --json build/bench-records.json $(ARGS)
+
 bench-gateway:  ## the gateway's CPU time for a request, beside nginx, haproxy and Fiber (ARGS='--only replay --rounds 3')
 	@tools/deps bench
 	$(call BUILD,release) --target nebis

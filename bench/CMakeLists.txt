@@ -33,3 +33,8 @@ target_include_directories(nebis-bench-engines PRIVATE "${Nebis_SOURCE_DIR}/driv
                            "${Nebis_SOURCE_DIR}/tests")
 target_include_directories(nebis-bench-engines SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 set_property(SOURCE engines/postgres_floor.cpp PROPERTY INCLUDE_DIRECTORIES "${Nebis_SOURCE_DIR}/drivers/stores/postgres")
+
+# Lists and searches among millions of records: `make bench-records`.
+nebis_program(nebis-bench-records SOURCES records/cases.cpp records/dataset.cpp ../tests/support/servers.cpp
+    LINK nebis_bench_harness Nebis::core Nebis::postgres Nebis::sqlite PostgreSQL::PostgreSQL)
+target_include_directories(nebis-bench-records PRIVATE "${Nebis_SOURCE_DIR}/tests")
