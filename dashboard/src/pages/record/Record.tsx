@@ -77,11 +77,9 @@ export function RecordPage({ id }: { id: string }) {
               <div class="stack">
                 {record.cause && <CauseCard cause={record.cause} open={record.status === "unknown"} />}
                 <Bodies key={`${record.version} ${record.status}`} record={record} />
-              </div>
-              <div class="stack">
-                <Details record={record} />
                 <Timeline record={record} />
               </div>
+              <Details record={record} />
             </div>
           )}
         </Loaded>
