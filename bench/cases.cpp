@@ -10,6 +10,7 @@ std::span<const Case> cases() {
         {"claims", "`atomic` with one business insert: claim before, claim inside, and the bare transaction", claims},
         {"memory-fresh", "fresh requests, memory store, one thread, 300-byte JSON hashed", memory_fresh},
         {"duplicates", "duplicates answered in the process, one thread, 300-byte JSON hashed", duplicates},
+        {"reporting", "requests with and without the analysis and the search index", reporting},
         {"growth", "begin in a table that grows", growth},
         {"clean-up", "begin while clean-up deletes expired records", clean_up},
         {"http", "replays over HTTP against a bare echo server", http_replay},

@@ -26,9 +26,10 @@ class KeyTools(GatewayTest):
         self.post("k1", headers={"Authorization": "Bearer abc"})
         record, = json.loads(self.nebis("records", "list", "-o", "json").stdout)
         headers = 'Content-Type: application/json\nIdempotency-Key: "k1"\nAuthorization: Bearer abc\n'
-        for text in (f'POST /orders HTTP/1.1\nHost: shop\nContent-Length: 14\n{headers}\n{{"item":"tea"}}'.replace("\n", "\r\n"),
-                     f'\ufeff### pay\n# a comment\nPOST https://shop.example/orders/\n{headers}\n{{ "item": "tea" }}\n\n### next\n',
-                     f'POST {{{{host}}}}/orders\n{headers}Content-Length: 3\n\n{{"item":"tea"}}\n'):
+        body = '{"item":"tea"}'
+        for text in (f"POST /orders HTTP/1.1\nHost: shop\nContent-Length: 14\n{headers}\n{body}".replace("\n", "\r\n"),
+                     f"\ufeff### pay\n# a comment\nPOST https://shop.example/orders/\n{headers}\n {body}\n\n### next\n",
+                     f"POST {{{{host}}}}/orders\n{headers}Content-Length: 3\n\n{body}\n"):
             with self.subTest(text):
                 steps = self.explain(text, "--operation", "pay")
                 self.assertEqual((steps["key"], steps["record_id"], steps["request_hash"]),
@@ -37,7 +38,8 @@ class KeyTools(GatewayTest):
 
     def test_explains_an_embedded_operation_and_its_refusals(self):
         (self.folder / "nebis.yaml").write_text(json.dumps({"nebis": {"idempotent": {"operations": {
-            "POST /orders/{id}/pay": {"key-expression": "#parameters['id']"}, "ship": {"key-expression": "#request.id"}}}}}))
+            "POST /orders/{id}/pay": {"key-expression": "#parameters['id']"},
+            "ship": {"key-expression": "#request.id"}}}}}))
         self.assertEqual(self.explain("POST /orders/7/pay\n", "--caller", "alice")["stored_key"],
                          "|alice|POST /orders/{id}/pay|7")
         self.assertEqual(self.explain('{"id": 12}', "--operation", "ship")["key"], "12")
@@ -57,7 +59,8 @@ class KeyTools(GatewayTest):
                   {"id": 1, "cents": 9, "nonce": "c"}]
         lines = "\n".join(json.dumps({"method": "POST", "url": "/orders", "body": body}) for body in bodies)
         har = json.dumps({"log": {"entries": [{"request": {
-            "method": "POST", "url": "https://shop.example/orders", "headers": [{"name": ":authority", "value": "shop"}],
+            "method": "POST", "url": "https://shop.example/orders",
+            "headers": [{"name": ":authority", "value": "shop"}],
             "postData": {"mimeType": "application/json", "text": json.dumps(body)}}} for body in bodies]}}, indent=1)
         for capture in (lines, har):
             self.configure(routes={"pay": route(key_fields=["/id", "/nonce"])})
@@ -73,12 +76,14 @@ class KeyTools(GatewayTest):
 
     def test_shells_complete_subcommands_flags_and_values(self):
         path = f"PATH={os.path.dirname(NEBIS)}:{ENVIRONMENT['PATH']}"
-        for line, word in (("rec", "records"), ("records se", "settle"), ("records settle ID --did", "--did-not-happen"),
-                           ("records list --status un", "unknown")):
+        for line, word in (("rec", "records"), ("records se", "settle"),
+                           ("records settle ID --did", "--did-not-happen"), ("records list --status un", "unknown")):
             words = f"COMP_WORDS=(nebis {line}); COMP_CWORD={len(line.split())}"
-            for shell, script in (("bash", f'source <(nebis completion bash); {words}; _nebis; echo "${{COMPREPLY[@]}}"'),
-                                  ("zsh", f"source <(nebis completion zsh); {words}; () {{ emulate -L ksh; _nebis }}; echo $COMPREPLY"),
-                                  ("fish", f"nebis completion fish | source; complete -C 'nebis {line}'")):
+            scripts = {
+                "bash": f'source <(nebis completion bash); {words}; _nebis; echo "${{COMPREPLY[@]}}"',
+                "zsh": f"source <(nebis completion zsh); {words}; () {{ emulate -L ksh; _nebis; }}; echo $COMPREPLY",
+                "fish": f"nebis completion fish | source; complete -C 'nebis {line}'"}
+            for shell, script in scripts.items():
                 with self.subTest(shell=shell, line=line):
                     result = self.run_program("env", path, f"HOME={self.folder}", shell, "-c", script)
                     self.assertIn(word, result.stdout.split(), result.stderr)

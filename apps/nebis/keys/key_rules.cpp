@@ -29,7 +29,10 @@ bool fits_route_name(const std::string& operation, Request& request) {
 Result<KeyRules> KeyRules::load(const AdminFlags& flags, const std::string& operation) {
     AdminFlags with = flags;
     // A gateway that runs on flags alone has one route, whose upstream does not matter here.
-    const bool bare_gateway = !flags.data.empty() && flags.config.empty();
+    std::error_code ignored;
+    const bool unconfigured = flags.sets.empty() && (operation.empty() || operation == "default") &&
+                              !std::filesystem::exists("nebis.yaml", ignored);
+    const bool bare_gateway = flags.config.empty() && (unconfigured || !flags.data.empty());
     if (bare_gateway) with.sets.insert(with.sets.begin(), "gateway.upstream=http://127.0.0.1:1");
     auto configuration = with.load();
     if (!configuration) return std::move(configuration).error();
