@@ -49,7 +49,7 @@ PostgresFloor::PostgresFloor()
       // As the product's: 16 bytes of scope, the operation, the key.
       trace_prefix_("shop-7|createOrder|"),
       response_(payload::encode_response(order_answer())) {
-    sure(postgres::create_schema(*connection_, table, false, soon()));
+    sure(postgres::create_schema(*connection_, table, {}, soon()));
     sure(connection_->prepare(table, soon(), postgres::Use::session));
 }
 
