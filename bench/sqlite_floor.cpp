@@ -21,10 +21,12 @@ std::int64_t now_millis() {
 }
 
 std::string schema() {
-    std::ifstream file(NEBIS_SOURCE_DIR "/drivers/stores/sqlite/schema.sql");
     std::ostringstream text;
-    text << file.rdbuf();
-    if (!file) give_up("drivers/stores/sqlite/schema.sql can't be read");
+    for (const std::string path : {"drivers/stores/sqlite/schema.sql", "drivers/stores/sqlite/admin.sql"}) {
+        std::ifstream file(NEBIS_SOURCE_DIR "/" + path);
+        if (!file) give_up(path + " can't be read");
+        text << file.rdbuf();
+    }
     return std::move(text).str();
 }
 

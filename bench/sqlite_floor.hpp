@@ -11,7 +11,7 @@
 namespace nebis::bench {
 
 /// The rows that a fresh request costs, without Nebis: one connection, prepared statements, the very table of
-/// `drivers/stores/sqlite/schema.sql`, every column filled with as many bytes as the product fills it with, the same
+/// schema.sql with its list index, every column filled with as many bytes as the product fills it with, the same
 /// durability (write-ahead log, `synchronous=FULL`). No hashing, no queue, no conflict looked for, no thread but the
 /// caller's: what is left is SQLite and the disk.
 class SqliteFloor {

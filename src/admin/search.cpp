@@ -93,7 +93,7 @@ Result<Matches> first_matches(Admin::State& state, const Fleet& fleet, const Sea
 /// because a Redis store reads all its records for one page.
 Result<Matches> walked_matches(Admin::State& state, const Fleet& fleet, const SearchText& text,
                                std::string_view cursor) {
-    auto page = walk(state, fleet, cursor, cursor.empty() ? 500 : 1'000);
+    auto page = walk(state, fleet, cursor, 500);
     if (!page) return std::move(page).error();
     Matches matches{{}, std::move(page->next), 0};
     matches.add(text, *page);
