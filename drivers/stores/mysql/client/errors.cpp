@@ -90,7 +90,7 @@ const Rule numbered[] = {
      ErrorKind::overloaded,
      "mysql-connections",
      "too many connections",
-     "raise `max_connections` of the server or of the user, or run fewer instances: each opens two"},
+     "raise `max_connections` of the server or of the user, or run fewer instances: each opens three"},
     {{1037, 1038, 1041, 1135, 1206},
      ErrorKind::overloaded,
      "mysql-resources",

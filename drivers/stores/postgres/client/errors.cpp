@@ -41,7 +41,7 @@ constexpr std::array rules{
     Rule{"25P03", ErrorKind::unavailable, "postgres-idle", "the server ended an idle transaction", ""},
     Rule{"53100", ErrorKind::unavailable, "postgres-full", "the disk is full", "free space on the server's disk"},
     Rule{"53300", ErrorKind::overloaded, "postgres-connections", "too many connections",
-         "raise `max_connections` of the server, or run fewer instances: each opens two"},
+         "raise `max_connections` of the server, or run fewer instances: each opens three"},
     Rule{"53", ErrorKind::overloaded, "postgres-resources", "the server is out of a resource",
          "check the server's memory and `max_locks_per_transaction`"},
     Rule{"54", ErrorKind::rejected_input, "postgres-toobig", "the row is too large", ""},
