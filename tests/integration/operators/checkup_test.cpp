@@ -36,8 +36,9 @@ void misspell(const std::filesystem::path& table, const std::string& key, const 
     std::vector<std::size_t> places;  // of the key, by the index whose page it is on; the table itself is the first
     for (std::size_t at = 0; (at = file.find(key, at)) != std::string::npos; ++at) places.push_back(at);
     const auto index_of = [&](std::size_t at) { return file.substr(at / size * size + index_id, 8); };
-    const auto last = std::ranges::max(places, {}, index_of);
-    ASSERT_NE(index_of(places.front()), index_of(last));
+    std::erase_if(places, [&, rows = index_of(places.front())](std::size_t at) { return index_of(at) == rows; });
+    ASSERT_FALSE(places.empty());
+    const auto last = std::ranges::min(places, {}, index_of);  // the list index has the key too, and is the third
     file.replace(last, wrong.size(), wrong);
     seal(file, last / size * size, size);
     std::fstream(table, std::ios::in | std::ios::out | std::ios::binary) << file;

@@ -78,7 +78,7 @@ protected:
     }
     /// A user with the privileges that requests need.
     std::string request_user() const {
-        const std::string user = "user_" + name_;
+        std::string user = "user_" + name_;
         sql(either("CREATE ROLE " + user + " LOGIN", "CREATE USER " + user + " IDENTIFIED BY 'app-secret'"));
         grant("SELECT, INSERT, UPDATE, DELETE", {name_, name_ + "_archive"}, user);
         grant("SELECT, INSERT, UPDATE", {"idempotent_meta", "idempotent_key_rule"}, user);
@@ -243,6 +243,7 @@ TEST_P(AdminTables, instances_write_and_expire_at_the_same_time) {
     const auto work = [&](bool reversed) {
         const auto admin = admin_of(*database().store_with({.create_schema = false}, name_));
         std::vector<Note> notes;
+        notes.reserve(50);
         for (int i = 0; i < 50; ++i) notes.push_back({"race", std::to_string(reversed ? 49 - i : i), "{}", 60'000});
         const std::vector<SearchEntry> entries(50, {"k", {1, 2, 3}, 0});
         for (int round = 0; round < 20; ++round) {

@@ -17,6 +17,8 @@ Result<KeyReport> MysqlStore::check_key(Deadline deadline) {
             .with_code("mysql-no-key");
     // Reads the rows in storage order and looks each one up through the index.
     const std::string index = " INDEX (`" + key->name + "`) ";
+    // The list index has both columns too, but not in this order.
+    const std::string rows = catalogue->index("PRIMARY") ? " FORCE INDEX (PRIMARY) " : " IGNORE" + index;
     KeyReport report;
     for (std::string last = "0";;) {
         auto batch = (*connection)
@@ -24,7 +26,7 @@ Result<KeyReport> MysqlStore::check_key(Deadline deadline) {
                                      "` AS other FORCE" + index +
                                      "WHERE other.trace_id=one.trace_id AND other.id=one.id)),0),MAX(id) FROM (SELECT "
                                      "id,trace_id FROM `" +
-                                     table_ + "` IGNORE" + index + "WHERE id>" + last + " ORDER BY id LIMIT " +
+                                     table_ + "`" + rows + "WHERE id>" + last + " ORDER BY id LIMIT " +
                                      std::to_string(rows_of_a_batch) + ") AS one",
                                  deadline);
         if (!batch) return surely_not_applied(std::move(batch).error());

@@ -107,6 +107,7 @@ public:
         for (const auto& [time, group] : candidates.by_time())
             for (const std::string& member : group) members[member] = time;
         std::vector<Call> calls;
+        calls.reserve(members.size());
         for (const auto& [member, time] : members)
             calls.push_back({&Scripts::all().records, {names_.row(member)}, {"brief"}});
         auto replies = run_steps(asking_, calls, 2, deadline_);
