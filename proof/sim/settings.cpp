@@ -79,6 +79,8 @@ std::span<const LeftAlone> settings_left_alone() {
         {{"lock-renew.renew-interval-millis"}, "it follows the lease: a third, as rarely as it may be"},
         {{"seal."}, "the knob `seals` turns them all: who seals with which key"},
         {{"compare", "corrected-requests"}, "the checker expects a mismatch for a changed request"},
+        {{"analysis.", "search."}, "the model store has no admin tables"},
+        {{"canary."}, "its requests have no effect and no client, and the checker expects both"},
         {{"http.", "log.", "messages."}, "there is no HTTP, and nobody reads the words"},
     };
     return all;

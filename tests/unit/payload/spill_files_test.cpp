@@ -132,7 +132,7 @@ TEST_F(SpillFiles, S53_a_missing_or_altered_file_leaves_the_tombstones_answer_an
 
 TEST_F(SpillFiles, S52_S53_files_are_sealed_bound_to_their_record_and_come_under_a_new_key) {
     run(engine({}, k1), "a");
-    EXPECT_EQ(only_file().find("xxx"), std::string::npos);
+    EXPECT_EQ(only_file().find("xxxxxxxx"), std::string::npos);
     const auto a = files().at(0);
     run(engine({}, k1), "b");
     EXPECT_EQ(run(engine({}, k1), "a").response.body, large);

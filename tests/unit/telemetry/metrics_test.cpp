@@ -39,6 +39,8 @@ void fill(Metrics& metrics) {
     auto& primary = metrics.store("primary");
     primary.clock_skew_millis.set(0);
     primary.cleanup_lag_millis.set(0);
+    metrics.instance().canary_success.set(0);
+    metrics.instance().canary_time.set(0);
 }
 
 TEST(Metrics, S39_names_follow_the_naming_rules) {
@@ -103,8 +105,11 @@ TEST(Metrics, alerts_in_the_documents_name_metrics_that_exist) {
         if (row.type != "histogram") continue;
         for (const char* const part : {"_bucket", "_count", "_sum"}) names.insert(std::string(row.name) + part);
     }
-    std::ifstream file(std::string(NEBIS_SOURCE_DIR) + "/docs/operate/monitor.md");
-    const std::string page{std::istreambuf_iterator<char>(file), {}};
+    std::string page;
+    for (const char* const path : {"/docs/operate/monitor.md", "/deploy/prometheus/alerts.yaml"}) {
+        std::ifstream file(std::string(NEBIS_SOURCE_DIR) + path);
+        page.append(std::istreambuf_iterator<char>(file), {});
+    }
     const std::regex name("nebis_[a-z_]+");
     int found = 0;
     for (std::sregex_iterator at(page.begin(), page.end(), name), end; at != end; ++at, ++found)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/metrics.hpp"
 
+#include "nebis/admin_store.hpp"
 #include "nebis/testing.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
@@ -493,11 +494,45 @@ Scrapes used_again() {
 }
 TEST(EngineMetrics, a_key_used_again_after_its_retention_is_counted) { used_again(); }
 
+/// Serves requests, but refuses every admin connection.
+class StoreWithoutReports final : public Store, public AdminStore {
+public:
+    std::string_view name() const noexcept override { return inner_->name(); }
+    StoreTraits traits() const noexcept override { return inner_->traits(); }
+    Result<void> verify(Deadline) override { return {}; }
+    Result<void> create_schema(Deadline) override { return {}; }
+    Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override { return inner_->open(deadline); }
+    Result<std::unique_ptr<AdminSession>> open_admin(Deadline) override {
+        return Error(ErrorKind::unavailable, "too many connections");
+    }
+
+private:
+    const std::shared_ptr<Store> inner_ = memory::store();
+};
+
+Scrapes failing_reports() {
+    const Engine engine = engine_on(std::make_shared<StoreWithoutReports>(), settings("canary: {enabled: true}"));
+    const Operation order = engine.operation(policy_of("order")).value();
+    const Counting counting;
+    for (int i = 0; i < 15'000; ++i)  // more than the buffer for search entries holds
+        EXPECT_EQ(
+            engine.run(order, request_with(std::string(240, 'k') + std::to_string(i)), counting.handler()).outcome,
+            Outcome::fresh);
+    EXPECT_TRUE(eventually([&] {
+        engine.tick();
+        return scrape(engine)["nebis_report_failures_total"] > 0;
+    }));
+    EXPECT_GT(scrape(engine)["nebis_search_skipped_total"], 0);
+    EXPECT_TRUE(eventually([&] { return scrape(engine)["nebis_canary_age_seconds"] > 0; }));
+    return {scrape(engine)};
+}
+TEST(EngineMetrics, requests_are_served_while_reports_fail) { failing_reports(); }
+
 /// A metric, or a word of a label, that no engine ever writes tells an operator that all is well.
 TEST(EngineMetrics, every_metric_and_every_word_of_its_labels_is_written_by_an_engine) {
     std::set<std::string> moved;
     for (const auto drive : {lock_service_away, store_away, overload, lost_replies, renewals, backlog, every_day,
-                             taken_over, caches, observed_and_limited, deaf_log, used_again})
+                             taken_over, caches, observed_and_limited, deaf_log, used_again, failing_reports})
         for (const Scrape& seen : drive()) moved.merge(seen.words(true));
 
     telemetry::Metrics all;
