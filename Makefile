@@ -33,7 +33,7 @@ build: deps  ## build everything into build/dev/ (PRESET=release, asan, …: int
 BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run $(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null \
 	&& cmake --build build/$(PRESET)-run -j$(JOBS)
 
-run:       ## a toy shop behind `nebis gateway`: one order, sent fifty times; ONCE=1 ends after the show
+run:       ## a toy shop behind `nebis gateway`: one order, sent fifty times, then traffic for the dashboard; ONCE=1 ends after the show
 	@tools/deps run
 	$(BUILD_RUN) --target nebis-gateway-show
 	build/$(PRESET)-run/bin/nebis-gateway-show --folder build $(if $(ONCE),--once) $(ARGS)
@@ -129,6 +129,10 @@ bench-engines: deps  ## the same with Redis and PostgreSQL, on servers of its ow
 	$(call BUILD,release) --target nebis-bench-engines
 	build/release/bin/nebis-bench-engines --json build/bench-engines.json $(ARGS)
 
+bench-records: deps  ## lists and searches among 5 million records, in SQLite and PostgreSQL
+	$(call BUILD,release) --target nebis-bench-records
+	build/release/bin/nebis-bench-records --json build/bench-records.json $(ARGS)
+
 bench-gateway:  ## the gateway's CPU time for a request, beside nginx, haproxy and Fiber (ARGS='--only replay --rounds 3')
 	@tools/deps bench
 	$(call BUILD,release) --target nebis
@@ -141,11 +145,12 @@ bench-adapters: deps  ## each adapter's rate, beside the same without Nebis and 
 coverage: deps  ## lines and branches of src/protocol and src/identify
 	@tools/coverage $(JOBS)
 
-lint: deps  ## formatting, clang-tidy, ruff, mypy, shellcheck, dependency arrows, headers alone, tables that name tests, hygiene
+lint: deps  ## formatting, clang-tidy, ruff, mypy, ESLint, tsc, shellcheck, dependency arrows, headers alone, tables that name tests, hygiene
 	@tools/lint/all
 
 fmt:       ## format the sources in place, and link the tests that documents name
 	@tools/lint/format --fix
+	@tools/lint/web --fix
 	@tools/lint/links --fix
 
 # With ARGS no package is installed: the caller chooses the drivers and provides their libraries.

@@ -15,7 +15,7 @@ target_compile_definitions(nebis_bench_harness PUBLIC
 # What Nebis costs, measured against floors in the same run: `make bench`, or build/release/bin/nebis-bench --help.
 nebis_program(nebis-bench
     SOURCES cases.cpp sqlite_floor.cpp group_commit.cpp sqlite_ours.cpp sqlite_fresh.cpp claims.cpp in_process.cpp
-            sqlite_filled.cpp echo_server.cpp http.cpp footprint.cpp compile_time.cpp
+            sqlite_filled.cpp echo_server.cpp http.cpp footprint.cpp compile_time.cpp reporting.cpp
     LINK nebis_bench_harness Nebis::core Nebis::sqlite Nebis::memory nebis_order_launch OpenSSL::Crypto)
 add_dependencies(nebis-bench nebis-order-service)
 
@@ -33,6 +33,11 @@ target_include_directories(nebis-bench-engines PRIVATE "${Nebis_SOURCE_DIR}/driv
                            "${Nebis_SOURCE_DIR}/tests")
 target_include_directories(nebis-bench-engines SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 set_property(SOURCE engines/postgres_floor.cpp PROPERTY INCLUDE_DIRECTORIES "${Nebis_SOURCE_DIR}/drivers/stores/postgres")
+
+# Lists and searches among millions of records: `make bench-records`.
+nebis_program(nebis-bench-records SOURCES records/cases.cpp records/dataset.cpp ../tests/support/servers.cpp
+    LINK nebis_bench_harness Nebis::core Nebis::postgres Nebis::sqlite PostgreSQL::PostgreSQL)
+target_include_directories(nebis-bench-records PRIVATE "${Nebis_SOURCE_DIR}/tests")
 
 # `make bench-adapters` uses the servers and brokers of the tests.
 if(NEBIS_BUILD_TESTS)

@@ -79,7 +79,9 @@ public:
             state_.engine.run_batch(state_.operation, items_, [this](std::size_t i) { return handler_of(i); });
         std::vector<Decision> decisions;
         decisions.reserve(answers.size());
-        for (std::size_t i = 0; i < answers.size(); ++i) decisions.push_back(decide(i, answers[i]));
+        for (std::size_t i = 0; i < answers.size(); ++i)
+            decisions.push_back(message(i).unreadable.empty() ? decide(i, answers[i])
+                                                              : park_for("invalid", message(i).unreadable));
         return decisions;
     }
 
@@ -133,6 +135,7 @@ private:
 
     /// Throws `NotExecuted` if the handler must not run, which releases the record.
     void admit(std::size_t i, const Execution& execution) {
+        if (!message(i).unreadable.empty()) throw NotExecuted("the message cannot be decoded");
         if (!in_turn(i)) {
             steps_[i] = Step::out_of_turn;
             throw NotExecuted("an earlier message of the partition is not finished");

@@ -67,7 +67,10 @@ messaging::Message message_of(const wire::Message& received, const std::string& 
     messaging::Message message{.position = topic + '/' + system.message_id()};
     for (const auto& [name, value] : received.properties())
         if (body || name.starts_with("nebis-")) message.headers.push_back({name, value});
-    if (!body) return message;
+    if (!body) {
+        message.unreadable = "the compressed body is not gzip or zlib, or exceeds 16 MiB";
+        return message;
+    }
 
     message.body = *std::move(body);
     const std::string keys = keys_of(received);
@@ -97,11 +100,6 @@ wire::Message dead_letter_of(const wire::Message& received, const std::vector<He
     if (const std::string& group = received.system().message_group(); !group.empty())
         properties[group_property] = group;
     for (const auto& [name, value] : added) properties[name] = without_controls(value);
-    if (!added.empty() && !body_of(received)) {
-        properties[std::string(messaging::reason_header)] = "invalid";
-        properties[std::string(messaging::detail_header)] =
-            "the compressed body is not gzip or zlib, or exceeds 16 MiB";
-    }
     return letter;
 }
 

@@ -177,6 +177,13 @@ TEST_F(MessageProcessor, an_atomic_message_whose_commit_fails_holds_back_its_ord
     }
 }
 
+TEST_F(MessageProcessor, an_unreadable_message_is_parked_even_if_keys_are_optional) {
+    const Processor processor = make(recorder(), {.operation = "points", .key_required = false});
+    EXPECT_THAT(words(processor, {{.unreadable = "not gzip"}, {.id = "a", .unreadable = "not gzip"}, {.id = "b"}}),
+                ElementsAre("park invalid", "park invalid", "ack"));
+    EXPECT_THAT(ran_, ElementsAre("b"));
+}
+
 TEST_F(MessageProcessor, a_handler_keeps_its_lease_beyond_the_general_maximum) {
     const Engine engine =
         test::sqlite_engine(folder_, "lock-expire-millis: 2s, lock-renew: {max-expire-millis: 2s}").value();

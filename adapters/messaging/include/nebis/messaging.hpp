@@ -35,6 +35,8 @@ struct Message {
     std::string position = {};  ///< where the message was read, for people; never part of the key
     /// Messages with the same value other than 0 are handled in order, as those of one partition must be.
     std::uint64_t order_group = 0;
+    /// Why the adapter could not decode the body. Such a message is parked, and its handler never runs.
+    std::string unreadable = {};
 
     /// Returns the last header of that name in any letter case; empty if there is none.
     std::string_view header(std::string_view name) const noexcept;

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/problem.hpp"
+
+#include "net/message.hpp"
+
+namespace nebis::gateway::admin {
+
+Problem Problem::from(const Error& error) {
+    const auto problem = [&](int status, std::string code) {
+        return Problem{status, std::move(code), error.message(), error.hint()};
+    };
+    const auto own_code_or = [&](const char* code) { return error.code().empty() ? code : error.code(); };
+    switch (error.kind()) {
+        case ErrorKind::rejected_input:
+            return problem(error.code() == "record-not-found" ? 404 : 400, own_code_or("invalid"));
+        case ErrorKind::unavailable:
+        case ErrorKind::overloaded: return problem(503, "unavailable");
+        case ErrorKind::maybe_applied:
+            return {503, "uncertain", error.message(), "the change may have been made; load the record again"};
+        case ErrorKind::misconfigured: return problem(503, own_code_or("misconfigured"));
+        case ErrorKind::unsupported: return problem(501, "unsupported");
+        case ErrorKind::corrupt: return problem(500, "corrupt");
+        case ErrorKind::internal: break;
+    }
+    return problem(500, "internal");
+}
+
+http::Reply Problem::reply() const {
+    base::JsonObject json = members;
+    json.text("title", http::reason_phrase(status)).number("status", status).text("code", code);
+    http::Reply reply{status, json.text("detail", detail).text("hint", hint).str() + "\n", headers};
+    reply.headers.push_back({"Content-Type", "application/problem+json"});
+    return reply;
+}
+
+void refuse(int status, std::string code, std::string detail, std::string hint, std::vector<Header> headers) {
+    throw Refusal({status, std::move(code), std::move(detail), std::move(hint), std::move(headers)});
+}
+
+http::Reply json_reply(std::string body) {
+    return {200, std::move(body) + "\n", {{"Content-Type", "application/json"}}};
+}
+
+}  // namespace nebis::gateway::admin
