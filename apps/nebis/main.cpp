@@ -55,6 +55,9 @@ int main(int argc, char** argv) {
         // These come last, or the subcommands inherit them.
         app.get_help_ptr()->group("");
         app.get_version_ptr()->group("");
+        app.failure_message([](const CLI::App*, const CLI::Error& error) {
+            return std::string(error.what()) + "\nRun with --help for more information.\n";
+        });
         app.footer(
             "Run `nebis SUBCOMMAND --help` for options, examples and exit codes, and\n"
             "`nebis --version` for the version.");

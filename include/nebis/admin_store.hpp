@@ -99,7 +99,7 @@ public:
     /// Returns what `StoreSession::key_rule` has stored, without storing anything. Needs no admin table.
     virtual Result<std::optional<std::string>> key_rule(std::string_view operation, Deadline deadline) = 0;
 
-    /// Adds up to 1,000 entries in one commit, which need not be durable.
+    /// Adds up to 1,000 entries. The write need not be atomic or durable.
     virtual Result<void> add_entries(std::span<const SearchEntry> entries, Deadline deadline) = 0;
     /// Returns the trace ids of at most `limit` entries that have one of up to 1,000 tags, in any position.
     virtual Result<std::vector<std::string>> search(std::span<const std::int64_t> tags, std::size_t limit,
@@ -111,7 +111,7 @@ public:
     virtual Result<std::vector<Note>> notes(std::string_view topic, std::string_view first, std::string_view last,
                                             std::size_t limit, Deadline deadline) = 0;
 
-    /// Durably adds an entry. If its id exists, sets `result` and `detail`. Audit entries never expire.
+    /// Durably adds an entry. If its id exists, sets `result` and `detail`. A store with a size limit drops the oldest.
     virtual Result<void> put_audit(const AuditEntry& entry, Deadline deadline) = 0;
     /// Returns entries, the greatest id first.
     virtual Result<std::vector<AuditEntry>> audit(const AuditQuery& query, Deadline deadline) = 0;
