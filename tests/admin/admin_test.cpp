@@ -111,6 +111,7 @@ TEST_F(AdminTest, OnlyTheFirstOfTwoOperatorsChangesTheRecord) {
     EXPECT_EQ(engine.run(pay(engine), keyed("k1"), times_out).response.body, "paid");
     std::vector<std::string> trail;
     const auto entries = first.audit({.record_id = seen.id}).value();
+    trail.reserve(entries.size());
     for (const AuditEntry& entry : entries) trail.push_back(entry.action + " " + entry.result);
     EXPECT_THAT(trail, ::testing::ElementsAre("purge stale", "did-not-happen stale", "happened done"));
 }
@@ -128,6 +129,7 @@ TEST_F(AdminTest, ALaterAttemptIsNotSettledByMistake) {
 
 TEST_F(AdminTest, PagesThroughShardsThatOnlyTheInstancesName) {
     std::vector<Request> requests;
+    requests.reserve(25);
     for (int i = 0; i < 25; ++i) requests.push_back(keyed("key-" + std::to_string(i)));
     serve(requests, succeeds, {"operations.pay.shards=[part_a, part_b]"});
     for (const bool oldest_first : {false, true}) {
@@ -174,6 +176,7 @@ TEST_F(AdminTest, ReadsTheTableForRecordsThatTheIndexLacks) {
         const auto started = std::chrono::system_clock::now();
         ASSERT_TRUE(eventually([&] { return std::chrono::system_clock::now() > started + 2ms; }));
         std::vector<BatchItem> items;
+        items.reserve(600);
         for (int i = 0; i < 600; ++i) items.push_back({keyed("key-" + std::to_string(i))});
         (void)engine.run_batch(pay(engine), items, [](std::size_t) { return succeeds; });
     }

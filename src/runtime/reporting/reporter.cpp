@@ -58,6 +58,7 @@ Result<void> Reporter::write_notes(const Operations& operations, bool summaries,
             entries.push_back(search_entry({unknown.trace_id, key, request_id, cause_retention.count()}));
         }
         std::vector<Note> causes;
+        causes.reserve(by_name.size());
         for (auto& [name, note] : by_name) causes.push_back(std::move(note));
         if (auto written = notes_.put(std::move(causes), deadline); !written) return written;
         const auto add = [&](AdminSession& session, Deadline until) { return session.add_entries(entries, until); };
