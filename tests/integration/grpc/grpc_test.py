@@ -250,9 +250,10 @@ class Cases:
     def test_a_locked_store_is_unavailable_and_nothing_runs(self):
         database = sqlite3.connect(self.folder / "nebis.db", isolation_level=None, timeout=PATIENCE)
         self.addCleanup(database.close)
-        _, _, channel = self.own_server("operations.pay.budget-millis=200")
+        store = ("driver=sqlite", "path=nebis.db", "busy-timeout-millis=50")  # so it ends well before the budget
+        _, _, channel = self.own_server(*(f"datasources.primary.{setting}" for setting in store))
         database.execute("BEGIN IMMEDIATE")
-        self.assert_problem(self.call(on=channel), StatusCode.UNAVAILABLE, "unavailable")
+        self.assert_problem(self.call(on=channel), StatusCode.UNAVAILABLE, "overloaded")
         self.assertEqual(self.runs(), 0)
 
     def test_records_that_an_operator_settled(self):

@@ -113,7 +113,8 @@ TEST(Metrics, alerts_in_the_documents_name_metrics_that_exist) {
         std::ifstream file(std::string(NEBIS_SOURCE_DIR) + path);
         page.append(std::istreambuf_iterator<char>(file), {});
     }
-    const std::regex name("nebis_(?!gateway_)[a-z_]+");  // the gateway has its own table
+    // The gateway has its own table, and a name with a colon is that of a recording rule.
+    const std::regex name("nebis_(?!gateway_)[a-z_]+(?![a-z_:])");
     int found = 0;
     for (std::sregex_iterator at(page.begin(), page.end(), name), end; at != end; ++at, ++found)
         EXPECT_TRUE(names.contains(at->str())) << at->str();
