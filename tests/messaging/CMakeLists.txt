@@ -42,4 +42,6 @@ if(TARGET Nebis::rocketmq)
     target_link_libraries(nebis_test_rocketmq PRIVATE nebis_flags
                           PUBLIC Nebis::rocketmq nebis_test_servers protobuf::libprotobuf)
     nebis_broker_test(rocketmq SOURCES rocketmq_test.cpp LINK nebis_test_rocketmq ZLIB::ZLIB)
+    # The proxy's calls at start-up have fixed time limits, which it misses beside a compiler.
+    set_tests_properties(rocketmq_test PROPERTIES RUN_SERIAL TRUE)
 endif()

@@ -87,7 +87,11 @@ def state(pid):
 
 
 def lives(pid):
-    return state(pid) not in "ZX"
+    """A process shows as a zombie when its first thread has ended. Its other threads still hold its sockets."""
+    try:
+        return state(pid) not in "ZX" or len(os.listdir(f"/proc/{pid}/task")) > 1
+    except OSError:
+        return False
 
 
 def send(pid, number):

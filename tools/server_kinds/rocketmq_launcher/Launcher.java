@@ -33,12 +33,21 @@ public final class Launcher {
 
     public static void main(String[] arguments) {
         try {
-            NamesrvStartup.main0(new String[] {"-c", "namesrv.conf"});
+            var names = NamesrvStartup.main0(new String[] {"-c", "namesrv.conf"});
             for (var file : List.of("broker-a.conf", "broker-b.conf")) {
                 var broker = BrokerStartup.createBrokerController(new String[] {"-c", file});
                 createUsers(broker);
                 broker.start();
                 brokers.add(broker);
+            }
+            // The proxy exits if it cannot create this topic at once, as when the brokers have not registered yet.
+            var heartbeats = "DefaultHeartBeatSyncerTopic";
+            while (names.getRouteInfoManager().pickupTopicRouteData(heartbeats) == null) {
+                for (var broker : brokers) {
+                    broker.getTopicConfigManager().updateTopicConfig(new TopicConfig(heartbeats, 1, 1));
+                    broker.registerBrokerAll(true, false, true);
+                }
+                Thread.sleep(100);
             }
             ProxyStartup.main(new String[] {"-pc", "proxy.json"});
             serve(Integer.parseInt(arguments[0]));
