@@ -3,6 +3,9 @@
 set(NEBIS_CMAKE_DIR "${CMAKE_CURRENT_LIST_DIR}")
 set(NEBIS_INSTALL_CMAKE_DIR "${CMAKE_INSTALL_LIBDIR}/cmake/Nebis")
 set(NEBIS_PRIVATE_INCLUDES "${Nebis_SOURCE_DIR}/src" "${Nebis_SOURCE_DIR}/drivers/common")
+if(PROJECT_IS_TOP_LEVEL)
+    add_custom_target(generated_sources)
+endif()
 
 # nebis_core_part(<name> SOURCES <cpp>... [LINK <third-party library>...])
 # Compiles one folder as the object library nebis_<name> and adds it to Nebis::core.
@@ -167,6 +170,11 @@ function(nebis_protobuf target proto)
     add_custom_command(OUTPUT ${sources} ${headers} DEPENDS "${proto}" VERBATIM
         COMMAND protobuf::protoc "-I${folder}" "--cpp_out=${out}" "--python_out=${out}" ${services} "${proto}")
     target_sources(${target} PRIVATE ${sources})
+    if(PROJECT_IS_TOP_LEVEL)  # the lint reads these files before anything is compiled
+        add_custom_target(${target}_${name}_sources DEPENDS ${sources})
+        add_dependencies(${target} ${target}_${name}_sources)
+        add_dependencies(generated_sources ${target}_${name}_sources)
+    endif()
     target_include_directories(${target} SYSTEM PRIVATE "${out}")
 endfunction()
 
