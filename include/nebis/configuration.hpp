@@ -50,11 +50,11 @@ public:
     /// Returns the settings that differ from `running` and that `Engine::reload` does not apply.
     std::vector<std::string> needs_restart(const Configuration& running) const;
 
-    const config::Settings& settings() const noexcept { return *settings_; }  ///< internal
+    // Internal.
+    explicit Configuration(std::shared_ptr<const config::Settings> settings) : settings_(std::move(settings)) {}
+    const config::Settings& settings() const noexcept { return *settings_; }
 
 private:
-    explicit Configuration(std::shared_ptr<const config::Settings> settings) : settings_(std::move(settings)) {}
-
     std::shared_ptr<const config::Settings> settings_;
 };
 

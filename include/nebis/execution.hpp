@@ -34,6 +34,8 @@ public:
     /// The random id of this attempt, as 32 hex digits.
     std::string owner() const;
     const std::string& request_id() const noexcept;
+    /// In `hooked` mode, the coordinator's transaction id, which the handler passes to its branches. Otherwise empty.
+    const std::string& transaction_id() const noexcept;
     /// The time after which `check()` fails unless the lease is renewed.
     std::chrono::steady_clock::time_point deadline() const noexcept;
     /// Requests a stop when the lease is lost. A lost lease is never regained.

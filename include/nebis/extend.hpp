@@ -211,6 +211,7 @@ struct DriverKey {
     bool required = false;
 };
 
+class Configuration;
 class Migrations;
 class ShardTable;
 
@@ -242,6 +243,10 @@ struct Drivers {
     std::map<std::string, std::vector<DriverKey>, std::less<>> gate_keys;
     /// By section, such as "gateway". `Configuration` returns their values; see configuration.hpp.
     std::map<std::string, std::vector<DriverKey>, std::less<>> adapter_keys;
+    /// Each adds the extensions that a configuration describes, such as coordinators and plug-ins. They are called in
+    /// order, on a copy of these drivers, when an engine opens or an operation is checked. They must not wait for a
+    /// server.
+    std::vector<std::function<Result<void>(const Configuration&, Drivers&)>> loaders;
 };
 
 }  // namespace nebis

@@ -207,6 +207,18 @@ struct ResponseLimit {
     std::string server_setting;  ///< the setting that raises the limit, such as "max_allowed_packet"
 };
 
+/// An SQL statement for another client library. Each `?` in the text stands for one parameter.
+struct SqlStatement {
+    struct Parameter {
+        enum class Kind : std::uint8_t { null, integer, text, bytes };
+        Kind kind = Kind::null;
+        std::int64_t integer = 0;
+        std::string bytes = {};  ///< for `text` and `bytes`
+    };
+    std::string text;
+    std::vector<Parameter> parameters;
+};
+
 /// One connection to a store. **Threads**: one at a time, not always the same one.
 ///
 /// The engine guarantees that the keys in each span are unique and in byte order, that `out.size() == in.size()`, and
@@ -269,6 +281,11 @@ public:
     virtual bool waits_for_this_thread() const noexcept { return false; }
     /// The largest response that the server accepts, if it has such a limit. Called after `verify`; never waits.
     virtual std::optional<ResponseLimit> response_limit() const { return std::nullopt; }
+    /// Returns a finish to SUCCESS or REJECTED as one UPDATE, which a caller runs in its own transaction on this
+    /// store's database. It changes one row if the finish applies, and otherwise none. Empty if the store has no SQL.
+    virtual std::optional<SqlStatement> finish_statement(const FinishRequest& /*request*/) const {
+        return std::nullopt;
+    }
 };
 
 }  // namespace nebis

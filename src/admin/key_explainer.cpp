@@ -6,6 +6,7 @@
 #include "identify/trace_id.hpp"
 #include "nebis/split.hpp"
 #include "runtime/engine/core.hpp"
+#include "runtime/engine/extension_lookup.hpp"
 #include "runtime/reporting/operation_note.hpp"
 
 #include <boost/json/parse.hpp>
@@ -112,9 +113,11 @@ Result<KeyExplainer> KeyExplainer::make(const Configuration& configuration, cons
                                         const Policy& policy) {
     const auto tokens = runtime::token_service(configuration.settings());
     if (!tokens) return tokens.error();
-    auto settings = runtime::check_operation(configuration.settings(), policy, drivers, *tokens);
+    const auto loaded = runtime::load_extensions(configuration.settings(), drivers);
+    if (!loaded) return loaded.error();
+    auto settings = runtime::check_operation(configuration.settings(), policy, *loaded, *tokens);
     if (!settings) return std::move(settings).error();
-    auto identifier = runtime::make_identifier(configuration.settings(), *settings, drivers, *tokens);
+    auto identifier = runtime::make_identifier(configuration.settings(), *settings, *loaded, *tokens);
     if (!identifier) return std::move(identifier).error();
     return KeyExplainer(std::make_shared<State>(State{*std::move(settings), *std::move(identifier)}));
 }

@@ -25,6 +25,7 @@ const std::string& Execution::trace_id() const noexcept { return state_->trace_i
 std::uint32_t Execution::attempt() const noexcept { return state_->attempt.load(std::memory_order_acquire); }
 std::uint64_t Execution::fencing_token() const noexcept { return state_->version.load(std::memory_order_acquire); }
 const std::string& Execution::request_id() const noexcept { return state_->request_id; }
+const std::string& Execution::transaction_id() const noexcept { return state_->transaction_id; }
 std::stop_token Execution::stop_token() const noexcept {
     try {
         return state_->stop_token();

@@ -30,6 +30,7 @@ struct ExecutionState {
     std::string key;
     std::string trace_id;
     std::string request_id;
+    std::string transaction_id;  ///< `hooked`: set before the handler starts
     std::shared_ptr<const std::string> operation;
     Owner owner;
     std::atomic<std::uint64_t> version{0};  ///< set by the runner in `claim: inside`, once the record is inserted

@@ -7,6 +7,7 @@
 #include "base/this_thread.hpp"
 #include "config/load.hpp"
 #include "nebis/token.hpp"
+#include "runtime/engine/extension_lookup.hpp"
 #include "runtime/reporting/canary.hpp"
 
 #include <unistd.h>
@@ -48,6 +49,9 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts) {
 
 Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings settings) {
     std::shared_ptr<Core> core(new Core);
+    auto drivers = load_extensions(settings, parts.drivers);
+    if (!drivers) return std::move(drivers).error();
+    parts.drivers = *std::move(drivers);
     core->parts_ = std::move(parts);
 
     auto ring = payload::KeyRing::make(config::seal_keys(settings.seal), settings.seal.current);

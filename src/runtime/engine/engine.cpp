@@ -6,6 +6,7 @@
 #include "nebis/configuration.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/engine/core.hpp"
+#include "runtime/engine/extension_lookup.hpp"
 #include "telemetry/consumer_metrics.hpp"
 
 #include <utility>
@@ -66,7 +67,9 @@ Result<std::vector<Operation>> Engine::reload(const Configuration& configuration
 Result<void> Configuration::check(const Policy& policy, const Drivers& drivers) const {
     auto tokens = runtime::token_service(settings());
     if (!tokens) return std::move(tokens).error();
-    auto checked = runtime::check_operation(settings(), policy, drivers, *std::move(tokens));
+    const auto loaded = runtime::load_extensions(settings(), drivers);
+    if (!loaded) return loaded.error();
+    auto checked = runtime::check_operation(settings(), policy, *loaded, *std::move(tokens));
     if (!checked) return std::move(checked).error();
     return {};
 }

@@ -3,6 +3,7 @@
 
 #include "config/diagnostics.hpp"
 #include "config/key_names.hpp"
+#include "nebis/configuration.hpp"
 
 #include <string>
 #include <string_view>
@@ -54,6 +55,16 @@ private:
 };
 
 }  // namespace
+
+Result<Drivers> load_extensions(const config::Settings& all, const Drivers& drivers) {
+    Drivers loaded = drivers;
+    loaded.loaders.clear();
+    if (drivers.loaders.empty()) return loaded;
+    const Configuration configuration(std::make_shared<const config::Settings>(all));
+    for (const auto& load : drivers.loaders)
+        if (auto done = load(configuration, loaded); !done) return std::move(done).error();
+    return loaded;
+}
 
 Result<void> find_extensions(const config::Settings& all, config::OperationSettings& settings, const Drivers& drivers) {
     ExtensionLookup names(all, settings.operation);

@@ -8,6 +8,9 @@
 
 namespace nebis::runtime {
 
+/// Returns `drivers` with the extensions that their loaders add for these settings.
+Result<Drivers> load_extensions(const config::Settings& all, const Drivers& drivers);
+
 /// Resolves the extension names in an operation's settings among the objects that the program registered. An object
 /// given in code is kept. **Errors**: `misconfigured`, with one line and source location for each unknown name.
 Result<void> find_extensions(const config::Settings& all, config::OperationSettings& settings, const Drivers& drivers);

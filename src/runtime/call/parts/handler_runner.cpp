@@ -174,13 +174,13 @@ std::optional<Error> HandlerRunner::begin_hooked(const Execution& execution) {
     auto id = ctx_.settings().transaction_hooks.object->before_transaction(execution);
     if (!id) return std::move(id).error();
     if (id->empty()) return Error(ErrorKind::rejected_input, "the coordinator returned an empty transaction id");
-    transaction_id_ = *std::move(id);
+    ctx_.execution.transaction_id = *std::move(id);
     return std::nullopt;
 }
 
 std::optional<Error> HandlerRunner::end_hooked(bool commit) {
     TransactionHooks& hooks = *ctx_.settings().transaction_hooks.object;
-    auto done = commit ? hooks.commit(transaction_id_) : hooks.rollback(transaction_id_);
+    auto done = commit ? hooks.commit(ctx_.execution.transaction_id) : hooks.rollback(ctx_.execution.transaction_id);
     if (!done) return std::move(done).error();
     return std::nullopt;
 }

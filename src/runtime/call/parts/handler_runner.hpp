@@ -48,7 +48,7 @@ public:
     /// `hooked`: calls the transaction hooks, and passes on what they throw.
     std::optional<Error> begin_hooked(const Execution& execution);
     std::optional<Error> end_hooked(bool commit);
-    const std::string& transaction_id() const noexcept { return transaction_id_; }
+    const std::string& transaction_id() const noexcept { return ctx_.execution.transaction_id; }
 
     /// Asks the resolver or the coordinator for the outcome of an UNKNOWN record. Passes on what the resolver throws.
     Resolution::Kind resolve(const Record& record, Deadline deadline);
@@ -62,7 +62,6 @@ private:
     FlightMember& flight_;
     const Handler* handler_ = nullptr;  ///< null once a blocking caller has its answer
     Clock::time_point started_{};
-    std::string transaction_id_;
     std::optional<LeaseRenewer::Slot> lease_;
     bool in_attempt_ = false;
 };
