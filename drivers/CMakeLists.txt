@@ -1,6 +1,7 @@
 add_subdirectory(common)
 add_subdirectory(stores)
 add_subdirectory(locks)
+add_subdirectory(coordinators)
 add_subdirectory(starter)
 if(NEBIS_BUILD_CONFORMANCE)
     add_subdirectory(conformance)

@@ -16,6 +16,9 @@ Result<Configuration> load_checked(const ConfigFlags& flags) {
     if (!configuration) return configuration;
     for (const std::string& warning : configuration->warnings())
         std::fprintf(stderr, "nebis: warning: %s\n", warning.c_str());
+    Drivers extended = drivers;
+    for (const auto& load : drivers.loaders)
+        if (auto loaded = load(*configuration, extended); !loaded) return std::move(loaded).error();
 #ifdef NEBIS_BUILD_GATEWAY
     if (configuration->has_section("gateway"))
         if (auto checked = gateway::check(*configuration, drivers); !checked) return std::move(checked).error();

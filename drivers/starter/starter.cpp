@@ -2,6 +2,7 @@
 #include "nebis/starter.hpp"
 
 #include "config/load.hpp"
+#include "nebis/coordinators.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
@@ -40,6 +41,7 @@ Drivers standard_drivers() {
     memory::add_to(drivers);
     local::add_to(drivers);
     messaging::add_to(drivers);
+    coordinators::add_to(drivers);
 #ifdef NEBIS_WITH_ETCD
     etcd::add_to(drivers);
 #endif

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writes the pages that are made of tables, or compares them with what is committed.
 #include "config/reference_page.hpp"
+#include "nebis/coordinators.hpp"
 #include "nebis/etcd.hpp"
 #include "nebis/gateway.hpp"
 #include "nebis/local.hpp"
@@ -56,6 +57,7 @@ int main(int argc, char** argv) {
     nebis::zookeeper::add_to(drivers);
     nebis::gateway::add_to(drivers);
     nebis::messaging::add_to(drivers);
+    nebis::coordinators::add_to(drivers);
     const std::map<std::string, std::string> pages{
         {"reference/configuration.md", nebis::config::reference_page(drivers)},
         {"nebis.schema.json", nebis::config::json_schema(drivers)},

@@ -1,0 +1,7 @@
+# One library holds the keys under `coordinators` and the drivers that are built.
+set(sources settings/loader.cpp settings/section.cpp)
+set(libraries "")
+set(packages "")
+set(definitions "")
+nebis_driver(coordinators EXPORT coordinators SOURCES ${sources} PRIVATE_LINK ${libraries} PACKAGES ${packages})
+target_compile_definitions(nebis_coordinators PRIVATE ${definitions})
