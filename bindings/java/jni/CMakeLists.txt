@@ -1,0 +1,19 @@
+# libnebis_jni.so: the C API for io.nebis.jni. It is built if a JDK is installed.
+find_program(NEBIS_JAVAC javac)
+if(NEBIS_JAVAC)
+    file(REAL_PATH "${NEBIS_JAVAC}" javac)
+    cmake_path(GET javac PARENT_PATH jdk_bin)
+    find_path(NEBIS_JNI_INCLUDE jni.h HINTS "$ENV{JAVA_HOME}/include" "${jdk_bin}/../include")
+endif()
+if(NOT NEBIS_JNI_INCLUDE)
+    message(STATUS "No JDK found: libnebis_jni.so is not built")
+    return()
+endif()
+
+add_library(nebis_jni MODULE native.cpp)
+target_include_directories(nebis_jni SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
+target_link_libraries(nebis_jni PRIVATE nebis_flags nebis_c_static)
+target_link_options(nebis_jni PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map"
+                                      "LINKER:-z,nodelete")
+set_target_properties(nebis_jni PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/lib"
+                                           LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/exports.map")

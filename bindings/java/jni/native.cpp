@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+// The native methods of io.nebis.jni.Native. The Java classes guarantee that a handle is alive while it is used.
+
+#include "packing.hpp"
+
+#include <memory>
+
+namespace nebis::jni {
+namespace {
+
+// NOLINTBEGIN(performance-no-int-to-ptr): Java keeps handles as numbers
+nebis_engine* as_engine(jlong handle) { return reinterpret_cast<nebis_engine*>(handle); }
+nebis_operation* as_operation(jlong handle) { return reinterpret_cast<nebis_operation*>(handle); }
+nebis_call* as_call(jlong handle) { return reinterpret_cast<nebis_call*>(handle); }
+// NOLINTEND(performance-no-int-to-ptr)
+
+/// A JNI function that fails here leaves its own exception pending.
+void throw_in_java(JNIEnv* env, nebis_status status, const char* code, const char* message) {
+    if (env->ExceptionCheck() == JNI_TRUE) return;
+    jclass type = env->FindClass("io/nebis/jni/NativeException");
+    if (type == nullptr) return;
+    jmethodID constructor = env->GetMethodID(type, "<init>", "(I[B[B)V");
+    if (constructor == nullptr) return;
+    jbyteArray code_bytes = to_array(env, code);
+    if (code_bytes == nullptr) return;
+    jbyteArray message_bytes = to_array(env, message);
+    if (message_bytes == nullptr) return;
+    jobject exception = env->NewObject(type, constructor, static_cast<jint>(status), code_bytes, message_bytes);
+    if (exception != nullptr) env->Throw(static_cast<jthrowable>(exception));
+}
+
+bool check(JNIEnv* env, nebis_status status) {
+    if (status != NEBIS_OK) throw_in_java(env, status, nebis_last_error_code(), nebis_last_error());
+    return status == NEBIS_OK;
+}
+
+nebis_status timeout_is_ok(nebis_status status) { return status == NEBIS_TIMEOUT ? NEBIS_OK : status; }
+
+/// Keeps C++ exceptions from unwinding into the JVM.
+template <class Function>
+auto guarded(JNIEnv* env, const Function& function) -> decltype(function()) {
+    try {
+        return function();
+    } catch (const std::exception& error) {
+        throw_in_java(env, NEBIS_INTERNAL, "", error.what());
+        return decltype(function())();
+    }
+}
+
+/// Calls a function that returns a string through a `char**`.
+template <class Function>
+jbyteArray returned_text(JNIEnv* env, const Function& function) {
+    return guarded(env, [&]() -> jbyteArray {
+        char* text = nullptr;
+        if (!check(env, function(&text)) || text == nullptr) return nullptr;
+        const std::unique_ptr<char, void (*)(char*)> owned(text, nebis_free);
+        return to_array(env, text);
+    });
+}
+
+nebis_request read_request(Reader& in) {
+    nebis_request request{};
+    request.size = sizeof request;
+    for (nebis_bytes* part :
+         {&request.key, &request.method, &request.path, &request.query, &request.content_type, &request.body})
+        *part = in.bytes();
+    const auto& headers = in.headers();
+    request.headers = headers.data();
+    request.header_count = headers.size();
+    for (nebis_bytes* part : {&request.principal, &request.tenant, &request.request_id}) *part = in.bytes();
+    request.arguments = static_cast<int>(in.number());
+    return request;
+}
+
+nebis_result read_result(Reader& in) {
+    nebis_result result{};
+    result.size = sizeof result;
+    result.certainty = static_cast<nebis_certainty>(in.number());
+    result.response.status = static_cast<int>(in.number());
+    const auto& headers = in.headers();
+    result.response.headers = headers.data();
+    result.response.header_count = headers.size();
+    result.response.body = in.bytes();
+    result.not_stored = static_cast<int>(in.number());
+    result.exception_types = in.names();
+    return result;
+}
+
+jbyteArray pack_statement(JNIEnv* env, const nebis_statement& statement) {
+    Writer out;
+    out.bytes(statement.text).number(static_cast<std::int64_t>(statement.parameter_count));
+    for (std::size_t i = 0; i < statement.parameter_count; ++i) {
+        const nebis_parameter& parameter = statement.parameters[i];
+        out.number(parameter.type);
+        if (parameter.type == NEBIS_INTEGER) out.number(parameter.integer);
+        if (parameter.type == NEBIS_TEXT || parameter.type == NEBIS_BYTES) out.bytes(parameter.bytes);
+    }
+    return out.array(env);
+}
+
+}  // namespace
+
+// NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
+extern "C" {
+
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 1; }
+
+JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_version(JNIEnv* env, jclass) {
+    return guarded(env, [&] { return to_array(env, nebis_version()); });
+}
+
+JNIEXPORT jlong Java_io_nebis_jni_Native_open(JNIEnv* env, jclass, jbyteArray packed) {
+    return guarded(env, [&] {
+        Reader in(env, packed);
+        const nebis_options options{sizeof options, in.name_or_null(), in.name_or_null(), in.names(),
+                                    static_cast<std::uint32_t>(in.number())};
+        nebis_engine* engine = nullptr;
+        check(env, nebis_open(&options, &engine));
+        return reinterpret_cast<jlong>(engine);
+    });
+}
+
+JNIEXPORT jboolean Java_io_nebis_jni_Native_drain(JNIEnv*, jclass, jlong engine, jlong millis) {
+    return nebis_drain(as_engine(engine), millis) == NEBIS_OK ? JNI_TRUE : JNI_FALSE;
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_close(JNIEnv*, jclass, jlong engine) { nebis_close(as_engine(engine)); }
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_metrics(JNIEnv* env, jclass, jlong engine) {
+    return returned_text(env, [&](char** text) { return nebis_metrics(as_engine(engine), text); });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_health(JNIEnv* env, jclass, jlong engine) {
+    return returned_text(env, [&](char** text) { return nebis_health(as_engine(engine), text); });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_nextLog(JNIEnv* env, jclass, jlong engine, jlong millis) {
+    return returned_text(env,
+                         [&](char** text) { return timeout_is_ok(nebis_next_log(as_engine(engine), millis, text)); });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_createToken(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
+    return returned_text(env, [&](char** text) {
+        Reader in(env, packed);
+        const char* operation = in.name();
+        const nebis_bytes principal = in.bytes();
+        return nebis_create_token(as_engine(engine), operation, principal, in.bytes(), text);
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_verifyToken(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
+    return returned_text(env, [&](char** text) {
+        Reader in(env, packed);
+        const nebis_bytes token = in.bytes();
+        const char* operation = in.name();
+        const nebis_bytes principal = in.bytes();
+        return nebis_verify_token(as_engine(engine), token, operation, principal, in.bytes(), text);
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_nextQuestion(JNIEnv* env, jclass, jlong engine, jlong millis) {
+    return returned_text(
+        env, [&](char** text) { return timeout_is_ok(nebis_next_question(as_engine(engine), millis, text)); });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_reply(JNIEnv* env, jclass, jlong engine, jbyteArray packed, jint ending) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        check(env, nebis_reply(as_engine(engine), in.name(), static_cast<nebis_ending>(ending)));
+    });
+}
+
+JNIEXPORT jlong Java_io_nebis_jni_Native_register(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
+    return guarded(env, [&] {
+        Reader in(env, packed);
+        const char* name = in.name();
+        nebis_operation* operation = nullptr;
+        check(env, nebis_register(as_engine(engine), name, in.names(), &operation));
+        return reinterpret_cast<jlong>(operation);
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_setting(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    return returned_text(env, [&](char** text) {
+        Reader in(env, packed);
+        return nebis_operation_setting(as_operation(operation), in.name(), text);
+    });
+}
+
+JNIEXPORT jlong Java_io_nebis_jni_Native_begin(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    return guarded(env, [&] {
+        Reader in(env, packed);
+        const nebis_request request = read_request(in);
+        nebis_call* call = nullptr;
+        check(env, nebis_begin(as_operation(operation), &request, &call));
+        return reinterpret_cast<jlong>(call);
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_answer(JNIEnv* env, jclass, jlong call) {
+    return guarded(env, [&]() -> jbyteArray {
+        const nebis_answer* answer = nebis_get_answer(as_call(call));
+        if (answer == nullptr) return nullptr;
+        Writer out;
+        out.number(answer->outcome)
+            .response(answer->outcome == NEBIS_OUTCOME_FRESH ? nebis_response{} : answer->response);
+        out.number(answer->rejected).bytes(answer->refusal_type).number(answer->not_stored).number(answer->recorded);
+        out.number(answer->produced).number(answer->retry_after_millis).bytes(answer->message).bytes(answer->problem);
+        return out.array(env);
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_attempt(JNIEnv* env, jclass, jlong call) {
+    return guarded(env, [&]() -> jbyteArray {
+        const nebis_attempt* attempt = nebis_get_attempt(as_call(call));
+        if (attempt == nullptr) return nullptr;
+        Writer out;
+        out.bytes(attempt->key).bytes(attempt->trace_id).bytes(attempt->transaction_id);
+        return out.number(static_cast<std::int64_t>(attempt->fencing_token)).number(attempt->number).array(env);
+    });
+}
+
+JNIEXPORT jboolean Java_io_nebis_jni_Native_holdsLease(JNIEnv*, jclass, jlong call) {
+    return nebis_holds_lease(as_call(call)) != 0 ? JNI_TRUE : JNI_FALSE;
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_finish(JNIEnv* env, jclass, jlong call, jbyteArray packed) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        const nebis_result result = read_result(in);
+        check(env, nebis_finish(as_call(call), &result));
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_httpResponse(JNIEnv* env, jclass, jlong call) {
+    return guarded(env, [&]() -> jbyteArray {
+        const nebis_response* response = nullptr;
+        if (!check(env, nebis_http_response(as_call(call), &response))) return nullptr;
+        return Writer().response(*response).array(env);
+    });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_freeCall(JNIEnv*, jclass, jlong call) { nebis_free_call(as_call(call)); }
+
+JNIEXPORT void Java_io_nebis_jni_Native_joinTransaction(JNIEnv* env, jclass, jlong call, jbyteArray packed) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        check(env, nebis_join_transaction(as_call(call), in.bytes()));
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_prepare(JNIEnv* env, jclass, jlong call, jbyteArray packed) {
+    return guarded(env, [&]() -> jbyteArray {
+        Reader in(env, packed);
+        const nebis_result result = read_result(in);
+        const nebis_statement* statement = nullptr;
+        if (!check(env, nebis_prepare(as_call(call), &result, &statement)) || statement == nullptr) return nullptr;
+        return pack_statement(env, *statement);
+    });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_endTransaction(JNIEnv* env, jclass, jlong call, jint ending,
+                                                       jbyteArray packed) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        const nebis_result failure = packed != nullptr ? read_result(in) : nebis_result{};
+        check(env, nebis_end_transaction(as_call(call), static_cast<nebis_ending>(ending),
+                                         packed != nullptr ? &failure : nullptr));
+    });
+}
+
+}  // extern "C"
+// NOLINTEND(readability-identifier-naming)
+
+}  // namespace nebis::jni

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+// The format in which structures cross JNI. io.nebis.jni.Packer describes it and is its only writer.
+
+#include "nebis/nebis.h"
+
+#include <jni.h>
+
+#include <cstdint>
+#include <cstring>
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+namespace nebis::jni {
+
+/// Reads a copy of a Java array. What it returns points into the reader.
+class Reader {
+public:
+    Reader(JNIEnv* env, jbyteArray array) {
+        if (array == nullptr) return;
+        const jsize size = env->GetArrayLength(array);
+        data_.resize(static_cast<std::size_t>(size));
+        env->GetByteArrayRegion(array, 0, size, reinterpret_cast<jbyte*>(data_.data()));
+    }
+
+    std::int64_t number() {
+        std::int64_t value = 0;
+        std::memcpy(&value, take(sizeof value), sizeof value);
+        return value;
+    }
+
+    nebis_bytes bytes() {
+        const auto size = static_cast<std::size_t>(number());
+        const char* data = take(size);
+        take(1);
+        return {data, size};
+    }
+
+    const char* name() { return bytes().data; }
+
+    const char* name_or_null() {
+        const nebis_bytes text = bytes();
+        return text.size == 0 ? nullptr : text.data;
+    }
+
+    /// A null-terminated list. A structure has at most one.
+    const char* const* names() {
+        const std::int64_t count = number();
+        if (count == 0) return &no_name_;
+        for (std::int64_t i = 0; i < count; ++i) names_.push_back(name());
+        names_.push_back(nullptr);
+        return names_.data();
+    }
+
+    /// A structure has at most one list of headers.
+    const std::vector<nebis_header>& headers() {
+        for (std::int64_t left = number(); left > 0; --left) headers_.push_back({bytes(), bytes()});
+        return headers_;
+    }
+
+private:
+    const char* take(std::size_t size) {
+        if (size > data_.size() - at_) throw std::length_error("the jar and libnebis_jni.so are of different releases");
+        at_ += size;
+        return data_.data() + at_ - size;
+    }
+
+    std::string data_;
+    std::size_t at_ = 0;
+    std::vector<const char*> names_;
+    std::vector<nebis_header> headers_;
+    const char* no_name_ = nullptr;
+};
+
+/// Returns null, with an OutOfMemoryError pending, if the array cannot be allocated.
+inline jbyteArray to_array(JNIEnv* env, const char* data, std::size_t size) {
+    if (size > INT32_MAX) throw std::length_error("a value is too large for a Java array");
+    const auto length = static_cast<jsize>(size);
+    jbyteArray array = env->NewByteArray(length);
+    if (array != nullptr) env->SetByteArrayRegion(array, 0, length, reinterpret_cast<const jbyte*>(data));
+    return array;
+}
+
+inline jbyteArray to_array(JNIEnv* env, const char* text) { return to_array(env, text, std::strlen(text)); }
+
+class Writer {
+public:
+    Writer() { data_.reserve(512); }
+
+    Writer& number(std::int64_t value) {
+        data_.append(reinterpret_cast<const char*>(&value), sizeof value);
+        return *this;
+    }
+
+    Writer& bytes(nebis_bytes value) {
+        number(static_cast<std::int64_t>(value.size));
+        if (value.size != 0) data_.append(value.data, value.size);
+        data_.push_back('\0');
+        return *this;
+    }
+
+    Writer& response(const nebis_response& value) {
+        number(value.status).number(static_cast<std::int64_t>(value.header_count));
+        for (std::size_t i = 0; i < value.header_count; ++i) bytes(value.headers[i].name).bytes(value.headers[i].value);
+        return bytes(value.body);
+    }
+
+    jbyteArray array(JNIEnv* env) const { return to_array(env, data_.data(), data_.size()); }
+
+private:
+    std::string data_;
+};
+
+}  // namespace nebis::jni

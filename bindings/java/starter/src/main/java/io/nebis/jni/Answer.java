@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+/**
+ * How a call ended; see nebis_answer in nebis.h.
+ *
+ * @param response empty with {@link Outcome#FRESH}, where the caller has the handler's own value
+ */
+public record Answer(Outcome outcome, Response response, boolean rejected, String refusalType, boolean notStored,
+                     boolean recorded, boolean produced, long retryAfterMillis, String message, String problem) {
+    private static final Outcome[] OUTCOMES = Outcome.values();
+
+    static Answer unpack(byte[] packed) {
+        Unpacker in = new Unpacker(packed);
+        return new Answer(OUTCOMES[in.integer()], in.response(), in.flag(), in.text(), in.flag(), in.flag(), in.flag(),
+                in.number(), in.text(), in.text());
+    }
+}

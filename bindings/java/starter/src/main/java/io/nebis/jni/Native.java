@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+/**
+ * The functions of bindings/java/jni. Text is UTF-8, and structures are packed by {@link Packer}. A function that
+ * fails throws {@link NativeException}, and one that times out returns null.
+ */
+final class Native {
+    /** The version of this interface; the library must report the same. */
+    static final int VERSION = 1;
+
+    private Native() { }
+
+    static native int interfaceVersion();
+
+    static native int apiVersion();
+
+    static native byte[] version();
+
+    static native long open(byte[] options);
+
+    static native boolean drain(long engine, long timeoutMillis);
+
+    static native void close(long engine);
+
+    static native byte[] metrics(long engine);
+
+    static native byte[] health(long engine);
+
+    static native byte[] nextLog(long engine, long timeoutMillis);
+
+    static native byte[] createToken(long engine, byte[] arguments);
+
+    static native byte[] verifyToken(long engine, byte[] arguments);
+
+    static native byte[] nextQuestion(long engine, long timeoutMillis);
+
+    static native void reply(long engine, byte[] transactionId, int ending);
+
+    static native long register(long engine, byte[] nameAndSettings);
+
+    static native byte[] setting(long operation, byte[] key);
+
+    static native long begin(long operation, byte[] request);
+
+    static native byte[] answer(long call);
+
+    static native byte[] attempt(long call);
+
+    static native boolean holdsLease(long call);
+
+    static native void finish(long call, byte[] result);
+
+    static native byte[] httpResponse(long call);
+
+    static native void freeCall(long call);
+
+    static native void joinTransaction(long call, byte[] transactionId);
+
+    static native byte[] prepare(long call, byte[] result);
+
+    static native void endTransaction(long call, int ending, byte[] failure);
+}

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongFunction;
+
+/** An engine of the C API. It is thread-safe. After {@link #close}, methods fail with {@link Status#UNAVAILABLE}. */
+public final class NativeEngine implements AutoCloseable {
+    /** A flag of {@link #open}: do not read the environment's NEBIS__ variables. */
+    public static final int IGNORE_ENVIRONMENT = 1;
+    /** A flag of {@link #open}: keep log lines for {@link #nextLog} instead of writing them to stderr. */
+    public static final int QUEUE_LOG = 2;
+
+    /** Long waits are cut into slices of this length, so that they do not delay {@link #close}. */
+    private static final long SLICE_MILLIS = 200;
+
+    private final long handle;
+    private final AtomicInteger users = new AtomicInteger();
+    private volatile boolean closed;
+
+    private NativeEngine(long handle) {
+        this.handle = handle;
+    }
+
+    /**
+     * Loads the library, opens an engine and checks its store.
+     *
+     * @param file the configuration file, or null
+     * @param text without a file: its YAML or JSON text, or null for the defaults
+     * @param sets overrides of the form "a.b=c"
+     */
+    public static NativeEngine open(String file, String text, List<String> sets, int flags) {
+        NativeLibrary.load();
+        return new NativeEngine(Native.open(new Packer(1024).name(file).name(text).names(sets).number(flags).array()));
+    }
+
+    /** Returns the library's release. */
+    public static String version() {
+        NativeLibrary.load();
+        return Unpacker.text(Native.version());
+    }
+
+    /** Returns the version of the library's C API. */
+    public static int apiVersion() {
+        NativeLibrary.load();
+        return Native.apiVersion();
+    }
+
+    /** Registers an operation with settings of the form "key=value". */
+    public NativeOperation register(String name, List<String> settings) {
+        byte[] packed = new Packer(256).name(name).names(settings).array();
+        return new NativeOperation(this, name, use(engine -> Native.register(engine, packed)));
+    }
+
+    /** Refuses new calls and waits for the running ones. Returns false if some remain. */
+    public boolean drain(long timeoutMillis) {
+        return use(engine -> Native.drain(engine, timeoutMillis));
+    }
+
+    /** Returns the metrics in Prometheus text format. */
+    public String metrics() {
+        return Unpacker.text(use(Native::metrics));
+    }
+
+    /** Returns the last known state as a JSON object. */
+    public String health() {
+        return Unpacker.text(use(Native::health));
+    }
+
+    /** Returns the oldest log line as a JSON object, or null after the timeout. */
+    public String nextLog(long timeoutMillis) {
+        return poll(timeoutMillis, slice -> Native.nextLog(handle, slice));
+    }
+
+    /** Returns a transaction id whose ending recovery needs to know, or null after the timeout. */
+    public String nextQuestion(long timeoutMillis) {
+        return poll(timeoutMillis, slice -> Native.nextQuestion(handle, slice));
+    }
+
+    /** Answers a question of {@link #nextQuestion}. */
+    public void reply(String transactionId, Ending ending) {
+        byte[] packed = new Packer(128).name(transactionId).array();
+        use(engine -> {
+            Native.reply(engine, packed, ending.ordinal());
+            return null;
+        });
+    }
+
+    /** Creates a signed one-time token. The principal and tenant may be null. */
+    public String createToken(String operation, String principal, String tenant) {
+        byte[] packed = new Packer(128).name(operation).text(principal).text(tenant).array();
+        return Unpacker.text(use(engine -> Native.createToken(engine, packed)));
+    }
+
+    /** Returns the idempotency key of a valid token. */
+    public String verifyToken(String token, String operation, String principal, String tenant) {
+        byte[] packed = new Packer(256).text(token).name(operation).text(principal).text(tenant).array();
+        return Unpacker.text(use(engine -> Native.verifyToken(engine, packed)));
+    }
+
+    /** Returns whether {@link #close} has been called. */
+    public boolean isClosed() {
+        return closed;
+    }
+
+    /** Waits for threads that are inside the engine, then drains and frees it. Open calls stay valid. */
+    @Override
+    public synchronized void close() {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        Native.drain(handle, 0);
+        while (users.get() != 0) {
+            LockSupport.parkNanos(1_000_000);
+        }
+        Native.close(handle);
+    }
+
+    /** Keeps the engine and its operations from being freed until {@link #leave}. */
+    void enter() {
+        users.incrementAndGet();
+        if (closed) {
+            leave();
+            throw new NativeException(Status.UNAVAILABLE, "closed", "the Nebis engine is closed");
+        }
+    }
+
+    void leave() {
+        users.decrementAndGet();
+    }
+
+    <T> T use(LongFunction<T> function) {
+        enter();
+        try {
+            return function.apply(handle);
+        } finally {
+            leave();
+        }
+    }
+
+    private String poll(long timeoutMillis, LongFunction<byte[]> take) {
+        long left = Math.max(timeoutMillis, 0);
+        byte[] text;
+        do {
+            long slice = Math.min(left, SLICE_MILLIS);
+            text = use(engine -> take.apply(slice));
+            left -= slice;
+        } while (text == null && left > 0 && !Thread.currentThread().isInterrupted());
+        return Unpacker.text(text);
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+/** A failure of the native library. The message includes the remedy. */
+public final class NativeException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final Status status;
+    private final String code;
+
+    NativeException(Status status, String code, String message) {
+        super(message);
+        this.status = status;
+        this.code = code;
+    }
+
+    /** Called from the native library. */
+    NativeException(int status, byte[] code, byte[] message) {
+        this(Status.values()[Math.min(status, Status.INTERNAL.ordinal())], Unpacker.text(code), Unpacker.text(message));
+    }
+
+    /** Returns the kind of failure. */
+    public Status status() {
+        return status;
+    }
+
+    /** Returns a stable name for the error, such as "token-expired"; it may be empty. */
+    public String code() {
+        return code;
+    }
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** What is stored and replayed. */
+public record Response(int status, List<Header> headers, byte[] body) {
+    /** Returns the first value of a header, or null. */
+    public String header(String name) {
+        for (Header header : headers) {
+            if (header.name().equalsIgnoreCase(name)) {
+                return header.value();
+            }
+        }
+        return null;
+    }
+
+    /** Returns the body as UTF-8 text. */
+    public String text() {
+        return new String(body, StandardCharsets.UTF_8);
+    }
+}

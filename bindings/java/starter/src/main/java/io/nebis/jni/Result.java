@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/**
+ * How a handler ended.
+ *
+ * @param response for a failure, the status and message of a refusal
+ * @param notStored the effect happened, but the value could not be encoded
+ * @param exceptionTypes the exception's class name, then those of its supertypes
+ */
+public record Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes) {
+    /** Returns a success with its response. */
+    public static Result done(Response response) {
+        return new Result(Certainty.DONE, response, false, List.of());
+    }
+
+    /** Returns a success whose duplicates learn only that it is done. */
+    public static Result doneNotStored() {
+        return new Result(Certainty.DONE, new Response(200, List.of(), new byte[0]), true, List.of());
+    }
+
+    /** Returns a failure without an exception. */
+    public static Result failed(Certainty certainty, String message) {
+        byte[] body = message.getBytes(StandardCharsets.UTF_8);
+        return new Result(certainty, new Response(0, List.of(), body), false, List.of());
+    }
+
+    byte[] pack() {
+        return new Packer(128 + response.body().length).number(certainty.ordinal()).number(response.status())
+                .headers(response.headers()).bytes(response.body()).flag(notStored).names(exceptionTypes).array();
+    }
+}

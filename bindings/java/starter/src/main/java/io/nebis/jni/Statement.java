@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * The UPDATE that finishes a record. If it changes no row, another attempt owns the record.
+ *
+ * @param parameters one for each question mark: null, Long, String or byte[]
+ */
+public record Statement(String text, List<Object> parameters) {
+    static Statement unpack(byte[] packed) {
+        Unpacker in = new Unpacker(packed);
+        String text = in.text();
+        List<Object> parameters = new ArrayList<>();
+        for (int left = in.integer(); left > 0; left--) {
+            parameters.add(switch (in.integer()) {
+                case 1 -> in.number();
+                case 2 -> in.text();
+                case 3 -> in.bytes();
+                default -> null;
+            });
+        }
+        return new Statement(text, Collections.unmodifiableList(parameters));
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Runs a bean's method once for each key. Duplicates receive the first call's value.
+ *
+ * <p>Set at most one source of the key. Without one, the key is the Idempotency-Key header if the request has it, and
+ * otherwise the hash of the arguments. Attributes that are not set come from the configuration, and its section
+ * {@code operations.<bizType>} overrides those that are. Names and settings may contain property placeholders.
+ */
+@Documented
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})
+public @interface Idempotent {
+    /** The operation's name in the records and the configuration. The default is the class and method name. */
+    String bizType() default "";
+
+    /** A SpEL expression for the key, such as {@code #request.orderId + ':' + #request.userId}. */
+    String keyExpression() default "";
+
+    /** The HTTP or message header that contains the key. */
+    String keyFromHeader() default "";
+
+    /** The header that contains a signed token from {@link IdempotentTokenService#createToken(String)}. */
+    String keyFromToken() default "";
+
+    /** The name of the {@link IdempotentKeyGenerator} bean or plug-in that computes the key. */
+    String keyGenerator() default "";
+
+    /** The lease: how long an attempt keeps its right to run without a renewal. */
+    long lockExpireMillis() default -1;
+
+    /** How long a finished record prevents duplicates. */
+    long recordExpireHours() default -1;
+
+    /** "execute", "mark", "atomic" or "hooked". By default, the method's transaction decides. */
+    String mode() default "";
+
+    /** What a duplicate gets while there is no value to replay: "throw", "return" or "wait". */
+    String duplicateHandler() default "";
+
+    /** The name of the {@link IdempotentResponseProducer} bean or plug-in for "return". */
+    String responseProducer() default "";
+
+    /** The name of the {@link IdempotentExceptionClassifier} bean or plug-in. */
+    String exceptionClassifier() default "";
+
+    /** Exceptions that mean that there was no effect, so the key may run again. */
+    Class<? extends Throwable>[] retryableExceptions() default {};
+
+    /** Exceptions that are a final refusal, which duplicates receive too. */
+    Class<? extends Throwable>[] finalExceptions() default {};
+
+    /** Exceptions after which the effect may have happened. */
+    Class<? extends Throwable>[] unknownExceptions() default {};
+
+    /** Any other keys of an operation's configuration, such as "compare=key". */
+    String[] settings() default {};
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+import io.nebis.jni.Response;
+
+/** Nebis has no value to return for a call. Spring MVC answers with a problem document unless a handler catches it. */
+public class IdempotentException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final String problem;
+    private final long retryAfterMillis;
+    private final transient Response httpResponse;
+
+    /** Creates an exception of the problem type "internal". */
+    public IdempotentException(String message) {
+        this(message, null);
+    }
+
+    /** Creates an exception of the problem type "internal". */
+    public IdempotentException(String message, Throwable cause) {
+        this("internal", message, 0, null, cause);
+    }
+
+    /** Creates an exception of any problem type. The response and the cause may be null. */
+    public IdempotentException(String problem, String message, long retryAfterMillis, Response httpResponse,
+                               Throwable cause) {
+        super(message, cause);
+        this.problem = problem;
+        this.retryAfterMillis = retryAfterMillis;
+        this.httpResponse = httpResponse;
+    }
+
+    /** Returns the problem type, such as "in-progress", "mismatch", "key-missing" or "unavailable". */
+    public String getProblem() {
+        return problem;
+    }
+
+    /** Returns when a retry makes sense, or 0. */
+    public long getRetryAfterMillis() {
+        return retryAfterMillis;
+    }
+
+    /** Returns the response that the gateway would send, or null if the engine did not answer the call. */
+    public Response getHttpResponse() {
+        return httpResponse;
+    }
+}

@@ -1,0 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+/** A bean that computes keys for the operations that name it in {@code keyGenerator} or {@code key-generator}. */
+@FunctionalInterface
+public interface IdempotentKeyGenerator {
+    /** Returns the key, which must be the same for every retry. Null or blank means that the request has none. */
+    String generate(IdempotentInvocation invocation);
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+/** Throw it from an {@link Idempotent} method that certainly had no effect. The key may run again. */
+public class NotExecutedException extends IdempotentException {
+    private static final long serialVersionUID = 1L;
+
+    /** Creates the exception with a message for the caller. */
+    public NotExecutedException(String message) {
+        this(message, null);
+    }
+
+    /** Creates the exception with a message for the caller. */
+    public NotExecutedException(String message, Throwable cause) {
+        super("not-executed", message, 0, null, cause);
+    }
+}

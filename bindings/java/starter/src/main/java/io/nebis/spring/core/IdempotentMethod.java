@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.NativeOperation;
+import io.nebis.spring.Idempotent;
+import java.lang.reflect.Method;
+
+/** A protected method, as a {@link TransactionStrategy} sees it. */
+public interface IdempotentMethod {
+    /** Returns the operation's name. */
+    String name();
+
+    /** Returns the most specific method of the bean's class. */
+    Method method();
+
+    /** Returns the bean's class, without proxies. */
+    Class<?> targetClass();
+
+    /** Returns the annotation. */
+    Idempotent annotation();
+
+    /** Returns whether the method returns a CompletableFuture or CompletionStage. */
+    boolean returnsFuture();
+
+    /**
+     * Returns what the application asks for before registration: the operation's section, else the annotation, else
+     * the general setting, else null.
+     */
+    String requestedSetting(String key);
+
+    /** Returns the operation; null during {@link TransactionStrategy#plan}. */
+    NativeOperation operation();
+
+    /** Returns the effective mode, such as "atomic"; null during {@link TransactionStrategy#plan}. */
+    String mode();
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.NativeOperation;
+import java.util.List;
+import org.aopalliance.intercept.MethodInvocation;
+
+/**
+ * Runs the attempts of one method. The advice around a method is nested in this order: method security, {@link #run},
+ * Seata's and Spring's transaction interceptors, {@link #runInside}. A duplicate reaches neither method.
+ */
+public interface TransactionPlan {
+    /** Returns settings to register the operation with, such as "mode=atomic". Those of the annotation override them. */
+    default List<String> settings() {
+        return List.of();
+    }
+
+    /** Is called once with the registered operation, whose effective settings may differ from those asked for. */
+    default void registered(NativeOperation operation) { }
+
+    /**
+     * Calls {@link Execution#proceed}, and ends or detaches the call. The caller receives this method's value or
+     * exception if the call's outcome is FRESH or it is detached, and otherwise the engine's answer.
+     */
+    default Object run(Execution execution) throws Throwable {
+        return execution.proceedAndFinish();
+    }
+
+    /** Calls the method itself, inside its transaction. */
+    default Object runInside(Execution execution, MethodInvocation invocation) throws Throwable {
+        return invocation.proceed();
+    }
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+/** A bean that ties records to one kind of transaction. Strategies are asked in their {@code @Order}. */
+public interface TransactionStrategy {
+    /**
+     * Returns how to run a method, or null to ask the next strategy. It is called once for each method, before its
+     * operation is registered. An exception stops the start.
+     */
+    TransactionPlan plan(IdempotentMethod method);
+
+    /** Is called on every strategy before each call claims its key. Throw to refuse the call. */
+    default void beforeCall(IdempotentMethod method) { }
+}
