@@ -1,0 +1,78 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Customers who keep ordering while a scene kills processes, and the audit afterwards."""
+import itertools
+import threading
+from collections import Counter
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+
+from stage import Instance, expect, wait_for
+
+
+class Customers:
+    """Calls `shop` with a new number again and again, on several threads, until the `with` block ends."""
+
+    def __init__(self, shop: Callable[[int], None], threads: int = 8) -> None:
+        self.shop, self.served = shop, 0
+        self.numbers = itertools.count(1)
+        self.stopping = threading.Event()
+        self.failure: Exception | None = None
+        self.lock = threading.Lock()
+        self.threads = [threading.Thread(target=self.run, daemon=True) for _ in range(threads)]
+
+    def __enter__(self) -> "Customers":
+        for thread in self.threads:
+            thread.start()
+        return self
+
+    def __exit__(self, failure: object, *_: object) -> None:
+        self.stopping.set()
+        if failure is None:
+            for thread in self.threads:
+                thread.join()
+            self.check()
+
+    def run(self) -> None:
+        try:
+            # The pause leaves CPU time for an instance that is starting.
+            while not self.stopping.wait(0.05):
+                self.shop(next(self.numbers))
+                with self.lock:
+                    self.served += 1
+        except Exception as failure:
+            self.failure = failure
+
+    def check(self) -> None:
+        if self.failure:
+            raise self.failure
+
+    def await_more(self, count: int) -> None:
+        goal = self.served + count
+        wait_for(f"{count} more customers to be served", lambda: self.failure or self.served >= goal)
+        self.check()
+
+    def kill_and_restart(self, instance: Instance) -> None:
+        self.await_more(20)
+        instance.kill()
+        instance.start()
+        instance.await_ready()
+
+
+@dataclass(frozen=True)
+class Audit:
+    doubled: int = 0  # effects beyond the first of a request
+    lost: int = 0  # confirmed effects that are not in the database
+
+    @staticmethod
+    def of(confirmed: Iterable[tuple[str, str]], stored: Iterable[tuple[str, str]]) -> "Audit":
+        """Compares what customers were told with the database. Each item is (request, id of its effect)."""
+        rows = list(stored)
+        effects = Counter(request for request, _ in rows)
+        return Audit(sum(count - 1 for count in effects.values()), len(set(confirmed) - set(rows)))
+
+    def __add__(self, other: "Audit") -> "Audit":
+        return Audit(self.doubled + other.doubled, self.lost + other.lost)
+
+    def report(self, counts: str) -> None:
+        print(f"{counts} doubled={self.doubled} lost={self.lost}", flush=True)
+        expect(self == Audit(), "the audit found doubled or lost effects")

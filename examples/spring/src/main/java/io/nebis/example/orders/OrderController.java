@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.example.orders;
+
+import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentTokenService;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.validation.annotation.Validated;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+
+/** Both POST methods are transactional on the database that holds the records, so effect and record commit together. */
+@RestController
+public class OrderController {
+    private final IdempotentTokenService idempotentTokenService;
+    private final OrderService orderService;
+
+    public OrderController(IdempotentTokenService idempotentTokenService, OrderService orderService) {
+        this.idempotentTokenService = idempotentTokenService;
+        this.orderService = orderService;
+    }
+
+    @GetMapping("/order/token")
+    public R<String> getToken() {
+        return R.ok(idempotentTokenService.createToken());
+    }
+
+    @PostMapping("/order/create")
+    @Idempotent(bizType = "createOrder", keyFromHeader = "X-Idempotent-Token")
+    @Transactional
+    public R<OrderVO> createOrder(@RequestBody @Validated OrderCreateRequest request) {
+        return R.ok(orderService.create(request));
+    }
+
+    @PostMapping("/order/pay")
+    @Idempotent(bizType = "payOrder", keyExpression = "#request.orderId + ':' + #request.userId")
+    @Transactional
+    public R<PayResult> payOrder(@RequestBody @Validated PayRequest request) {
+        return R.ok(orderService.pay(request));
+    }
+}
