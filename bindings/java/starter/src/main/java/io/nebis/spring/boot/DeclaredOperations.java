@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+import io.nebis.spring.Idempotent;
+import java.util.Set;
+import java.util.TreeSet;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ClassUtils;
+
+/** Finds the operation names in the beans' annotations, without creating a bean. */
+final class DeclaredOperations {
+    private DeclaredOperations() { }
+
+    static Set<String> names(ConfigurableListableBeanFactory beans) {
+        Set<String> names = new TreeSet<>();
+        for (String bean : beans.getBeanDefinitionNames()) {
+            Class<?> found = beans.getBeanDefinition(bean).isAbstract() ? null : beans.getType(bean, false);
+            if (found == null || found.getName().startsWith("org.springframework.")
+                    || !AnnotationUtils.isCandidateClass(found, Idempotent.class)) {
+                continue;
+            }
+            Class<?> type = ClassUtils.getUserClass(found);
+            MethodIntrospector.MetadataLookup<Idempotent> lookup =
+                    method -> AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
+            MethodIntrospector.selectMethods(type, lookup).forEach((method, annotation) -> names.add(
+                    annotation.bizType().isEmpty() ? type.getSimpleName() + "." + method.getName()
+                            : beans.resolveEmbeddedValue(annotation.bizType())));
+        }
+        return names;
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+import io.nebis.jni.NativeEngine;
+import io.nebis.jni.NativeException;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.springframework.boot.json.JsonParserFactory;
+
+/** Forwards the engine's log to the SLF4J logger {@code io.nebis.engine}. */
+final class EngineLog implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger("io.nebis.engine");
+    private static final long WAIT_MILLIS = 50;
+
+    private final NativeEngine engine;
+    private final Thread thread = new Thread(this::run, "nebis-log");
+    private volatile boolean closing;
+
+    EngineLog(NativeEngine engine) {
+        this.engine = engine;
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    private void run() {
+        try {
+            for (String line = engine.nextLog(0); line != null || !closing; line = engine.nextLog(WAIT_MILLIS)) {
+                if (line != null) {
+                    forward(line);
+                }
+            }
+        } catch (NativeException e) {
+            LOG.atLevel(engine.isClosed() ? Level.DEBUG : Level.ERROR).log("The engine's log has ended", e);
+        }
+    }
+
+    private static void forward(String line) {
+        Map<String, Object> fields;
+        try {
+            fields = new LinkedHashMap<>(JsonParserFactory.getJsonParser().parseMap(line));
+        } catch (IllegalArgumentException e) {
+            LOG.warn("{}", line);
+            return;
+        }
+        Level level = switch (String.valueOf(fields.remove("level"))) {
+            case "debug" -> Level.DEBUG;
+            case "info" -> Level.INFO;
+            case "error" -> Level.ERROR;
+            default -> Level.WARN;
+        };
+        fields.remove("ts");
+        StringBuilder text = new StringBuilder(String.valueOf(fields.remove("msg")));
+        fields.forEach((name, value) -> text.append(' ').append(name).append('=').append(quoted(value.toString())));
+        LOG.atLevel(level).log("{}", text);
+    }
+
+    /** A value may come from a client, so it must not start a new line or look like another field. */
+    private static String quoted(String value) {
+        return value.matches("[\\w.:-]+") ? value
+                : '"' + value.replaceAll("[\\\\\"]", "\\\\$0").replaceAll("[\\p{Cc}\\p{Zl}\\p{Zp}]", " ") + '"';
+    }
+
+    /** Forwards the lines that are still queued, and stops. */
+    @Override
+    public void close() {
+        closing = true;
+        try {
+            thread.join(TimeUnit.SECONDS.toMillis(2));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

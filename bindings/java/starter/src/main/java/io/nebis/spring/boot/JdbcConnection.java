@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
+
+/** The address and login of one of the application's databases. */
+final class JdbcConnection {
+    private static final int MOST_WRAPPERS = 8;
+    private static final Pattern TRACING_DRIVERS = Pattern.compile("^jdbc:(p6spy|log4jdbc|otel|tracing|aws-wrapper):");
+    private static final Pattern SUPPORTED = Pattern.compile("jdbc:(mysql|mariadb|postgresql):.*"
+            + "|jdbc:sqlite:(?!:memory:|:resource:|$).*", Pattern.CASE_INSENSITIVE);
+    private static final String TLS_OPTIONS = "ssl|tls|cert|truststore|keystore";
+
+    private final String origin;
+    private final String username;
+    private final String password;
+    private String url;
+
+    private JdbcConnection(String origin, String url, String username, String password) {
+        this.origin = origin;
+        this.url = TRACING_DRIVERS.matcher(url.strip()).replaceFirst("jdbc:");
+        this.username = username;
+        this.password = password;
+    }
+
+    /** Reads a pool, a wrapper around one, or a JdbcConnectionDetails. Returns null if it does not show its URL. */
+    static JdbcConnection of(Object source, String origin) {
+        Object pool = source;
+        for (int depth = 0; pool != null && depth < MOST_WRAPPERS; depth++) {
+            String url = Getters.text(pool, "getJdbcUrl", "getUrl", "getURL");
+            if (url != null) {
+                JdbcConnection connection = new JdbcConnection(origin, url,
+                        Getters.text(pool, "getUsername", "getUser"), Getters.text(pool, "getPassword"));
+                connection.addOptionsOf(pool);
+                return connection;
+            }
+            Object target = AopProxyUtils.getSingletonTarget(pool);
+            pool = target != null ? target : Getters.read(pool, "getTargetDataSource", "getRealDataSource");
+        }
+        return null;
+    }
+
+    /** Reads {@code spring.datasource}. Returns null if it has no URL. */
+    static JdbcConnection of(Environment environment) {
+        Binder binder = Binder.get(environment);
+        UnaryOperator<String> property = key -> binder.bind("spring.datasource." + key, String.class).orElse(null);
+        return !StringUtils.hasText(property.apply("url")) ? null : new JdbcConnection("spring.datasource",
+                property.apply("url"), property.apply("username"), property.apply("password"));
+    }
+
+    /** Options outside the URL must not be lost if they turn on TLS or select a schema. */
+    private void addOptionsOf(Object pool) {
+        Map<Object, Object> options = new HashMap<>();
+        if (Getters.read(pool, "getDataSourceProperties", "getConnectProperties", "getConnectionProperties")
+                instanceof Map<?, ?> properties) {
+            options.putAll(properties);
+        }
+        String schema = Getters.text(pool, "getSchema");
+        if (schema != null && url.startsWith("jdbc:postgresql:")) {
+            options.put("currentSchema", schema);
+        }
+        options.forEach((name, value) -> {
+            if (name.toString().matches("(?i).*(" + TLS_OPTIONS + "|currentSchema).*")
+                    && !hasParameter(Pattern.quote(name.toString()))) {
+                url += (url.contains("?") ? "&" : "?") + name + "="
+                        + URLEncoder.encode(value.toString(), StandardCharsets.UTF_8).replace("+", "%20");
+            }
+        });
+    }
+
+    private boolean hasParameter(String name) {
+        return Pattern.compile("[?&](" + name + ")(=|&|$)", Pattern.CASE_INSENSITIVE).matcher(url).find();
+    }
+
+    /** Fills in the keys of a data source that the user has not set. */
+    void copyTo(NebisSettings settings, String section) {
+        if (!SUPPORTED.matcher(url).matches()) {
+            String kind = url.replaceFirst("(?s)^((jdbc:)?\\w*).*", "$1");
+            throw new NebisStartupException("Nebis cannot store its records in the database of " + origin + " ("
+                    + (kind.equals("jdbc:sqlite") ? "SQLite without a file" : kind)
+                    + "). It needs MySQL, MariaDB, PostgreSQL, Redis or an SQLite file.",
+                    "Set " + NebisSettings.PREFIX + section + ".url to such a database, for example to "
+                    + "jdbc:sqlite:nebis.db. In tests, set " + NebisSettings.PREFIX + section + ".driver=memory.");
+        }
+        settings.offer(section + ".url", url, "the URL of " + origin);
+        if (url.startsWith("jdbc:sqlite:")) {
+            return;
+        }
+        if (!settings.hasAny(section, "username", "user")) {
+            if (!hasParameter("user")) {
+                settings.offer(section + ".username", username, "the user name of " + origin);
+            }
+            if (!hasParameter("password") && !settings.hasAny(section, "password-file")) {
+                settings.offer(section + ".password", password, "the password of " + origin);
+            }
+        }
+        // By default these two JDBC drivers use TLS if the server offers it, and the engine does not.
+        if (!hasParameter("ssl|ssl-?mode|useSSL|requireSSL|verifyServerCertificate|tls")
+                && !settings.hasAny(section, "tls", "tls-server-name")) {
+            if (url.startsWith("jdbc:postgresql:")) {
+                settings.offer(section + ".sslmode", "prefer", origin);
+            } else if (url.startsWith("jdbc:mysql:")) {
+                settings.offer(section + ".ssl-mode", "preferred", origin);
+            }
+        }
+    }
+}

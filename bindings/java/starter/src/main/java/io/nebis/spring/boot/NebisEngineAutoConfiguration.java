@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+import io.micrometer.core.instrument.binder.MeterBinder;
+import io.nebis.jni.NativeEngine;
+import io.nebis.jni.NativeException;
+import io.nebis.jni.NativeLibrary;
+import io.nebis.spring.IdempotentCallerResolver;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.security.core.context.SecurityContextHolderStrategy;
+
+/** Opens the engine with the application's properties, and connects it to logging, metrics, health and security. */
+@AutoConfiguration
+@Conditional(OnNebisEnabled.class)
+@Import(EngineHealth.class)
+public class NebisEngineAutoConfiguration {
+    @Bean
+    @DependsOnDatabaseInitialization
+    NebisSettings nebisSettings(Environment environment, ConfigurableListableBeanFactory beans,
+                                ObjectProvider<NebisSettingsCustomizer> customizers) {
+        NebisSettings settings = SettingsReader.read(environment, () -> DeclaredOperations.names(beans));
+        new SpringConnections(settings, environment, beans).apply();
+        customizers.orderedStream().forEach(customizer -> customizer.customize(settings));
+        return settings;
+    }
+
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    NativeEngine nebisEngine(NebisSettings settings, Environment environment) {
+        NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
+                environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
+        try {
+            return NativeEngine.open(null, null, settings.assignments(),
+                    NativeEngine.IGNORE_ENVIRONMENT | NativeEngine.QUEUE_LOG);
+        } catch (NativeException e) {
+            throw StartupErrors.explain(e, settings);
+        }
+    }
+
+    @Bean
+    @Lazy(false)
+    EngineLog nebisLog(NativeEngine engine) {
+        return new EngineLog(engine);
+    }
+
+    @Bean
+    EngineDrain nebisDrain(NativeEngine engine, NebisSettings settings, ApplicationContext context) {
+        return new EngineDrain(engine, settings, context);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(MeterBinder.class)
+    static class Metrics {
+        @Bean
+        EngineMetrics nebisMetrics(NativeEngine engine) {
+            return new EngineMetrics(engine::metrics);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(SecurityContextHolderStrategy.class)
+    static class Security {
+        @Bean
+        @ConditionalOnMissingBean
+        IdempotentCallerResolver nebisSecurityCaller(ObjectProvider<SecurityContextHolderStrategy> strategy) {
+            return new SecurityCaller(strategy.getIfUnique());
+        }
+    }
+}

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+/** Nebis cannot start. The message says what failed and how to fix it. */
+public final class NebisStartupException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final String problem;
+    private final String remedy;
+
+    NebisStartupException(String problem, String remedy) {
+        super(problem + "\n" + remedy);
+        this.problem = problem;
+        this.remedy = remedy;
+    }
+
+    /** What failed, and where. */
+    public String problem() {
+        return problem;
+    }
+
+    /** How to fix it. */
+    public String remedy() {
+        return remedy;
+    }
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.env.Environment;
+
+/** Gives the application's own connections to the data sources and the lock service for which the user named none. */
+final class SpringConnections {
+    private static final Logger LOG = LoggerFactory.getLogger(SpringConnections.class);
+    private static final String PRIMARY = "primary";
+    private static final Pattern SECTION = Pattern.compile("datasources\\.(.+)\\.[^.]+");
+
+    private final NebisSettings settings;
+    private final Environment environment;
+    private final ConfigurableListableBeanFactory beans;
+
+    SpringConnections(NebisSettings settings, Environment environment, ConfigurableListableBeanFactory beans) {
+        this.settings = settings;
+        this.environment = environment;
+        this.beans = beans;
+    }
+
+    void apply() {
+        boolean recordsInRedis = false;
+        for (String name : dataSourceNames()) {
+            String section = "datasources." + name;
+            if (hasAddress(section)) {
+                continue;
+            }
+            String driver = settings.get(section + ".driver");
+            if (driver == null && borrowDatabase(name)) {
+                continue;
+            }
+            if ("redis".equals(driver) || driver == null && name.equals(PRIMARY)) {
+                boolean borrowed = borrowRedis(section);
+                recordsInRedis |= borrowed;
+                if (!borrowed && driver == null) {
+                    useSqlite(section);
+                }
+            }
+        }
+        // A lock service saves no work in front of a store in the same Redis.
+        String lock = settings.get("lock.driver");
+        if (!hasAddress("lock") && ("redis".equals(lock) || lock == null && !recordsInRedis)) {
+            borrowRedis("lock");
+        }
+    }
+
+    private Set<String> dataSourceNames() {
+        Set<String> names = new TreeSet<>();
+        for (String key : settings.keys()) {
+            Matcher section = SECTION.matcher(key);
+            if (section.matches()) {
+                names.add(section.group(1));
+            } else if (key.endsWith(".datasource-name")) {
+                names.add(settings.get(key));
+            }
+        }
+        names.add(Objects.requireNonNullElse(settings.get("datasource-name"), PRIMARY));
+        return names;
+    }
+
+    private boolean hasAddress(String section) {
+        return settings.hasAny(section, "url", "address", "host", "port", "path");
+    }
+
+    private boolean borrowDatabase(String name) {
+        String section = "datasources." + name;
+        DataSource bean = null;
+        JdbcConnection connection;
+        if (beans.containsBean(name) && beans.isTypeMatch(name, DataSource.class)) {
+            bean = beans.getBean(name, DataSource.class);
+            connection = JdbcConnection.of(bean, "the DataSource bean '" + name + "'");
+        } else if (name.equals(PRIMARY)) {
+            bean = beans.getBeanProvider(DataSource.class).getIfUnique();
+            connection = primaryConnection(bean);
+        } else {
+            throw new NebisStartupException("The data source '" + name + "' has no address, and there is no DataSource "
+                    + "bean of that name.", ownAddressRemedy(section));
+        }
+        if (connection == null) {
+            if (dataSourceBeans().isEmpty()) {
+                return false;
+            }
+            throw new NebisStartupException("Nebis cannot tell which database should hold its records: " + (bean == null
+                    ? "no DataSource bean is primary." : bean.getClass().getName() + " does not show a JDBC URL."),
+                    ownAddressRemedy(section));
+        }
+        connection.copyTo(settings, section);
+        settings.borrow(name, bean);
+        LOG.info("Data source '{}' uses {}", name, settings.origin(section + ".url"));
+        return true;
+    }
+
+    private JdbcConnection primaryConnection(DataSource bean) {
+        JdbcConnection connection = JdbcConnection.of(bean, "spring.datasource");
+        if (connection == null) {
+            connection = JdbcConnection.of(Getters.bean(beans,
+                    "org.springframework.boot.autoconfigure.jdbc.JdbcConnectionDetails",
+                    "org.springframework.boot.jdbc.autoconfigure.JdbcConnectionDetails"), "JdbcConnectionDetails");
+        }
+        return connection != null ? connection : JdbcConnection.of(environment);
+    }
+
+    private List<String> dataSourceBeans() {
+        return List.of(beans.getBeanNamesForType(DataSource.class));
+    }
+
+    private String ownAddressRemedy(String section) {
+        return "Set " + NebisSettings.PREFIX + section + ".url, with username and password, or set "
+                + NebisSettings.PREFIX + "datasource-name to the name of a connection pool. DataSource beans: "
+                + dataSourceBeans() + ".";
+    }
+
+    private boolean borrowRedis(String section) {
+        RedisConnection redis = RedisConnection.find(environment, beans);
+        if (redis != null) {
+            redis.copyTo(settings, section);
+            LOG.info("{}{} uses {}", NebisSettings.PREFIX, section, settings.origin(section + ".driver"));
+        }
+        return redis != null;
+    }
+
+    private void useSqlite(String section) {
+        settings.put(section + ".driver", "sqlite");
+        settings.put(section + ".path", "nebis.db");
+        settings.offer(section + ".create-schema", "true", "the default");
+        LOG.warn("Records are stored in the SQLite file {}, which instances on other machines do not share. "
+                + "Set spring.datasource.url or {}{}.url to use a server.",
+                Path.of("nebis.db").toAbsolutePath(), NebisSettings.PREFIX, section);
+    }
+}
