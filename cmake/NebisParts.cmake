@@ -77,6 +77,7 @@ endforeach()
 
 # ---- what else is built
 option(NEBIS_BUILD_APPS "Build the program nebis" ${PROJECT_IS_TOP_LEVEL})
+option(NEBIS_BUILD_C_API "Build libnebis.so" ${PROJECT_IS_TOP_LEVEL})
 option(NEBIS_BUILD_CONFORMANCE "Build the conformance suites for drivers" ${PROJECT_IS_TOP_LEVEL})
 cmake_dependent_option(NEBIS_BUILD_GATEWAY "Build `nebis gateway` and `nebis conformance`" ON
                        "NEBIS_BUILD_APPS OR NEBIS_SANITIZE MATCHES fuzzer" OFF)
@@ -84,7 +85,8 @@ cmake_dependent_option(NEBIS_BUILD_DASHBOARD "Embed the dashboard's page; needs 
                        ${PROJECT_IS_TOP_LEVEL} "NEBIS_BUILD_APPS;NEBIS_BUILD_GATEWAY" OFF)
 # These use every driver.
 set(_nebis_all "NOT NEBIS_LEFT_OUT")
-cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all};NEBIS_BUILD_GATEWAY" OFF)
+cmake_dependent_option(NEBIS_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL} 
+                       "${_nebis_all};NEBIS_BUILD_GATEWAY;NEBIS_BUILD_C_API" OFF)
 cmake_dependent_option(NEBIS_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL} "${_nebis_all}" OFF)
 cmake_dependent_option(NEBIS_BUILD_PROOF "Build the explorer, the torture program and the straw man"
                        ${PROJECT_IS_TOP_LEVEL} "${_nebis_all}" OFF)

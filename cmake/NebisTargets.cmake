@@ -292,7 +292,8 @@ function(nebis_install_component_ component target headers needs packages)
         return()
     endif()
     set_property(GLOBAL APPEND PROPERTY NEBIS_COMPONENTS ${component})
-    install(TARGETS ${target} EXPORT Nebis-${component} ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}" COMPONENT nebis)
+    install(TARGETS ${target} EXPORT Nebis-${component} ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}" COMPONENT nebis
+                                                       LIBRARY DESTINATION "${CMAKE_INSTALL_LIBDIR}" COMPONENT nebis)
     if(IS_DIRECTORY "${headers}")
         install(DIRECTORY "${headers}/" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" COMPONENT nebis
                 FILES_MATCHING PATTERN "*.hpp" PATTERN "*.h")

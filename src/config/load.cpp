@@ -3,6 +3,7 @@
 
 #include "config/cross_checks.hpp"
 #include "config/declared_keys.hpp"
+#include "config/foreign_exceptions.hpp"
 #include "config/input/connections.hpp"
 #include "config/input/sources.hpp"
 #include "config/input/value_spellings.hpp"
@@ -105,11 +106,15 @@ public:
         const auto root = read_yaml(text, name_, faults_);
         // A file that is no YAML says nothing about which keys are missing or wrong.
         if (!faults_.empty() && root.kind == Node::Kind::nothing) return to_error(faults_);
+        if (options_.foreign_exceptions) writer.keep_java_classes();
         writer.read_file(root);
         writer.read_environment(options_.environment);
         writer.read_sets(options_.sets);
         const auto faults_before = faults_.size();
         translate_connections(writer.all(), options_.drivers, faults_, warnings);
+        if (options_.foreign_exceptions)
+            for (auto& [path, written] : writer.all())
+                if (written.row) adopt_foreign_exceptions(written.row->path, written.value, written.at, warnings);
         for (const auto& warning : warnings) settings_.warnings.push_back(warning.text());
         // A connection that could not be read would also be reported for every key that it did not give.
         const bool connections_read = faults_.size() == faults_before;

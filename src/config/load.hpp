@@ -24,6 +24,8 @@ struct LoadOptions {
     std::vector<std::string> sets = {};
     /// Their keys are checked; null, or a driver without declared keys: any key is taken.
     const Drivers* drivers = nullptr;
+    /// The handlers are in another language, so the exception lists may hold names such as `java.io.IOException`.
+    bool foreign_exceptions = false;
 };
 
 /// The variables of this process that concern Nebis.

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connection.hpp"
 #include "client/errors.hpp"
+#include "mysql_store.hpp"
 #include "requests.hpp"
 #include "schema/schema.hpp"
 #include "sql/atomic_reports.hpp"
+#include "sql/finish_statement.hpp"
 
 #include <utility>
 
@@ -30,6 +32,10 @@ Script waiting(std::string_view seconds) {
 }
 
 }  // namespace
+
+std::optional<SqlStatement> MysqlStore::finish_statement(const FinishRequest& request) const {
+    return driver::finish_update(request, "`" + table() + "`", "(" + std::string(server_micros) + " DIV 1000)");
+}
 
 Result<void> finish_in(const Execution& execution, st_mysql* transaction, const Response& response,
                        const FinishIn& how) {

@@ -22,6 +22,7 @@ public:
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override;
     Result<std::unique_ptr<AdminSession>> open_admin(Deadline deadline) override;
     Result<KeyReport> check_key(Deadline deadline) override;
+    std::optional<SqlStatement> finish_statement(const FinishRequest& request) const override;
 
 private:
     Result<void> create_tables(Connection& connection, Deadline deadline) override;

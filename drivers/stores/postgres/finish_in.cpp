@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connection.hpp"
 #include "client/errors.hpp"
+#include "postgres_store.hpp"
 #include "requests.hpp"
 #include "schema/schema.hpp"
 #include "sql/atomic_reports.hpp"
+#include "sql/finish_statement.hpp"
 
 #include <array>
 #include <vector>
@@ -68,6 +70,11 @@ Result<bool> write_end(PGconn* transaction, const std::string& table, const Para
 }
 
 }  // namespace
+
+std::optional<SqlStatement> PostgresStore::finish_statement(const FinishRequest& request) const {
+    return driver::finish_update(request, '"' + table() + '"',
+                                 "CAST(floor(date_part('epoch', statement_timestamp()) * 1000) AS int8)");
+}
 
 Result<void> finish_in(const Execution& execution, pg_conn* transaction, const Response& response,
                        const FinishIn& how) {

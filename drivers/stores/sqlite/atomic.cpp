@@ -2,6 +2,7 @@
 #include "errors.hpp"
 #include "rows.hpp"
 #include "sql/atomic_reports.hpp"
+#include "sql/finish_statement.hpp"
 #include "sqlite_store.hpp"
 
 #include <algorithm>
@@ -309,6 +310,11 @@ private:
 
 std::shared_ptr<TransactionRunner> runner(const Database& database) {
     return std::make_shared<Runner>(database.file());
+}
+
+std::optional<SqlStatement> SqliteStore::finish_statement(const FinishRequest& request) const {
+    return driver::finish_update(request, '"' + table() + '"',
+                                 "CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER)");
 }
 
 Result<void> finish_in(const Execution& execution, sqlite3* transaction, const Response& response,

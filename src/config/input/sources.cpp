@@ -274,8 +274,8 @@ void SourceMerger::leaf(const Node& node, const Row* row, const std::vector<std:
             return blame(item.at, "the items of " + name + " must be strings",
                          "expected: " + (row ? type_text(*row) : "text"));
         // A file under `forgeadmin` may also serve the Java component. Ignoring such a name never repeats an effect.
-        if (original_root_ && path.back() == "retryable-exceptions" && is_java_class(item.text) &&
-            !item.text.starts_with("${")) {
+        if (original_root_ && !keep_java_classes_ && path.back() == "retryable-exceptions" &&
+            is_java_class(item.text) && !item.text.starts_with("${")) {
             warnings_.push_back({item.at, shown(item.text) + " is the name of a Java class and is ignored",
                                  "list the C++ types that your handlers throw"});
         } else if (unclear(item) || !expand(item, written)) {

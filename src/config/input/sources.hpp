@@ -54,6 +54,7 @@ public:
                  const std::map<std::string, std::string>& variables)
         : root_(root), faults_(faults), warnings_(warnings), variables_(variables) {}
 
+    void keep_java_classes() noexcept { keep_java_classes_ = true; }
     void read_file(const Node& root);
     void read_environment(const std::map<std::string, std::string>& environment);
     void read_sets(const std::vector<std::string>& sets);
@@ -81,7 +82,8 @@ private:
     std::vector<Diagnostic>& faults_;
     std::vector<Diagnostic>& warnings_;
     const std::map<std::string, std::string>& variables_;
-    bool original_root_ = false;          // the keys being read are under `forgeadmin`
+    bool original_root_ = false;  // the keys being read are under `forgeadmin`
+    bool keep_java_classes_ = false;
     std::map<std::string, Written> all_;  // by dotted path
 };
 

@@ -5,6 +5,7 @@
 #include "nebis/error.hpp"
 #include "nebis/extend.hpp"
 #include "public/refusals.hpp"
+#include "runtime/attempt/foreign_exception.hpp"
 
 #include <cxxabi.h>
 
@@ -41,6 +42,7 @@ struct ExceptionFacts {
     const RepeatSubmitException* repeat = nullptr;
     const OutcomeUnknown* unknown = nullptr;
     bool connection_lost = false;
+    int refusal_status = 422;
 };
 
 bool leaves_open(const std::error_code& code) {
@@ -62,7 +64,12 @@ ExceptionFacts inspect_exception(const std::exception_ptr& failure) {
         facts.unknown = dynamic_cast<const OutcomeUnknown*>(&e);
         if (const auto* system = dynamic_cast<const std::system_error*>(&e))
             facts.connection_lost = leaves_open(system->code());
-        add_types(abi::__cxa_current_exception_type(), facts.types);
+        if (const auto* foreign = dynamic_cast<const ForeignException*>(&e)) {
+            facts.types = foreign->types;
+            facts.refusal_status = foreign->refusal_status;
+        } else {
+            add_types(abi::__cxa_current_exception_type(), facts.types);
+        }
     } catch (...) {
         if (const std::type_info* type = abi::__cxa_current_exception_type()) add_types(type, facts.types);
     }
@@ -77,7 +84,7 @@ bool listed(const std::vector<std::string>& list, const std::vector<std::string>
 
 Classification refused(const ExceptionFacts& facts) {
     Classification rejection{RecordStatus::rejected,
-                             {facts.rejected ? facts.rejected->status() : 422, {}, facts.text, false}};
+                             {facts.rejected ? facts.rejected->status() : facts.refusal_status, {}, facts.text, false}};
     if (!facts.types.empty()) add_refusal_type(rejection.refusal, facts.types.front());
     return rejection;
 }

@@ -1,0 +1,22 @@
+add_library(nebis_c_objects OBJECT calls.cpp engine.cpp errors.cpp own_transaction.cpp policy.cpp steps.cpp)
+nebis_position_independent_(nebis_c_objects)
+target_include_directories(nebis_c_objects PRIVATE include ${NEBIS_PRIVATE_INCLUDES} "${Nebis_SOURCE_DIR}/adapters/common"
+                                                   "${Nebis_SOURCE_DIR}/adapters/http")
+target_link_libraries(nebis_c_objects PRIVATE nebis_flags Nebis::starter Nebis::http)
+
+# For other bindings and for tests, which link the C API into themselves.
+add_library(nebis_c_static STATIC $<TARGET_OBJECTS:nebis_c_objects>)
+target_include_directories(nebis_c_static PUBLIC include)
+target_link_libraries(nebis_c_static PRIVATE Nebis::starter Nebis::http)
+
+add_library(nebis_c SHARED $<TARGET_OBJECTS:nebis_c_objects>)
+add_library(Nebis::c ALIAS nebis_c)
+target_include_directories(nebis_c PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>"
+                                          "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
+target_link_libraries(nebis_c PRIVATE "$<BUILD_INTERFACE:Nebis::starter>" "$<BUILD_INTERFACE:Nebis::http>")
+# An engine's threads may outlive nebis_close, so the library is never unloaded.
+target_link_options(nebis_c PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map" "LINKER:-z,nodelete")
+set_target_properties(nebis_c PROPERTIES OUTPUT_NAME nebis EXPORT_NAME c SOVERSION 1 VERSION 1.0.0
+                                         LIBRARY_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/lib"
+                                         LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/exports.map")
+nebis_install_component_(c nebis_c "${CMAKE_CURRENT_SOURCE_DIR}/include" "" "")

@@ -1,0 +1,225 @@
+// SPDX-License-Identifier: Apache-2.0
+// The C functions for engines and operations.
+#include "base/json_writer.hpp"
+#include "config/load.hpp"
+#include "dispatcher.hpp"
+#include "errors.hpp"
+#include "handles.hpp"
+#include "nebis/health.hpp"
+#include "nebis/starter.hpp"
+#include "nebis/version.hpp"
+#include "policy.hpp"
+#include "runtime/engine/core.hpp"
+
+#include <algorithm>
+
+namespace nebis::c {
+namespace {
+
+constexpr std::size_t most_log_lines = 1024;
+
+std::vector<std::string> strings_of(const char* const* list) {
+    std::vector<std::string> strings;
+    for (; list != nullptr && *list != nullptr; ++list) strings.emplace_back(*list);
+    return strings;
+}
+
+std::function<void(const std::string&)> sink_of(std::shared_ptr<LogQueue> log) {
+    if (!log) return {};
+    return [log = std::move(log)](const std::string& line) {
+        const std::lock_guard lock(log->mutex);
+        if (log->lines.size() == most_log_lines) log->lines.pop_front();
+        log->lines.push_back(line);
+        log->added.notify_one();
+    };
+}
+
+std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std::shared_ptr<LogQueue>& log) {
+    Engine::Parts parts{.drivers = standard_drivers(), .log = sink_of(log)};
+    parts.options.sets = strings_of(options.sets);
+    parts.options.use_environment = (options.flags & NEBIS_IGNORE_ENVIRONMENT) == 0;
+    config::LoadOptions sources = config::load_options(parts.options, &parts.drivers);
+    sources.foreign_exceptions = true;
+    const char* const text = options.text != nullptr ? options.text : "";
+    auto loaded = options.file != nullptr ? config::load(options.file, sources)
+                                          : config::load_text(text, "configuration", sources);
+    const Configuration configuration(std::make_shared<const config::Settings>(std::move(loaded).value()));
+    const Engine engine(runtime::Core::make(std::move(parts), configuration.settings()).value());
+    auto open = std::make_shared<OpenEngine>(configuration, engine);
+    http::ServerOptions server;
+    server.documentation_path.clear();
+    open->presentation = std::make_shared<const http::Presentation>(http::presentation_from(engine, server));
+    return open;
+}
+
+nebis_operation make_operation(const nebis_engine& handle, const std::string& name, std::vector<std::string> settings) {
+    const Engine& engine = handle.open->engine;
+    std::vector<config::Diagnostic> warnings;
+    nebis_operation made;
+    made.open = handle.open;
+    made.policy = policy_from(name, settings, engine.core()->drivers(), handle.coordinator, warnings).value();
+    made.settings = std::move(settings);
+    const auto effective = [&](std::string_view key) {
+        return handle.open->configuration.operation_text(made.policy, key).value();
+    };
+    const std::string mode = effective("mode");
+    made.own_coordinator = mode == "hooked" && made.policy.transaction_hooks == handle.coordinator &&
+                           effective("transaction-hooks").empty();
+    if (mode != "atomic") {
+        made.operation = engine.operation(made.policy).value();
+    } else if (effective("claim") == "inside") {
+        throw IdempotentException(Error(ErrorKind::misconfigured,
+                                        "operation '" + name + "': `claim: inside` is available only in C++", {},
+                                        "set claim: before"));
+    } else {
+        made.runner = std::make_shared<OwnRunner>();
+        made.operation = engine.operation(made.policy, Handler::atomic(made.runner, {})).value();
+    }
+    for (const config::Diagnostic& warning : warnings)
+        engine.core()->context()->telemetry->log->write(
+            {.level = telemetry::Level::warn, .message = "configuration", .operation = name, .detail = warning.text()});
+    return made;
+}
+
+const TokenService& tokens_of(const nebis_engine& handle) {
+    const auto& tokens = handle.open->engine.core()->context()->tokens;
+    if (tokens) return *tokens;
+    throw IdempotentException(
+        Error(ErrorKind::misconfigured, "no token keys are set", {}, "set token.keys.<id>.secret or secret-file")
+            .with_code("no-token-keys"));
+}
+
+}  // namespace
+}  // namespace nebis::c
+
+using nebis::c::fail;
+using nebis::c::give;
+using nebis::c::guarded;
+using nebis::c::misuse;
+using nebis::c::timeout_of;
+using nebis::c::view;
+
+uint32_t nebis_api_version() { return NEBIS_API_VERSION; }
+const char* nebis_version() { return nebis::version(); }
+
+nebis_status nebis_open(const nebis_options* options, nebis_engine** engine) {
+    if (!options || !engine) return misuse("nebis_open: an argument is null");
+    *engine = nullptr;
+    if (options->size < sizeof(nebis_options)) return misuse("nebis_open: set options.size to sizeof(nebis_options)");
+    return guarded([&] {
+        auto handle = std::make_unique<nebis_engine>();
+        if ((options->flags & NEBIS_QUEUE_LOG) != 0) handle->log = std::make_shared<nebis::c::LogQueue>();
+        handle->open = nebis::c::open_engine(*options, handle->log);
+        *engine = handle.release();
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_drain(nebis_engine* engine, int64_t timeout_millis) {
+    if (!engine) return misuse("nebis_drain: the engine is null");
+    return guarded([&] {
+        return engine->open->engine.drain(timeout_of(timeout_millis)) ? NEBIS_OK
+                                                                      : fail(NEBIS_TIMEOUT, "calls are still running");
+    });
+}
+
+void nebis_close(nebis_engine* engine) {
+    // After a fork, the engine's threads do not exist and its locks may be held, so its memory is left alone.
+    if (!engine || engine->open->engine.core()->inherited()) return;
+    guarded([&] {
+        const std::unique_ptr<nebis_engine> handle(engine);
+        handle->coordinator->close();
+        handle->open->engine.drain(handle->open->configuration.settings().limits.drain_timeout);
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_metrics(nebis_engine* engine, char** text) {
+    if (!engine || !text) return misuse("nebis_metrics: an argument is null");
+    return guarded([&] { return give(engine->open->engine.metrics(), text); });
+}
+
+nebis_status nebis_health(nebis_engine* engine, char** json) {
+    if (!engine || !json) return misuse("nebis_health: an argument is null");
+    return guarded([&] {
+        const nebis::Health health = nebis::health_of(engine->open->engine);
+        nebis::base::JsonObject object;
+        object.flag("ready", health.ready).flag("draining", health.draining);
+        object.array("unavailable", health.away, nebis::base::json_string);
+        return give(object.array("warnings", engine->open->engine.warnings(), nebis::base::json_string).str(), json);
+    });
+}
+
+nebis_status nebis_next_log(nebis_engine* engine, int64_t timeout_millis, char** json) {
+    if (!engine || !json) return misuse("nebis_next_log: an argument is null");
+    if (!engine->log) return misuse("nebis_next_log: open the engine with NEBIS_QUEUE_LOG");
+    return guarded([&] {
+        nebis::c::LogQueue& log = *engine->log;
+        std::unique_lock lock(log.mutex);
+        if (!log.added.wait_for(lock, timeout_of(timeout_millis), [&] { return !log.lines.empty(); }))
+            return fail(NEBIS_TIMEOUT, "no log line is waiting");
+        const nebis_status status = give(log.lines.front(), json);
+        log.lines.pop_front();
+        return status;
+    });
+}
+
+nebis_status nebis_create_token(nebis_engine* engine, const char* operation, nebis_bytes principal, nebis_bytes tenant,
+                                char** token) {
+    if (!engine || !operation || !token) return misuse("nebis_create_token: an argument is null");
+    return guarded([&] {
+        return give(nebis::c::tokens_of(*engine).create(operation, view(principal), view(tenant)).value(), token);
+    });
+}
+
+nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const char* operation, nebis_bytes principal,
+                                nebis_bytes tenant, char** key) {
+    if (!engine || !operation || !key) return misuse("nebis_verify_token: an argument is null");
+    return guarded([&] {
+        const auto verified =
+            nebis::c::tokens_of(*engine).verify(view(token), operation, view(principal), view(tenant));
+        return verified ? give(*verified, key) : fail(verified.error());
+    });
+}
+
+nebis_status nebis_register(nebis_engine* engine, const char* name, const char* const* settings,
+                            nebis_operation** operation) {
+    if (!engine || !name || !operation) return misuse("nebis_register: an argument is null");
+    *operation = nullptr;
+    return guarded([&] {
+        auto sorted = nebis::c::strings_of(settings);
+        std::sort(sorted.begin(), sorted.end());
+        const std::lock_guard lock(engine->mutex);
+        auto known = engine->operations.find(name);
+        if (known == engine->operations.end())
+            known = engine->operations.emplace(name, nebis::c::make_operation(*engine, name, sorted)).first;
+        if (known->second.settings != sorted)
+            return fail(nebis::Error(nebis::ErrorKind::misconfigured,
+                                     "operation '" + known->first + "' is already registered with other settings", {},
+                                     "use a different name or the same settings"));
+        *operation = &known->second;
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_operation_setting(nebis_operation* operation, const char* key, char** value) {
+    if (!operation || !key || !value) return misuse("nebis_operation_setting: an argument is null");
+    return guarded(
+        [&] { return give(operation->open->configuration.operation_text(operation->policy, key).value(), value); });
+}
+
+nebis_status nebis_next_question(nebis_engine* engine, int64_t timeout_millis, char** transaction_id) {
+    if (!engine || !transaction_id) return misuse("nebis_next_question: an argument is null");
+    return guarded([&] {
+        const std::string transaction = engine->coordinator->next_question(timeout_of(timeout_millis));
+        return transaction.empty() ? fail(NEBIS_TIMEOUT, "no question is waiting") : give(transaction, transaction_id);
+    });
+}
+
+nebis_status nebis_reply(nebis_engine* engine, const char* transaction_id, nebis_ending ending) {
+    if (!engine || !transaction_id) return misuse("nebis_reply: an argument is null");
+    return guarded([&] {
+        engine->coordinator->reply(transaction_id, ending);
+        return NEBIS_OK;
+    });
+}

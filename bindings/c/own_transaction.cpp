@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "own_transaction.hpp"
+
+#include "sql/atomic_reports.hpp"
+#include "steps.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace nebis::c {
+namespace {
+
+using Stage = Steps::Stage;
+
+constexpr std::chrono::seconds reply_timeout(5);
+/// Stored for a transaction that may have committed although the program never gave its id.
+constexpr std::string_view never_joined = "(no transaction id)";
+
+Error undecided() { return {ErrorKind::maybe_applied, "it is not known whether the transaction committed"}; }
+Error rolled_back() { return {ErrorKind::unavailable, "the transaction was rolled back"}; }
+bool is_rollback(nebis_ending ending) { return ending == NEBIS_ROLLED_BACK || ending == NEBIS_NO_ROW_CHANGED; }
+
+Result<std::optional<SqlStatement>> statement_for(const AtomicClaim& claim, const Execution& execution,
+                                                  const Response& response) {
+    if (claim.unprotected) return std::optional<SqlStatement>();
+    const auto stored = driver::response_to_store(execution, claim.version, response, claim.max_response_bytes,
+                                                  std::chrono::milliseconds(claim.retention_millis));
+    if (!stored) return stored.error();
+    return claim.store->finish_statement(driver::end_of(claim, claim.version, RecordStatus::success, *stored));
+}
+
+}  // namespace
+
+// ---- atomic
+
+AtomicReport OwnRunner::run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline /*deadline*/) {
+    Steps& steps = Steps::current();
+    AtomicReport report;
+    try {
+        report.response = body(nullptr);
+    } catch (...) {
+        report.failure = std::current_exception();  // the program has rolled back
+        return report;
+    }
+    auto statement = statement_for(claim, execution, report.response);
+    if (!statement) {
+        steps.await_end(Stage::must_roll_back);
+        return driver::not_committed(std::move(report), std::move(statement).error());
+    }
+    const Steps::End end = steps.await_end(Stage::may_commit, *std::move(statement));
+    switch (end.ending) {
+        case NEBIS_COMMITTED: report.kind = AtomicReport::Kind::committed; return report;
+        case NEBIS_ROLLED_BACK: report.failure = end.failure; return report;
+        case NEBIS_NO_ROW_CHANGED: return driver::ended(AtomicReport::Kind::fenced_off);
+        case NEBIS_UNDECIDED: break;
+    }
+    return driver::ended(AtomicReport::Kind::ambiguous, undecided());
+}
+
+bool OwnRunner::serves(const Store& store) const noexcept {
+    try {
+        return store.finish_statement({}).has_value();
+    } catch (const std::bad_alloc&) {
+        return false;
+    }
+}
+
+// ---- hooked
+
+Result<std::string> OwnCoordinator::before_transaction(const Execution& execution) {
+    Steps& steps = Steps::current();
+    if (std::string transaction = steps.await_transaction(execution); !transaction.empty()) return transaction;
+    if (is_rollback(steps.await_end(Stage::must_roll_back).ending)) return rolled_back();
+    return std::string(never_joined);
+}
+
+Result<void> OwnCoordinator::commit(const std::string& /*transaction*/) {
+    const nebis_ending ending = Steps::current().await_end(Stage::may_commit).ending;
+    if (ending == NEBIS_COMMITTED) return {};
+    return is_rollback(ending) ? rolled_back() : undecided();
+}
+
+Result<void> OwnCoordinator::rollback(const std::string& /*transaction*/) {
+    if (is_rollback(Steps::current().await_end(Stage::must_roll_back).ending)) return {};
+    return undecided();
+}
+
+Result<TransactionHooks::Decision> OwnCoordinator::decision(const std::string& transaction) {
+    if (transaction == never_joined) return Decision::undecided;
+    std::unique_lock lock(mutex_);
+    const auto question = questions_.insert(questions_.end(), {transaction});
+    changed_.notify_all();
+    changed_.wait_for(lock, reply_timeout, [&] { return question->decision || closed_; });
+    const Decision decided = question->decision.value_or(Decision::undecided);
+    questions_.erase(question);
+    return decided;
+}
+
+std::string OwnCoordinator::next_question(std::chrono::milliseconds timeout) {
+    std::unique_lock lock(mutex_);
+    const auto first_open = [this] {
+        return std::find_if(questions_.begin(), questions_.end(),
+                            [](const Question& one) { return !one.taken && !one.decision; });
+    };
+    if (!changed_.wait_for(lock, timeout, [&] { return first_open() != questions_.end(); })) return {};
+    const auto question = first_open();
+    question->taken = true;
+    return question->transaction;
+}
+
+void OwnCoordinator::reply(std::string_view transaction, nebis_ending ending) {
+    const Decision decided = ending == NEBIS_COMMITTED ? Decision::committed
+                             : is_rollback(ending)     ? Decision::rolled_back
+                                                       : Decision::undecided;
+    const std::lock_guard lock(mutex_);
+    for (Question& question : questions_)
+        if (question.transaction == transaction) question.decision = decided;
+    changed_.notify_all();
+}
+
+void OwnCoordinator::close() {
+    const std::lock_guard lock(mutex_);
+    closed_ = true;
+    changed_.notify_all();
+}
+
+}  // namespace nebis::c

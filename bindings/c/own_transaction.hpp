@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/extend.hpp"
+#include "nebis/nebis.h"
+
+#include <condition_variable>
+#include <list>
+#include <mutex>
+#include <optional>
+
+/// The engine's two interfaces for transactions, for those that the program begins and ends itself.
+namespace nebis::c {
+
+/// `atomic`: hands the store's finish statement to the program, and reports how its transaction ended.
+class OwnRunner final : public TransactionRunner {
+public:
+    AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override;
+    bool serves(const Store& store) const noexcept override;
+};
+
+/// `hooked`: each hook waits for the program's next step. Recovery's questions wait until the program replies.
+class OwnCoordinator final : public TransactionHooks {
+public:
+    Result<std::string> before_transaction(const Execution& execution) override;
+    Result<void> commit(const std::string& transaction) override;
+    Result<void> rollback(const std::string& transaction) override;
+    Result<Decision> decision(const std::string& transaction) override;
+
+    /// Returns a transaction that recovery asks about; empty after the timeout.
+    std::string next_question(std::chrono::milliseconds timeout);
+    void reply(std::string_view transaction, nebis_ending ending);
+    /// Leaves all current and later questions undecided.
+    void close();
+
+private:
+    struct Question {
+        std::string transaction;
+        bool taken = false;
+        std::optional<Decision> decision = {};
+    };
+
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    std::list<Question> questions_;  ///< one for each waiting thread
+    bool closed_ = false;
+};
+
+}  // namespace nebis::c

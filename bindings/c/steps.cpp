@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "steps.hpp"
+
+#include <utility>
+
+namespace nebis::c {
+namespace {
+
+thread_local Steps* current_steps = nullptr;
+
+}  // namespace
+
+// ---- the program's side
+
+Steps::Stage Steps::start(const Engine& engine, const Operation& operation, Request request,
+                          const std::shared_ptr<TransactionRunner>& runner) {
+    const auto self = shared_from_this();
+    const auto handler = [&] {
+        if (runner)
+            return Handler::atomic(runner, [self](const Request&, void*, Execution& execution) {
+                return self->await_response(execution);
+            });
+        if (pool_ != nullptr)
+            return Handler([self](const Request&, Execution& execution) { return self->await_response(execution); });
+        return Handler::later([self](const Request&, Execution execution, Completion completion) {
+            self->begin_plain(std::move(execution), std::move(completion));
+        });
+    };
+    engine.run_async(operation, std::move(request), handler(), *this, {.answers = &inline_executor()},
+                     [self](Answer answer) { self->answered(std::move(answer)); });
+    std::unique_lock lock(mutex_);
+    return leave(Stage::claiming, lock);
+}
+
+Steps::Stage Steps::finish(Response response, const std::exception_ptr& failure) {
+    std::unique_lock lock(mutex_);
+    if (const auto completion = std::exchange(completion_, std::nullopt)) {
+        lock.unlock();
+        failure ? completion->fail(failure) : completion->answer(std::move(response));
+    }
+    if (!lock) lock.lock();
+    return leave(Stage::running, lock);
+}
+
+Steps::Stage Steps::join(std::string transaction) {
+    std::unique_lock lock(mutex_);
+    transaction_ = std::move(transaction);
+    changed_.notify_all();
+    return leave(Stage::wants_transaction, lock);
+}
+
+Steps::Stage Steps::prepare(Response response) {
+    std::unique_lock lock(mutex_);
+    response_ = std::move(response);
+    changed_.notify_all();
+    return leave(Stage::running, lock);
+}
+
+Steps::Stage Steps::end(End end) {
+    std::unique_lock lock(mutex_);
+    end_ = std::move(end);
+    changed_.notify_all();
+    changed_.wait(lock, [this] { return stage_ == Stage::done; });
+    return stage_;
+}
+
+std::optional<Execution> Steps::execution() const {
+    const std::lock_guard lock(mutex_);
+    return execution_;
+}
+
+Steps::Stage Steps::leave(Stage from, std::unique_lock<std::mutex>& lock) {
+    for (;;) {
+        changed_.wait(lock, [&] { return stage_ != from || !tasks_.empty(); });
+        if (tasks_.empty()) return stage_;
+        auto tasks = std::exchange(tasks_, {});
+        lock.unlock();
+        for (const auto& task : tasks) task();
+        tasks.clear();
+        lock.lock();
+    }
+}
+
+// ---- the engine's side
+
+Steps& Steps::current() noexcept { return *current_steps; }
+
+void Steps::post(std::function<void()> task) {
+    const auto self = shared_from_this();  // the call may end before this function returns
+    if (pool_ != nullptr) {
+        pool_->post([self, task = std::move(task)] {
+            current_steps = self.get();
+            task();
+            current_steps = nullptr;
+        });
+        return;
+    }
+    std::unique_lock lock(mutex_);
+    if (stage_ == Stage::done) return;  // nobody would run it; the engine notices a dropped task
+    tasks_.push_back(std::move(task));
+    enter(stage_, lock);
+}
+
+void Steps::enter(Stage stage, std::unique_lock<std::mutex>& lock) {
+    stage_ = stage;
+    lock.unlock();
+    changed_.notify_all();
+}
+
+void Steps::begin_plain(Execution execution, Completion completion) {
+    const std::lock_guard lock(mutex_);  // this is the program's thread, so nobody needs waking
+    execution_ = std::move(execution);
+    completion_ = std::move(completion);
+    stage_ = Stage::running;
+}
+
+std::string Steps::await_transaction(const Execution& execution) {
+    std::unique_lock lock(mutex_);
+    execution_ = execution;
+    enter(Stage::wants_transaction, lock);
+    lock.lock();
+    changed_.wait(lock, [this] { return !transaction_.empty() || end_; });
+    return transaction_;
+}
+
+Response Steps::await_response(const Execution& execution) {
+    std::unique_lock lock(mutex_);
+    execution_ = execution;
+    enter(Stage::running, lock);
+    lock.lock();
+    for (;; changed_.wait(lock)) {
+        if (response_) return *std::move(response_);
+        if (end_) std::rethrow_exception(end_->failure);
+    }
+}
+
+Steps::End Steps::await_end(Stage stage, std::optional<SqlStatement> statement) {
+    std::unique_lock lock(mutex_);
+    if (statement) statement_ = std::move(statement);
+    enter(stage, lock);
+    lock.lock();
+    for (;; changed_.wait(lock))
+        if (end_) return *end_;
+}
+
+void Steps::answered(Answer answer) {
+    std::optional<Execution> execution;  // destroyed after the lock is released
+    std::unique_lock lock(mutex_);
+    execution.swap(execution_);
+    answer_ = std::move(answer);
+    enter(Stage::done, lock);
+}
+
+}  // namespace nebis::c

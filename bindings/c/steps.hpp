@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/engine.hpp"
+#include "nebis/nebis.h"
+
+#include <condition_variable>
+#include <mutex>
+#include <optional>
+#include <vector>
+
+namespace nebis::c {
+
+/// Turns one call of the engine, which calls back, into steps that the program takes.
+///
+/// A plain handler needs no thread: the engine's tasks run on the program's thread while it waits here. The engine's
+/// interfaces for transactions block, so those calls run on a pool thread that waits here for the program.
+class Steps final : public Executor, public std::enable_shared_from_this<Steps> {
+public:
+    enum class Stage : std::uint8_t { claiming, wants_transaction, running, may_commit, must_roll_back, done };
+
+    /// How the program's transaction ended.
+    struct End {
+        nebis_ending ending = NEBIS_UNDECIDED;
+        std::exception_ptr failure;  ///< null only after a commit
+    };
+
+    /// `pool` is null for a plain handler.
+    explicit Steps(Executor* pool) : pool_(pool) {}
+
+    // ---- the program's side. Each function waits for the next stage and returns it.
+
+    Stage start(const Engine& engine, const Operation& operation, Request request,
+                const std::shared_ptr<TransactionRunner>& runner);
+    Stage finish(Response response, const std::exception_ptr& failure);
+    Stage join(std::string transaction);
+    Stage prepare(Response response);
+    Stage end(End end);
+
+    std::optional<Execution> execution() const;
+    /// These two may be read after the stages `done` and `may_commit` were returned.
+    Answer& answer() noexcept { return answer_; }
+    const std::optional<SqlStatement>& statement() const noexcept { return statement_; }
+
+    // ---- the engine's side
+
+    /// The call whose task runs on this pool thread.
+    static Steps& current() noexcept;
+    void post(std::function<void()> task) override;
+    /// Waits for the id of the program's transaction; empty if that ended first.
+    std::string await_transaction(const Execution& execution);
+    /// Enters `stage` and waits until the transaction has ended.
+    End await_end(Stage stage, std::optional<SqlStatement> statement = {});
+
+private:
+    Response await_response(const Execution& execution);
+    void begin_plain(Execution execution, Completion completion);
+    void answered(Answer answer);
+    void enter(Stage stage, std::unique_lock<std::mutex>& lock);
+    /// Runs the engine's tasks until the stage is no longer `from`.
+    Stage leave(Stage from, std::unique_lock<std::mutex>& lock);
+
+    Executor* const pool_;
+    mutable std::mutex mutex_;
+    std::condition_variable changed_;
+    Stage stage_ = Stage::claiming;
+    std::vector<std::function<void()>> tasks_;
+    // These two keep the engine's call alive, which keeps this object alive. They are dropped with the answer.
+    std::optional<Execution> execution_;
+    std::optional<Completion> completion_;
+    std::string transaction_;
+    std::optional<Response> response_;
+    std::optional<SqlStatement> statement_;
+    std::optional<End> end_;
+    Answer answer_;
+};
+
+}  // namespace nebis::c

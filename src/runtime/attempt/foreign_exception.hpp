@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace nebis::runtime {
+
+/// A base of the exceptions that stand for those of another language. They are classified by these type names.
+struct ForeignException {
+    virtual ~ForeignException() = default;
+
+    std::vector<std::string> types;  ///< the thrown type first
+    int refusal_status = 422;
+};
+
+}  // namespace nebis::runtime
