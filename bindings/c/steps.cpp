@@ -6,6 +6,8 @@
 namespace nebis::c {
 namespace {
 
+constexpr std::chrono::seconds release_timeout(2);
+
 thread_local Steps* current_steps = nullptr;
 
 }  // namespace
@@ -14,20 +16,11 @@ thread_local Steps* current_steps = nullptr;
 
 Steps::Stage Steps::start(const Engine& engine, const Operation& operation, Request request,
                           const std::shared_ptr<TransactionRunner>& runner) {
-    const auto self = shared_from_this();
-    const auto handler = [&] {
-        if (runner)
-            return Handler::atomic(runner, [self](const Request&, void*, Execution& execution) {
-                return self->await_response(execution);
-            });
-        if (pool_ != nullptr)
-            return Handler([self](const Request&, Execution& execution) { return self->await_response(execution); });
-        return Handler::later([self](const Request&, Execution execution, Completion completion) {
-            self->begin_plain(std::move(execution), std::move(completion));
-        });
-    };
-    engine.run_async(operation, std::move(request), handler(), *this, {.answers = &inline_executor()},
-                     [self](Answer answer) { self->answered(std::move(answer)); });
+    // Only the handler holds this pointer, so its deleter runs when the engine is through with the call.
+    std::shared_ptr<Steps> held(this, [self = shared_from_this()](Steps* steps) { steps->released(); });
+    engine.run_async(operation, std::move(request), handler_for(std::move(held), runner), *this,
+                     {.answers = &inline_executor()},
+                     [self = shared_from_this()](Answer answer) { self->answered(std::move(answer)); });
     std::unique_lock lock(mutex_);
     return leave(Stage::claiming, lock);
 }
@@ -39,7 +32,8 @@ Steps::Stage Steps::finish(Response response, const std::exception_ptr& failure)
         failure ? completion->fail(failure) : completion->answer(std::move(response));
     }
     if (!lock) lock.lock();
-    return leave(Stage::running, lock);
+    leave(Stage::running, lock);
+    return await_release(lock);
 }
 
 Steps::Stage Steps::join(std::string transaction) {
@@ -61,6 +55,13 @@ Steps::Stage Steps::end(End end) {
     end_ = std::move(end);
     changed_.notify_all();
     changed_.wait(lock, [this] { return stage_ == Stage::done; });
+    return await_release(lock);
+}
+
+/// The engine frees the lock after it has answered. A program that retries a failure at once must not find it held.
+Steps::Stage Steps::await_release(std::unique_lock<std::mutex>& lock) {
+    if (answer_.failure || answer_.outcome != Outcome::fresh)
+        changed_.wait_for(lock, release_timeout, [this] { return released_; });
     return stage_;
 }
 
@@ -84,6 +85,26 @@ Steps::Stage Steps::leave(Stage from, std::unique_lock<std::mutex>& lock) {
 // ---- the engine's side
 
 Steps& Steps::current() noexcept { return *current_steps; }
+
+Handler Steps::handler_for(std::shared_ptr<Steps> steps, const std::shared_ptr<TransactionRunner>& runner) {
+    if (runner)
+        return Handler::atomic(runner, [steps = std::move(steps)](const Request&, void*, Execution& execution) {
+            return steps->await_response(execution);
+        });
+    if (steps->pool_ != nullptr)
+        return Handler([steps = std::move(steps)](const Request&, Execution& execution) {
+            return steps->await_response(execution);
+        });
+    return Handler::later([steps = std::move(steps)](const Request&, Execution execution, Completion completion) {
+        steps->begin_plain(std::move(execution), std::move(completion));
+    });
+}
+
+void Steps::released() {
+    std::unique_lock lock(mutex_);
+    released_ = true;
+    enter(stage_, lock);
+}
 
 void Steps::post(std::function<void()> task) {
     const auto self = shared_from_this();  // the call may end before this function returns

@@ -53,9 +53,12 @@ public:
     End await_end(Stage stage, std::optional<SqlStatement> statement = {});
 
 private:
+    static Handler handler_for(std::shared_ptr<Steps> steps, const std::shared_ptr<TransactionRunner>& runner);
     Response await_response(const Execution& execution);
     void begin_plain(Execution execution, Completion completion);
     void answered(Answer answer);
+    void released();
+    Stage await_release(std::unique_lock<std::mutex>& lock);
     void enter(Stage stage, std::unique_lock<std::mutex>& lock);
     /// Runs the engine's tasks until the stage is no longer `from`.
     Stage leave(Stage from, std::unique_lock<std::mutex>& lock);
@@ -64,6 +67,7 @@ private:
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     Stage stage_ = Stage::claiming;
+    bool released_ = false;
     std::vector<std::function<void()>> tasks_;
     // These two keep the engine's call alive, which keeps this object alive. They are dropped with the answer.
     std::optional<Execution> execution_;
