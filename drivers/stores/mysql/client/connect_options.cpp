@@ -5,6 +5,9 @@
 #include "tls.hpp"
 #include "toolkit/password_file.hpp"
 
+#include <dlfcn.h>
+#include <unistd.h>
+
 namespace nebis::mysql {
 namespace {
 
@@ -12,6 +15,15 @@ constexpr unsigned int longest_silence = 65;  // seconds; no lease is longer tha
 constexpr std::string_view unix_scheme = "unix:";
 /// Those that never show the password to a server that isn't the right one.
 constexpr const char* good_logins = "mysql_native_password,client_ed25519,caching_sha2_password,sha256_password";
+
+/// The client library's own folder if its login plug-ins are there, as in the tarball and the jar. Otherwise empty.
+std::string bundled_login_folder() {
+    Dl_info library{};
+    if (dladdr(mysql_get_client_info(), &library) == 0 || !library.dli_fname) return {};
+    std::string folder = library.dli_fname;
+    folder.resize(folder.rfind('/') + 1);
+    return access((folder + "caching_sha2_password.so").c_str(), R_OK) == 0 ? folder : std::string();
+}
 
 /// Shown without what stands in front of an @: somebody may have written a password there.
 Error bad_address(const std::string& address) {
@@ -67,6 +79,8 @@ Result<void> prepare_handle(MYSQL* handle, const Options& options) {
     const unsigned int no = 0;
     mysql_options(handle, MYSQL_OPT_LOCAL_INFILE, &no);  // a server may ask the client for any file
     mysql_options(handle, MARIADB_OPT_RESTRICTED_AUTH, good_logins);
+    if (const std::string folder = bundled_login_folder(); !folder.empty())
+        mysql_options(handle, MYSQL_PLUGIN_DIR, folder.c_str());
     const my_bool never = 0;
     mysql_options(handle, MYSQL_OPT_RECONNECT, &never);
     mysql_options4(handle, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", "nebis");
