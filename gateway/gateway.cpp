@@ -55,6 +55,16 @@ struct Gateway::State {
             .log.write({.level = level, .message = message, .detail = detail, .hint = hint});
     }
 
+    void warn_of_restart(const Configuration& configuration) const {
+        auto keys = configuration.needs_restart(started_with);
+        for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads", "dashboard.base-path"})
+            if (configuration.text(key) != started_with.text(key)) keys.emplace_back(key);
+        std::string list;
+        for (const std::string& key : keys) list += (list.empty() ? "" : ", ") + key;
+        if (!list.empty())
+            log(telemetry::Level::warn, "settings need a restart", list, "they keep their old values until then");
+    }
+
     Shared shared;
     const Configuration started_with;
     std::shared_ptr<const Setup> setup;
@@ -102,15 +112,11 @@ void Gateway::reload(const Result<Configuration>& configuration) {
     const Result<void> applied = configuration ? state.apply(*configuration) : Result<void>(configuration.error());
     ++(applied ? state.shared.reloads : state.shared.failed_reloads);
     state.shared.last_reload_succeeded = applied.has_value();
+    // This also explains a failure, such as that of a route with a plug-in that was not loaded at start-up.
+    if (configuration) state.warn_of_restart(*configuration);
     if (!applied)
         return state.log(Level::error, "reload failed; keeping the old configuration", applied.error().text());
     for (const std::string& warning : configuration->warnings()) state.log(Level::warn, "configuration", warning);
-    auto keys = configuration->needs_restart(state.started_with);
-    for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads", "dashboard.base-path"})
-        if (configuration->text(key) != state.started_with.text(key)) keys.emplace_back(key);
-    std::string list;
-    for (const std::string& key : keys) list += (list.empty() ? "" : ", ") + key;
-    if (!list.empty()) state.log(Level::warn, "settings need a restart", list, "they keep their old values until then");
     state.log(Level::info, "configuration reloaded");
 }
 

@@ -7,6 +7,7 @@
 #include "nebis/local.hpp"
 #include "nebis/memory.hpp"
 #include "nebis/messaging_settings.hpp"
+#include "nebis/plugins.hpp"
 
 #include <utility>
 
@@ -42,6 +43,7 @@ Drivers standard_drivers() {
     local::add_to(drivers);
     messaging::add_to(drivers);
     coordinators::add_to(drivers);
+    plugins::add_to(drivers);
 #ifdef NEBIS_WITH_ETCD
     etcd::add_to(drivers);
 #endif

@@ -187,8 +187,10 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     // After a 401, the retry has another credential and so another request hash.
     if (bound && !keys.written("corrected-requests")) policy.corrected_requests = CorrectedRequests::allow;
     route.needs_quoted_key = section.text("wire-profile") == "ietf";
-    route.has_resolver = section.has("resolver-url");
-    if (route.has_resolver) {
+    route.has_resolver = section.has("resolver-url") || keys.written("outcome-resolver");
+    if (section.has("resolver-url")) {
+        if (section.configuration().has("operations." + route.name + ".outcome-resolver"))
+            section.refuse("resolver-url", "the route also has an outcome-resolver", "remove one of them");
         if (const auto valid = check_url(section.text("resolver-url")); !valid)
             section.refuse("resolver-url", valid.error().message(), valid.error().hint());
         policy.outcome_resolver =
@@ -283,7 +285,8 @@ Route read_route(const Section& gateway, const std::string& name, RouteParts& pa
 }
 
 void report_resolver_failures(const Route& route, std::function<void(const Error&)> report) {
-    if (route.has_resolver) static_cast<HttpResolver&>(*route.policy.outcome_resolver).on_failure = std::move(report);
+    if (auto* http = dynamic_cast<HttpResolver*>(route.policy.outcome_resolver.get()))
+        http->on_failure = std::move(report);
 }
 
 }  // namespace nebis::gateway

@@ -37,7 +37,7 @@ struct Route {
     bool enabled = true;
     bool observes = false;
     bool allows_corrections = false;  ///< another request may take a key that was released
-    bool has_resolver = false;
+    bool has_resolver = false;        ///< a URL or a plug-in
     bool stripe = false;
     // These need the engine.
     Operation operation;

@@ -122,6 +122,8 @@ public:
     explicit Maker(const Drivers& drivers) : drivers_(drivers) {}
 
     json::value of_slot(const Slot& slot, const std::string& path) {
+        if (slot.row && slot.row->path.ends_with(".<key>"))
+            return json::object{{"description", slot.row->about}, {"type", json::array{"string", "number", "boolean"}}};
         if (slot.row) return of_row(*slot.row, defaults_);
         json::object out{{"type", json::array{"object", "null"}}, {"additionalProperties", false}};
         if (slot.named) {

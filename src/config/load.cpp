@@ -161,6 +161,9 @@ private:
             settings_.adapter_values.insert_or_assign(path, written.value);
             if (const auto name = name_in(written); !name.empty())
                 settings_.adapter_names[path.substr(0, written.row->path.find(".<name>"))].emplace(name);
+            if (written.row->path.ends_with(".<key>"))
+                settings_.adapter_names[dotted({written.path.begin(), written.path.end() - 1})].insert(
+                    written.path.back());
         } else if (written.path[0] == "operations") {
             if (!written.section.empty()) {
                 settings_.adapter_names[written.section].insert(written.path[1]);
@@ -175,8 +178,10 @@ private:
         }
         if (!complaint) {
             const Row& row = *written.row;
-            settings_.shown.insert_or_assign(
-                path, ShownValue{yaml_text(row, written.value), written.value, row.operation || row.adapter});
+            // Loaders read these sections only when the engine opens.
+            const bool loaded_once = written.path[0] == "plugins" || written.path[0] == "coordinators";
+            settings_.shown.insert_or_assign(path, ShownValue{yaml_text(row, written.value), written.value,
+                                                              row.operation || (row.adapter && !loaded_once)});
             return warn_about_exception_names(path, written);
         }
         if (written.expanded) complaint = without_value(*complaint, written.value);

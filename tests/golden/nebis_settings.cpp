@@ -8,6 +8,7 @@
 #include "nebis/memory.hpp"
 #include "nebis/messaging_settings.hpp"
 #include "nebis/mysql.hpp"
+#include "nebis/plugins.hpp"
 #include "nebis/postgres.hpp"
 #include "nebis/redis.hpp"
 #include "nebis/redis_store.hpp"
@@ -58,6 +59,7 @@ int main(int argc, char** argv) {
     nebis::gateway::add_to(drivers);
     nebis::messaging::add_to(drivers);
     nebis::coordinators::add_to(drivers);
+    nebis::plugins::add_to(drivers);
     const std::map<std::string, std::string> pages{
         {"reference/configuration.md", nebis::config::reference_page(drivers)},
         {"nebis.schema.json", nebis::config::json_schema(drivers)},

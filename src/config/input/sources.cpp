@@ -69,6 +69,7 @@ bool is_plain(const Row* row) {
 // A text that some reader takes for a number, flag or date.
 bool means_another_type(const Node& scalar, const Row* row) {
     if (row && row->adapter && row->kind == Kind::list) return false;  // such as a list of statuses
+    if (row && row->path.ends_with(".<key>")) return false;            // its type is not declared
     if (scalar.quoted || is_plain(row) || !reads_as_other_type(scalar.text)) return false;
     if (row)
         return row->kind != Kind::choice ||

@@ -30,11 +30,15 @@ public:
             list += (list.empty() ? "" : ", ") + known;
         }
         const auto near = config::nearest(name, names);
+        const char* const remedy =
+            key == "redactor" ? "add it to Drivers before opening the engine"
+            : key == "transaction-hooks"
+                ? "set it up under `coordinators`, or add it to Drivers before opening the engine"
+                : "load a plug-in that provides it under `plugins`, or add it to Drivers before opening the engine";
         errors_.push_back({config::place_of(all_, operation_, key),
                            key + ": '" + name + "' is not registered (operation '" + operation_ + "')",
                            (near ? "did you mean '" + std::string(*near) + "'? " : std::string()) +
-                               "registered names: " + (list.empty() ? "none" : list) +
-                               "; add it to Drivers before opening the engine"});
+                               "registered names: " + (list.empty() ? "none" : list) + "; " + remedy});
         return nullptr;
     }
 
