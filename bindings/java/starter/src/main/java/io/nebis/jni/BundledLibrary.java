@@ -49,8 +49,8 @@ final class BundledLibrary {
     Path extract(List<Path> parents) {
         if (resources.getResource(RESOURCES + "files.txt") == null) {
             throw new NativeLibraryException("This build of the Nebis starter contains no native library.",
-                    "Install the starter with `make install-spring`, or set " + NativeLibrary.PATH_PROPERTY + " to the path of "
-                    + NativeLibrary.FILE + ".", null);
+                    "Install the starter with `make install-spring`, or set " + NativeLibrary.PATH_PROPERTY
+                    + " to the path of " + NativeLibrary.FILE + ".", null);
         }
         List<String> failures = new ArrayList<>();
         for (Path parent : parents) {
@@ -61,9 +61,9 @@ final class BundledLibrary {
             }
         }
         throw new NativeLibraryException("The native library of Nebis cannot be extracted to "
-                + String.join(" or ", failures) + ".", "Set " + NativeLibrary.EXTRACT_TO_PROPERTY + " to a writable folder that "
-                + "is not mounted with noexec. Or unpack " + RESOURCES + " from the starter's jar, and set "
-                + NativeLibrary.PATH_PROPERTY + " to that folder.", null);
+                + String.join(" or ", failures) + ".", "Set " + NativeLibrary.EXTRACT_TO_PROPERTY
+                + " to a writable folder that is not mounted with noexec. Or unpack " + RESOURCES
+                + " from the starter's jar, and set " + NativeLibrary.PATH_PROPERTY + " to that folder.", null);
     }
 
     private Path extractBelow(Path parent) throws IOException {
@@ -104,12 +104,13 @@ final class BundledLibrary {
         if (!listed.matches()) {
             throw damaged("files.txt");
         }
-        Path file = folder.resolve(listed.group(2));
+        String name = listed.group(2);
+        Path file = folder.resolve(name);
         file.toFile().deleteOnExit();
-        try (DigestInputStream in = new DigestInputStream(open(listed.group(2)), MessageDigest.getInstance("SHA-256"))) {
+        try (DigestInputStream in = new DigestInputStream(open(name), MessageDigest.getInstance("SHA-256"))) {
             Files.copy(in, file);
             if (!HexFormat.of().formatHex(in.getMessageDigest().digest()).equals(listed.group(1))) {
-                throw damaged(listed.group(2));
+                throw damaged(name);
             }
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException(e);

@@ -3,12 +3,8 @@ package io.nebis.spring.boot;
 
 import io.nebis.jni.NativeEngine;
 import java.time.Duration;
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
@@ -19,7 +15,6 @@ final class EngineDrain implements SmartLifecycle, ApplicationListener<ContextCl
     private static final Logger LOG = LoggerFactory.getLogger(EngineDrain.class);
     /** Stops after web servers, listener containers and executors, and before connection factories, which use 0. */
     private static final int PHASE = 1024;
-    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
     private final NativeEngine engine;
     private final ApplicationContext context;
@@ -30,23 +25,7 @@ final class EngineDrain implements SmartLifecycle, ApplicationListener<ContextCl
     EngineDrain(NativeEngine engine, NebisSettings settings, ApplicationContext context) {
         this.engine = engine;
         this.context = context;
-        this.timeout = parse(settings.get("limits.drain-timeout-millis"));
-    }
-
-    /** The engine has accepted the text: milliseconds, {@code 1.5s}, {@code 1m30s} or {@code PT10S}. */
-    static Duration parse(String text) {
-        if (text == null) {
-            return DEFAULT_TIMEOUT;
-        }
-        if (text.toUpperCase(Locale.ROOT).startsWith("P")) {
-            return Duration.parse(text);
-        }
-        double millis = 0;
-        for (Matcher part = Pattern.compile("([\\d.]+)\\s*(ms|s|m|h|)", Pattern.CASE_INSENSITIVE).matcher(text);
-                part.find();) {
-            millis += Double.parseDouble(part.group(1)) * DurationStyle.SIMPLE.parse("1" + part.group(2)).toMillis();
-        }
-        return Duration.ofMillis(Math.round(millis));
+        this.timeout = settings.limit("limits.drain-timeout-millis");
     }
 
     @Override

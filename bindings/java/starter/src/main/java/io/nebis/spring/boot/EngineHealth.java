@@ -24,6 +24,7 @@ final class EngineHealth implements ImportBeanDefinitionRegistrar {
     private final Environment environment;
     private final BeanFactory beans;
     private final ClassLoader loader;
+    private volatile NativeEngine engine;
 
     EngineHealth(Environment environment, BeanFactory beans, ClassLoader loader) {
         this.environment = environment;
@@ -39,7 +40,10 @@ final class EngineHealth implements ImportBeanDefinitionRegistrar {
                 environment.getProperty("management.health.defaults.enabled", Boolean.class, true));
         if (type != null && enabled && !registry.containsBeanDefinition(BEAN)) {
             RootBeanDefinition definition = new RootBeanDefinition(type);
-            definition.setInstanceSupplier(() -> Proxy.newProxyInstance(loader, new Class<?>[] {type}, this::invoke));
+            definition.setInstanceSupplier(() -> {
+                engine = beans.getBean(NativeEngine.class);
+                return Proxy.newProxyInstance(loader, new Class<?>[] {type}, this::invoke);
+            });
             registry.registerBeanDefinition(BEAN, definition);
         }
     }
@@ -57,8 +61,7 @@ final class EngineHealth implements ImportBeanDefinitionRegistrar {
     }
 
     private Object health(Class<?> healthType) throws ReflectiveOperationException {
-        Map<String, Object> details = JsonParserFactory.getJsonParser()
-                .parseMap(beans.getBean(NativeEngine.class).health());
+        Map<String, Object> details = JsonParserFactory.getJsonParser().parseMap(engine.health());
         boolean ready = Boolean.TRUE.equals(details.remove("ready"));
         String status = Boolean.TRUE.equals(details.remove("draining")) ? "OUT_OF_SERVICE" : ready ? "UP" : "DOWN";
         Object builder = healthType.getMethod("status", String.class).invoke(null, status);

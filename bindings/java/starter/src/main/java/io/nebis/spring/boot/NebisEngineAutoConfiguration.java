@@ -42,12 +42,20 @@ public class NebisEngineAutoConfiguration {
     NativeEngine nebisEngine(NebisSettings settings, Environment environment) {
         NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
                 environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
+        NativeEngine engine;
         try {
-            return NativeEngine.open(null, null, settings.assignments(),
+            engine = NativeEngine.open(null, null, settings.assignments(),
                     NativeEngine.IGNORE_ENVIRONMENT | NativeEngine.QUEUE_LOG);
         } catch (NativeException e) {
             throw StartupErrors.explain(e, settings);
         }
+        try {
+            RedisProbe.check(settings);
+        } catch (RuntimeException e) {
+            engine.close();
+            throw e;
+        }
+        return engine;
     }
 
     @Bean

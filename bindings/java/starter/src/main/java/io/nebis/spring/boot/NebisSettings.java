@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.springframework.boot.convert.DurationStyle;
 
 /**
  * The settings with which the engine is opened. Keys are dotted, start below {@code nebis.idempotent} and are spelled
@@ -18,6 +24,7 @@ import javax.sql.DataSource;
  */
 public final class NebisSettings {
     static final String PREFIX = "nebis.idempotent.";
+    private static final Duration DEFAULT_LIMIT = Duration.ofSeconds(10);
 
     private final Map<String, String> values = new TreeMap<>();
     private final Map<String, String> origins = new HashMap<>();
@@ -70,6 +77,29 @@ public final class NebisSettings {
     /** Names the property that set this key and, if Spring knows it, its file and line. */
     public String origin(String key) {
         return origins.getOrDefault(key, PREFIX + key);
+    }
+
+    /** Reads a time limit that the engine has accepted: milliseconds, 1.5s, 1m30s or PT10S. */
+    Duration limit(String key) {
+        String text = values.get(key);
+        if (text == null) {
+            return DEFAULT_LIMIT;
+        }
+        if (text.strip().toUpperCase(Locale.ROOT).startsWith("P")) {
+            return Duration.parse(text.strip());
+        }
+        double millis = 0;
+        for (Matcher part = Pattern.compile("([\\d.]+)\\s*(ms|s|m|h|)", Pattern.CASE_INSENSITIVE).matcher(text);
+                part.find();) {
+            millis += Double.parseDouble(part.group(1)) * DurationStyle.SIMPLE.parse("1" + part.group(2)).toMillis();
+        }
+        return Duration.ofMillis(Math.round(millis));
+    }
+
+    /** Names the property from which the address of a data source or lock service came. */
+    String connectionOrigin(String section) {
+        return Stream.of("url", "address", "host", "path").map(key -> section + "." + key).filter(values::containsKey)
+                .findFirst().map(this::origin).orElse(PREFIX + section);
     }
 
     boolean hasAny(String section, String... keys) {

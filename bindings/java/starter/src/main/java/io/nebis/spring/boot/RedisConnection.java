@@ -53,7 +53,7 @@ final class RedisConnection {
         RedisConnection redis = new RedisConnection("the Redis connection details bean");
         Object sentinel = Getters.read(details, "getSentinel");
         Object cluster = Getters.read(details, "getCluster");
-        Object server = sentinel != null ? sentinel : cluster != null ? cluster : Getters.read(details, "getStandalone");
+        Object server = Getters.read(details, "getSentinel", "getCluster", "getStandalone");
         List<?> nodes = Getters.read(server, "getNodes") instanceof List<?> list ? list : Arrays.asList(server);
         redis.keys.put("address", nodes.stream()
                 .map(node -> address(Getters.text(node, "getHost", "host"), Getters.text(node, "getPort", "port")))

@@ -2,53 +2,50 @@
 package io.nebis.spring.boot;
 
 import io.nebis.jni.NativeException;
-import java.util.Objects;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /** Rewrites the engine's start-up errors in terms of Spring's properties and of what a Java user has at hand. */
 final class StartupErrors {
     private static final String PREFIX = NebisSettings.PREFIX;
-    private static final Pattern PLACE = Pattern.compile("--set ([^\\n]+?)(?:: (?:\\1: )?|(?=\\)?$))", Pattern.MULTILINE);
-    private static final Pattern DATA_SOURCE = Pattern.compile("data source '([^']+)'");
+    /** The engine names the place of a setting as "--set KEY", and often repeats the key after it. */
+    private static final Pattern PLACE =
+            Pattern.compile("--set ([^\\n]+?)(?:: (?:\\1: )?|(?=\\)?$))", Pattern.MULTILINE);
+    private static final Pattern URL_KEY = Pattern.compile("--set (datasources\\.\\S+)\\.url: ");
+    private static final Pattern DATA_SOURCE = Pattern.compile("(datasources\\..+)\\.[^.]+");
 
     private StartupErrors() { }
 
     static NebisStartupException explain(NativeException failure, NebisSettings settings) {
         String problem = PLACE.matcher(failure.getMessage()).replaceAll(place -> Matcher.quoteReplacement(
                 settings.origin(place.group(1)) + (place.group().endsWith(": ") ? ": " : "")));
+        if (failure.code().endsWith("-no-table")) {
+            problem = problem.replaceFirst(" \\(run `nebis migrate up`.*\\)$", "");
+        }
         return new NebisStartupException("Nebis cannot start: " + problem, remedy(failure, settings));
     }
 
     private static String remedy(NativeException failure, NebisSettings settings) {
-        String message = failure.getMessage();
-        Matcher named = DATA_SOURCE.matcher(message);
-        String name = named.find() ? named.group(1) : null;
-        String section = "datasources." + Objects.requireNonNullElse(name, "primary");
-        if (failure.code().endsWith("-no-table")) {
-            String files = "classpath:META-INF/nebis/sql/" + failure.code().replace("-no-table", "");
-            return "Set " + PREFIX + section + ".create-schema=true to create the tables at start-up. Or apply " + files
-                    + "/schema.sql and " + files + "/admin.sql with your migration tool; both are in the starter's jar.";
-        }
-        if (message.contains("--set datasources.") && !settings.origin(section + ".url").contains(".idempotent.")
-                && message.contains(".url: ")) {
-            return "To leave the application's URL as it is, give Nebis its own: set " + PREFIX + section
+        Matcher url = URL_KEY.matcher(failure.getMessage());
+        if (url.find() && !settings.origin(url.group(1) + ".url").contains(".idempotent.")) {
+            return "To leave the application's URL as it is, give Nebis its own: set " + PREFIX + url.group(1)
                     + ".url, with username and password.";
         }
-        if (message.contains("--set ")) {
-            return "Correct the properties named above.";
+        if (failure.getMessage().contains("--set ") || failure.code().isEmpty()) {
+            return "Correct the properties under nebis.idempotent or forgeadmin.idempotent.";
         }
-        boolean lock = name == null && message.contains("lock service");
-        if (lock || name != null) {
-            return "Check the server, and the connection in " + connectionOrigin(settings, lock ? "lock" : section) + "."
-                    + (lock ? " To run without a lock service, set " + PREFIX + "lock.driver=local." : "");
+        List<String> sections = settings.keys().stream().map(DATA_SOURCE::matcher).filter(Matcher::matches)
+                .map(key -> key.group(1)).distinct().toList();
+        if (failure.code().endsWith("-no-table")) {
+            String files = "classpath:META-INF/nebis/sql/" + failure.code().replace("-no-table", "");
+            return "Set " + PREFIX + (sections.size() == 1 ? sections.get(0) : "datasources.<name>")
+                    + ".create-schema=true to create the tables at start-up. Or apply " + files + "/schema.sql and "
+                    + files + "/admin.sql from the starter's jar with your migration tool, or run `nebis migrate up`.";
         }
-        return "Check the properties under nebis.idempotent, spring.datasource and spring.data.redis.";
-    }
-
-    private static String connectionOrigin(NebisSettings settings, String section) {
-        return Stream.of("url", "address", "host", "path").map(key -> section + "." + key)
-                .filter(key -> settings.get(key) != null).findFirst().map(settings::origin).orElse(PREFIX + section);
+        return "Check the server and the connection: "
+                + sections.stream().map(settings::connectionOrigin).collect(Collectors.joining("; "))
+                + ". The keys of a connection go under " + PREFIX + "datasources.<name>.";
     }
 }

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
+
+import io.nebis.jni.NativeEngine;
+import io.nebis.spring.Idempotent;
+import io.nebis.spring.core.IdempotentConfiguration;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.springframework.boot.Banner;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Starts small applications with only the auto-configurations that a test names. */
+public final class Applications {
+    public static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
+    public static final String CREATE_SCHEMA = "nebis.idempotent.datasources.primary.create-schema=true";
+
+    private Applications() { }
+
+    @ImportAutoConfiguration({AopAutoConfiguration.class, NebisEngineAutoConfiguration.class,
+        IdempotentConfiguration.class})
+    static class Starter { }
+
+    /** Counts its runs. */
+    public static class Payments {
+        private final AtomicInteger runs = new AtomicInteger();
+
+        @Idempotent(bizType = "payOrder", keyExpression = "#p0")
+        public int pay(String order) {
+            return runs.incrementAndGet();
+        }
+    }
+
+    public static SpringApplicationBuilder builder(Class<?>... sources) {
+        return new SpringApplicationBuilder(sources).sources(Starter.class, Payments.class).web(WebApplicationType.NONE)
+                .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false);
+    }
+
+    public static ConfigurableApplicationContext start(String... properties) {
+        return builder().properties(properties).run();
+    }
+
+    /** Returns the description and the action that Spring Boot prints when the start fails. */
+    public static String failure(SpringApplicationBuilder application) {
+        FailureAnalysis analysis = new NebisFailureAnalyzer().analyze(catchThrowable(() -> application.run().close()));
+        assertThat(analysis).as("the analysis of the failed start").isNotNull();
+        return analysis.getDescription() + "\n" + analysis.getAction();
+    }
+
+    /** Returns a variable of tools/servers, such as the address of a server. */
+    public static String server(String name) {
+        return Objects.requireNonNull(System.getenv("NEBIS_TEST_" + name), "run this test with tools/servers: " + name);
+    }
+
+    /** Asserts that a payment runs in one instance, and that a second instance replays it. */
+    public static void assertSharesRecords(Supplier<SpringApplicationBuilder> application) {
+        String order = UUID.randomUUID().toString();
+        try (ConfigurableApplicationContext first = application.get().run();
+                ConfigurableApplicationContext second = application.get().run()) {
+            first.getBean(Payments.class).pay(order + "-other");
+            assertThat(first.getBean(Payments.class).pay(order)).isEqualTo(2);
+            assertThat(second.getBean(Payments.class).pay(order)).isEqualTo(2);
+            assertThat(first.getBean(NativeEngine.class).metrics())
+                    .contains("nebis_fail_open_total{operation=\"payOrder\"} 0");
+        }
+    }
+
+    /** Asserts that the instance has sent requests to its lock service. */
+    public static void assertUsesRedisLocks(SpringApplicationBuilder application) {
+        try (ConfigurableApplicationContext context = application.properties(MEMORY, "nebis.idempotent.fail-open=false")
+                .run()) {
+            assertThat(context.getBean(NebisSettings.class).get("lock.driver")).isEqualTo("redis");
+            assertThat(context.getBean(Payments.class).pay(UUID.randomUUID().toString())).isEqualTo(1);
+        }
+    }
+}
