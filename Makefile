@@ -145,7 +145,7 @@ bench-adapters: deps  ## each adapter's rate, beside the same without Nebis and 
 coverage: deps  ## lines and branches of src/protocol and src/identify
 	@tools/coverage $(JOBS)
 
-lint: deps  ## formatting, clang-tidy, ruff, mypy, ESLint, tsc, shellcheck, dependency arrows, headers alone, tables that name tests, hygiene
+lint: deps  ## formatting, clang-tidy, ruff, mypy, Checkstyle, ESLint, tsc, shellcheck, dependency arrows, headers alone, tables that name tests, hygiene
 	@tools/lint/all
 
 fmt:       ## format the sources in place, and link the tests that documents name
@@ -159,6 +159,11 @@ install:   ## the library and `nebis` into PREFIX (default build/prefix); ARGS=-
 	cmake --fresh --preset install $(ARGS)
 	cmake --build build/install -j$(JOBS)
 	cmake --install build/install --prefix $(or $(PREFIX),build/prefix)
+
+install-spring:  ## the Spring Boot starter, with the release build of the engine inside, into the local Maven repository
+	@tools/deps spring
+	cmake --preset install >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
+	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)
 
 clean:     ## remove build/
 	rm -rf build

@@ -16,6 +16,7 @@ add_subdirectory(regress)
 add_subdirectory(golden)
 add_subdirectory(compile)
 add_subdirectory(consume)
+add_subdirectory(spring)
 add_subdirectory(compat)
 add_subdirectory(tooling)
 

@@ -1,0 +1,32 @@
+# The starter's JUnit tests are in bindings/java. They need a JDK, and a JVM cannot load a sanitized library.
+if(NOT TARGET nebis_jni OR NEBIS_SANITIZE)
+    return()
+endif()
+set(maven "${Nebis_SOURCE_DIR}/tools/maven")
+
+# Compiles all Java modules once. A test that uses their classes requires the fixture `java`.
+nebis_script_test(spring.compile COMMAND "${maven}" test-compile LABELS integration TIMEOUT 900)
+set_tests_properties(spring.compile PROPERTIES FIXTURES_SETUP java)
+
+# nebis_junit_test(<name> TAGS <JUnit tag expression> LABEL <label> SERVERS <server>...): the matching classes, in one JVM.
+function(nebis_junit_test name)
+    cmake_parse_arguments(PARSE_ARGV 1 arg "" "TAGS;LABEL" "SERVERS")
+    nebis_script_test(spring.${name}
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run ${arg_SERVERS} --
+                "${maven}" --projects starter surefire:test "-Dgroups=${arg_TAGS}" -DfailIfNoTests=true
+                -DtempDir=surefire-${name} "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+        LABELS ${arg_LABEL} TIMEOUT 900 PROCESSORS 2
+        ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    # Two Maven processes must not download the same file at once.
+    set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+endfunction()
+
+nebis_junit_test(starter TAGS "!brokers & !seata & !long" LABEL integration SERVERS redis mariadb postgres)
+nebis_junit_test(brokers TAGS "brokers & !long" LABEL integration SERVERS kafka rabbitmq)
+nebis_junit_test(topologies TAGS "topologies" LABEL long
+                 SERVERS redis-acl redis-tls redis-sentinel redis-cluster postgres-tls mariadb-tls)
+
+nebis_script_test(spring.installed
+    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>"
+    LABELS integration TIMEOUT 900 PROCESSORS 2)
+set_tests_properties(spring.installed PROPERTIES RESOURCE_LOCK maven)
