@@ -9,7 +9,7 @@ public class IdempotentException extends RuntimeException {
 
     private final String problem;
     private final long retryAfterMillis;
-    private final transient Response httpResponse;
+    private transient volatile Response httpResponse;
 
     /** Creates an exception of the problem type "internal". */
     public IdempotentException(String message) {
@@ -43,5 +43,12 @@ public class IdempotentException extends RuntimeException {
     /** Returns the response that the gateway would send, or null if the engine did not answer the call. */
     public Response getHttpResponse() {
         return httpResponse;
+    }
+
+    /** Sets the response unless there is one. Nebis calls it for an exception that a protected method throws. */
+    public final void initHttpResponse(Response response) {
+        if (httpResponse == null) {
+            httpResponse = response;
+        }
     }
 }

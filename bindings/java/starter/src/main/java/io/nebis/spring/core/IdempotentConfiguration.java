@@ -1,18 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.IdempotentTokenService;
+import io.nebis.spring.boot.NebisSettingsCustomizer;
+import io.nebis.spring.web.ProblemResolver;
+import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.context.annotation.Role;
+import org.springframework.core.type.AnnotationMetadata;
 
 /** Protects the {@code @Idempotent} methods of a context that has a {@link io.nebis.jni.NativeEngine} bean. */
-@Configuration(proxyBeanMethods = false)
-@Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+@AutoConfiguration
+@Import(IdempotentConfiguration.Proxies.class)
 public class IdempotentConfiguration {
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ProtectedMethods nebisProtectedMethods(ConfigurableListableBeanFactory beans) {
+        return new ProtectedMethods(beans);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static OuterAdvisor nebisAdvisor(ProtectedMethods methods) {
+        return new OuterAdvisor(methods);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static IdempotentPostProcessor nebisPostProcessor(ConfigurableListableBeanFactory beans, ProtectedMethods methods) {
+        return new IdempotentPostProcessor(beans, methods);
+    }
+
     @Bean
     ApplicationSettings nebisApplicationSettings(BeanFactory beans) {
         return new ApplicationSettings(beans);
+    }
+
+    @Bean
+    NebisSettingsCustomizer nebisBeanNames(ApplicationSettings application) {
+        return settings -> {
+            for (String key : settings.keys()) {
+                if (application.take(key, settings.get(key))) {
+                    settings.remove(key);
+                }
+            }
+        };
+    }
+
+    @Bean
+    @ConditionalOnMissingBean
+    IdempotentTokenService idempotentTokenService(BeanFactory beans) {
+        return new Tokens(beans);
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = {"org.springframework.web.servlet.HandlerExceptionResolver", "jakarta.servlet.Servlet"})
+    static class Web {
+        @Bean
+        ProblemResolver nebisProblemResolver() {
+            return new ProblemResolver();
+        }
+    }
+
+    /** Makes proxies even with spring.aop.auto=false. */
+    static class Proxies implements ImportBeanDefinitionRegistrar {
+        @Override
+        public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
+            AopConfigUtils.registerAutoProxyCreatorIfNecessary(registry);
+        }
     }
 }

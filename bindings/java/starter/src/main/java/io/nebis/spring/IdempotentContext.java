@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+import io.nebis.jni.Attempt;
+import io.nebis.spring.core.RunningAttempt;
+
+/** The attempt that an {@link Idempotent} method is running. It may be passed to other threads. */
+public interface IdempotentContext {
+    /**
+     * Returns the attempt of the innermost protected method on this thread. If there is none, as when Nebis is
+     * disabled, it has an empty key and the fencing token 0, and holds its lease.
+     */
+    static IdempotentContext current() {
+        return RunningAttempt.current();
+    }
+
+    /** Returns the key, number, fencing token and transaction id. Call it before the attempt ends. */
+    Attempt attempt();
+
+    /** Returns whether the lease is certainly held. Check it before an effect that cannot be undone. */
+    boolean holdsLease();
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Response;
+import io.nebis.spring.IdempotentInvocation;
+import io.nebis.spring.IdempotentResponseProducer;
+import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.web.CurrentRequest;
+import io.nebis.spring.web.HttpValues;
+import java.lang.reflect.Array;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.springframework.core.CollectionFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Makes what a refused duplicate returns under "duplicate-handler: return". */
+final class DuplicateValues {
+    private static final List<String> FACTORIES = List.of("failed", "fail", "failure", "error");
+
+    private final Class<?> type;
+    private final MethodKind kind;
+    private final IdempotentResponseProducer producer;
+    private final Method factory;
+
+    DuplicateValues(Class<?> type, MethodKind kind, IdempotentResponseProducer producer) {
+        this.type = type;
+        this.kind = kind;
+        this.producer = producer;
+        factory = findFactory(type);
+    }
+
+    Object produce(IdempotentInvocation invocation, RepeatSubmitException duplicate) {
+        Object produced = producer == null ? null : producer.produce(invocation, duplicate);
+        if (produced != null && ClassUtils.isAssignableValue(type, produced)) {
+            return produced;
+        }
+        if (factory != null) {
+            return ReflectionUtils.invokeMethod(factory, null, duplicate.getMessage());
+        }
+        Response problem = duplicate.getHttpResponse();
+        if (HttpValues.isEntity(type)) {
+            return HttpValues.join(problem.status(), problem.headers().stream()
+                    .filter(header -> !"Content-Type".equals(header.name())).toList(), null);
+        }
+        if (kind == MethodKind.CONTROLLER) {
+            // An empty value with the status 200 would look like a success.
+            CurrentRequest.setStatus(problem.status());
+            Optional.ofNullable(problem.header("Retry-After"))
+                    .ifPresent(seconds -> CurrentRequest.setHeader("Retry-After", seconds));
+        }
+        return empty();
+    }
+
+    private Object empty() {
+        if (type == Optional.class) {
+            return Optional.empty();
+        }
+        if (type.isInterface() && type.getName().startsWith("java.util.")) {
+            if (Map.class.isAssignableFrom(type)) {
+                return CollectionFactory.createMap(type, 0);
+            }
+            if (Collection.class.isAssignableFrom(type)) {
+                return CollectionFactory.createCollection(type, 0);
+            }
+        }
+        return type.isPrimitive() && type != void.class ? Array.get(Array.newInstance(type, 1), 0) : null;
+    }
+
+    /** Finds a method such as {@code R.failed(String)}. */
+    private static Method findFactory(Class<?> type) {
+        for (String name : FACTORIES) {
+            Method method = ClassUtils.getMethodIfAvailable(type, name, String.class);
+            if (method != null && Modifier.isStatic(method.getModifiers())
+                    && type.isAssignableFrom(method.getReturnType())) {
+                ReflectionUtils.makeAccessible(method);
+                return method;
+            }
+        }
+        return null;
+    }
+}

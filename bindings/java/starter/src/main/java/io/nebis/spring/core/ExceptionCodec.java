@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Header;
+import io.nebis.jni.Response;
+import io.nebis.spring.RejectedException;
+import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.json.ValueJson;
+import io.nebis.spring.web.HttpValues;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+
+/**
+ * Stores a final exception with its message and its own fields, such as an error code, and builds it again. The
+ * application's exception handlers then give a duplicate the same answer as the first request.
+ */
+final class ExceptionCodec {
+    private static final Log LOG = LogFactory.getLog(ExceptionCodec.class);
+    private static final String CLASS = "Nebis-Exception";
+    /** Followed by a field's name. The value is its JSON in base64, or "class#NAME" for an enum constant. */
+    private static final String FIELD = "Nebis-Field-";
+    private static final int MOST_FIELD_BYTES = 4096;
+    private static final int LONGEST_MESSAGE = 4096;
+
+    private final ValueJson json;
+    private final ClassLoader loader;
+
+    ExceptionCodec(ValueJson json, ClassLoader loader) {
+        this.json = json;
+        this.loader = loader;
+    }
+
+    static boolean isException(Response stored) {
+        return stored.header(CLASS) != null;
+    }
+
+    Response encode(Throwable failure) {
+        boolean errorResponse = HttpValues.isErrorResponse(failure.getClass());
+        List<Header> headers = new ArrayList<>(List.of(new Header(CLASS, failure.getClass().getName())));
+        try {
+            headers.addAll(errorResponse ? List.of() : encodeFields(failure));
+        } catch (IOException | ReflectiveOperationException | RuntimeException e) {
+            LOG.debug("A replay of " + failure.getClass().getName() + " will be a RejectedException", e);
+            headers.set(0, new Header(CLASS, ""));
+        }
+        int status = failure instanceof RejectedException rejected ? rejected.getStatus() : HttpValues.statusOf(failure);
+        String message = errorResponse ? HttpValues.reasonOf(failure) : failure.getMessage();
+        message = message == null ? "" : message.substring(0, Math.min(message.length(), LONGEST_MESSAGE));
+        return new Response(isError(status) ? status : 422, headers, message.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Returns the stored exception, or a RejectedException if its class is missing or cannot be built. */
+    Throwable decode(Response stored) {
+        String name = stored.header(CLASS);
+        Class<?> type = name == null ? null : Supertypes.loadSubtype(name, Throwable.class, loader);
+        if (type != null) {
+            try {
+                return HttpValues.isErrorResponse(type) ? HttpValues.errorResponse(stored) : rebuild(type, stored);
+            } catch (IOException | ReflectiveOperationException | RuntimeException e) {
+                LOG.warn("Cannot rebuild " + name + " for a duplicate, which gets a RejectedException instead", e);
+            }
+        }
+        return new RejectedException(isError(stored.status()) ? stored.status() : 422, stored.text());
+    }
+
+    private static boolean isError(int status) {
+        return status >= 400 && status <= 599;
+    }
+
+    private List<Header> encodeFields(Throwable failure) throws IOException, IllegalAccessException {
+        List<Header> headers = new ArrayList<>();
+        int size = 0;
+        for (Field field : fields(failure.getClass())) {
+            Object value = field.get(failure);
+            if (value == null) {
+                continue;
+            }
+            String text = value instanceof Enum<?> constant
+                    ? constant.getDeclaringClass().getName() + "#" + constant.name()
+                    : Base64.getEncoder().encodeToString(codec(field, failure.getClass()).write(value));
+            size += text.length();
+            if (size > MOST_FIELD_BYTES) {
+                throw new IOException("the fields have more than " + MOST_FIELD_BYTES + " bytes");
+            }
+            headers.add(new Header(FIELD + field.getName(), text));
+        }
+        return headers;
+    }
+
+    private Throwable rebuild(Class<?> type, Response stored) throws IOException, ReflectiveOperationException {
+        Throwable failure = instantiate(type, stored.body().length == 0 ? null : stored.text());
+        for (Field field : fields(type)) {
+            String text = stored.header(FIELD + field.getName());
+            if (text != null) {
+                field.set(failure, text.contains("#") ? constant(text)
+                        : codec(field, type).read(Base64.getDecoder().decode(text), null));
+            }
+        }
+        return failure;
+    }
+
+    private ValueJson.Codec codec(Field field, Class<?> owner) {
+        return json.codec(field.getGenericType(), owner);
+    }
+
+    private Object constant(String text) throws ReflectiveOperationException {
+        String[] parts = text.split("#", 2);
+        Class<?> type = Supertypes.loadSubtype(parts[0], Enum.class, loader);
+        for (Object constant : type == null ? new Object[0] : type.getEnumConstants()) {
+            if (((Enum<?>) constant).name().equals(parts[1])) {
+                return constant;
+            }
+        }
+        throw new NoSuchFieldException(text);
+    }
+
+    /**
+     * Runs only Throwable's constructor, as deserialization does, since the arguments of the class's own are unknown.
+     * javac warns about any direct use of this class of the module jdk.unsupported.
+     */
+    private static Throwable instantiate(Class<?> type, String message) throws ReflectiveOperationException {
+        Class<?> factory = Class.forName("sun.reflect.ReflectionFactory");
+        Object constructor = factory.getMethod("newConstructorForSerialization", Class.class, Constructor.class)
+                .invoke(factory.getMethod("getReflectionFactory").invoke(null), type,
+                        Throwable.class.getConstructor(String.class));
+        return (Throwable) ((Constructor<?>) constructor).newInstance(message);
+    }
+
+    private static List<Field> fields(Class<?> type) {
+        List<Field> fields = new ArrayList<>();
+        for (Class<?> owner = type; !Supertypes.isJdk(owner); owner = owner.getSuperclass()) {
+            for (Field field : owner.getDeclaredFields()) {
+                if ((field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0 && !field.isSynthetic()) {
+                    field.setAccessible(true);
+                    fields.add(field);
+                }
+            }
+        }
+        return fields;
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import java.lang.reflect.Method;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.SmartInstantiationAwareBeanPostProcessor;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Adds the inner advice to each protected bean, and checks and registers its methods at start-up. It has no order, so
+ * it runs after the post-processors of Spring and Seata, and its advice is the innermost.
+ */
+final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostProcessor, SmartInitializingSingleton {
+    private static final String MOCKITO = "org.mockito.internal.util.MockUtil";
+
+    private final Advisor inner =
+            new DefaultPointcutAdvisor(OuterAdvisor.POINTCUT, (MethodInterceptor) RunningAttempt::inside);
+    private final ConfigurableListableBeanFactory beans;
+    private final ProtectedMethods methods;
+    private final Map<Class<?>, List<Method>> checked = new ConcurrentHashMap<>();
+
+    IdempotentPostProcessor(ConfigurableListableBeanFactory beans, ProtectedMethods methods) {
+        this.beans = beans;
+        this.methods = methods;
+    }
+
+    /** In a circular reference, the proxy is made early and the method below sees only the bean itself. */
+    @Override
+    public Object getEarlyBeanReference(Object bean, String name) {
+        return postProcessAfterInitialization(bean, name);
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (!(bean instanceof AopInfrastructureBean) && !check(ProtectedMethods.targetClass(bean)).isEmpty()) {
+            addInnerAdvice(bean);
+        }
+        return bean;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        if (!methods.isEnabled()) {
+            return;
+        }
+        for (String name : beans.getBeanDefinitionNames()) {
+            if (beans.getBeanDefinition(name).isAbstract()) {
+                continue;
+            }
+            Object bean = beans.getSingleton(name);
+            Class<?> declared = bean == null ? beans.getType(name, false) : ProtectedMethods.targetClass(bean);
+            if (declared == null || declared.isInterface() || bean instanceof AopInfrastructureBean) {
+                continue;
+            }
+            Class<?> type = ClassUtils.getUserClass(declared);
+            for (Method method : check(type)) {
+                if (bean != null && !addInnerAdvice(bean) && !isMock(bean)) {
+                    throw StartupChecks.refusal(method, "the bean '" + name + "' has no proxy, probably because a "
+                            + "BeanPostProcessor needs it; inject it there with @Lazy", null);
+                }
+                methods.register(method, type);
+            }
+        }
+    }
+
+    private List<Method> check(Class<?> type) {
+        return checked.computeIfAbsent(type, StartupChecks::protectedMethods);
+    }
+
+    /** Appends the inner advice to the proxy that has the outer advice. Returns false if there is none. */
+    private boolean addInnerAdvice(Object bean) {
+        for (Object layer = bean; layer instanceof Advised proxy; layer = AopProxyUtils.getSingletonTarget(layer)) {
+            if (Arrays.stream(proxy.getAdvisors()).anyMatch(OuterAdvisor.class::isInstance)) {
+                if (proxy.indexOf(inner) < 0) {
+                    proxy.addAdvisor(inner);
+                }
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** A test replaces a bean by registering a finished object, which no post-processor sees. */
+    private boolean isMock(Object bean) {
+        return ClassUtils.isPresent(MOCKITO, beans.getBeanClassLoader()) && Boolean.TRUE.equals(
+                ReflectionUtils.invokeMethod(ClassUtils.getStaticMethod(
+                        ClassUtils.resolveClassName(MOCKITO, beans.getBeanClassLoader()), "isMock", Object.class),
+                        null, bean));
+    }
+}

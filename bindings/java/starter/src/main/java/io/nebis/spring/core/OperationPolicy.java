@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.spring.Idempotent;
+import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.springframework.util.DigestUtils;
+
+/** An annotation's settings, and how they combine with the application's. */
+final class OperationPolicy {
+    static final List<String> KEY_SOURCES =
+            List.of("key-expression", "key-from-header", "key-from-token", "key-fields", "key-generator", "key-rule");
+
+    private static final int LONGEST_NAME = 64;
+
+    private final String name;
+    private final ApplicationSettings application;
+    private final UnaryOperator<String> placeholders;
+    private final Map<String, String> annotated = new LinkedHashMap<>();
+
+    OperationPolicy(Idempotent annotation, Method method, Class<?> targetClass, ApplicationSettings application,
+                    UnaryOperator<String> placeholders) {
+        this.application = application;
+        this.placeholders = placeholders;
+        name = annotation.bizType().isEmpty() ? defaultName(method, targetClass)
+                : placeholders.apply(annotation.bizType());
+        put("key-from-header", annotation.keyFromHeader());
+        put("key-from-token", annotation.keyFromToken());
+        put("key-generator", annotation.keyGenerator());
+        put("lock-expire-millis", annotation.lockExpireMillis());
+        put("record-expire-hours", annotation.recordExpireHours());
+        put("mode", annotation.mode());
+        put("duplicate-handler", annotation.duplicateHandler());
+        put("response-producer", annotation.responseProducer());
+        put("exception-classifier", annotation.exceptionClassifier());
+        put("retryable-exceptions", annotation.retryableExceptions());
+        put("final-exceptions", annotation.finalExceptions());
+        put("unknown-exceptions", annotation.unknownExceptions());
+        for (String setting : annotation.settings()) {
+            String[] parts = setting.split("=", 2);
+            if (parts.length < 2 || parts[1].isBlank()) {
+                throw new IllegalArgumentException("the setting '" + setting + "' has no value; write key=value");
+            }
+            put(parts[0].strip(), parts[1].strip());
+        }
+    }
+
+    /** Returns the class and method name. One that is too long or has other characters ends with a hash of it. */
+    static String defaultName(Method method, Class<?> targetClass) {
+        String full = targetClass.getName().replace('$', '.') + "." + method.getName();
+        String plain = full.replaceAll("[^A-Za-z0-9._]", "_");
+        if (plain.equals(full) && full.length() <= LONGEST_NAME) {
+            return full;
+        }
+        String hash = "-" + DigestUtils.md5DigestAsHex(full.getBytes(StandardCharsets.UTF_8)).substring(0, 8);
+        String tail = plain.substring(targetClass.getPackageName().length()).replaceFirst("^\\.", "");
+        return tail.substring(Math.max(0, tail.length() + hash.length() - LONGEST_NAME)) + hash;
+    }
+
+    String name() {
+        return name;
+    }
+
+    String inAnnotation(String key) {
+        return annotated.get(key);
+    }
+
+    String inSection(String key) {
+        return application.get(name, key);
+    }
+
+    String inGeneral(String key) {
+        return application.get(null, key);
+    }
+
+    String requested(String key) {
+        String section = inSection(key);
+        return section != null ? section : annotated.getOrDefault(key, inGeneral(key));
+    }
+
+    boolean namesBean(String key, String value) {
+        return application.namesBean(key, value);
+    }
+
+    /** Returns the settings to register: the given ones, overridden by those of the annotation that name no bean. */
+    List<String> forEngine(List<String> given) {
+        Map<String, String> all = new LinkedHashMap<>();
+        given.forEach(setting -> all.put(setting.split("=", 2)[0], setting));
+        annotated.forEach((key, value) -> {
+            boolean replacedByBean = namesBean(key, requested(key))
+                    || KEY_SOURCES.contains(key) && all.containsKey("own-key");
+            if (!replacedByBean && !namesBean(key, value)) {
+                all.put(key, key + "=" + value);
+            }
+        });
+        return List.copyOf(all.values());
+    }
+
+    private void put(String key, String value) {
+        if (!value.isEmpty() && annotated.put(key, placeholders.apply(value)) != null) {
+            throw new IllegalArgumentException(key + " is set twice; keep one of them");
+        }
+    }
+
+    private void put(String key, long value) {
+        put(key, value == -1 ? "" : Long.toString(value));
+    }
+
+    private void put(String key, Class<?>[] types) {
+        put(key, Arrays.stream(types).map(Class::getName).collect(Collectors.joining(",")));
+    }
+}

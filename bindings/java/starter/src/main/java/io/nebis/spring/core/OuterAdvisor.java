@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.spring.Idempotent;
+import org.aopalliance.aop.Advice;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.springframework.aop.Pointcut;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
+import org.springframework.core.Ordered;
+
+/** Claims the key before any transaction begins, and answers duplicates. */
+final class OuterAdvisor implements PointcutAdvisor, MethodInterceptor, Ordered {
+    static final Pointcut POINTCUT = new AnnotationMatchingPointcut(null, Idempotent.class, true);
+
+    /** After Spring Security's interceptors (100 to 600), so that a replay is authorized like a first call. */
+    private static final int ORDER = 1000;
+
+    private final ProtectedMethods methods;
+
+    OuterAdvisor(ProtectedMethods methods) {
+        this.methods = methods;
+    }
+
+    @Override
+    public Object invoke(MethodInvocation invocation) throws Throwable {
+        if (!methods.isEnabled()) {
+            return invocation.proceed();
+        }
+        try {
+            return methods.find(invocation.getMethod(), invocation.getThis()).invoke(invocation);
+        } catch (Throwable t) {
+            RunningAttempt.leaving(t);
+            throw t;
+        }
+    }
+
+    @Override
+    public Pointcut getPointcut() {
+        return POINTCUT;
+    }
+
+    @Override
+    public Advice getAdvice() {
+        return this;
+    }
+
+    @Override
+    public int getOrder() {
+        return ORDER;
+    }
+}

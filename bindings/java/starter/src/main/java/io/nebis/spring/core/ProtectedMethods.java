@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.NativeEngine;
+import io.nebis.jni.NativeException;
+import java.lang.reflect.Method;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.MethodClassKey;
+import org.springframework.util.ClassUtils;
+
+/** Registers each method once. It looks up the engine and other beans only when it needs them. */
+final class ProtectedMethods {
+    private final ConfigurableListableBeanFactory beans;
+    private final Map<MethodClassKey, ProtectedMethod> methods = new ConcurrentHashMap<>();
+    private volatile Boolean enabled;
+    private volatile Collaborators shared;
+
+    ProtectedMethods(ConfigurableListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    static Class<?> targetClass(Object bean) {
+        return ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(bean));
+    }
+
+    /** Without an engine, as with "enabled: false", methods run unprotected. */
+    boolean isEnabled() {
+        if (enabled == null) {
+            enabled = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, NativeEngine.class, true, false)
+                    .length > 0;
+        }
+        return enabled;
+    }
+
+    ProtectedMethod find(Method invoked, Object target) {
+        MethodClassKey key = new MethodClassKey(invoked, target.getClass());
+        ProtectedMethod method = methods.get(key);
+        if (method == null) {
+            Class<?> targetClass = targetClass(target);
+            method = register(AopUtils.getMostSpecificMethod(invoked, targetClass), targetClass);
+            methods.put(key, method);
+        }
+        return method;
+    }
+
+    /** It holds no lock, because it creates beans. The engine accepts a repeated registration. */
+    ProtectedMethod register(Method method, Class<?> targetClass) {
+        MethodClassKey key = new MethodClassKey(method, targetClass);
+        ProtectedMethod known = methods.get(key);
+        if (known != null) {
+            return known;
+        }
+        if (shared == null) {
+            shared = Collaborators.find(beans);
+        }
+        try {
+            methods.putIfAbsent(key, new ProtectedMethod(method, targetClass, shared));
+        } catch (IllegalArgumentException | NativeException e) {
+            throw StartupChecks.refusal(method, e.getMessage(), e);
+        }
+        return methods.get(key);
+    }
+}

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.spring.json.Supertypes;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.Method;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.Handle;
+import org.springframework.asm.Label;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.asm.Type;
+
+/** Finds calls such as {@code this.pay()} in a bean's byte code. They bypass the proxy. */
+final class SelfInvocations {
+    /** For each opcode of the JVM specification: 4 plus the number of slots by which it grows the stack. */
+    private static final String GROWTH =
+            "4555555556655566555445656544444444444444444444343433333232344444444444444444444101011113255566643232"
+            + "3232323232323232444433333332323245453344553434441331133333322222222454333232344444444445444344334433";
+
+    record Call(String caller, Method callee) { }
+
+    private record Stack(int height, BitSet self) { }
+
+    private final Map<String, Method> targets = new HashMap<>();
+    private final Set<Call> found = new LinkedHashSet<>();
+
+    private SelfInvocations(List<Method> methods) {
+        methods.forEach(method -> targets.put(method.getName() + Type.getMethodDescriptor(method), method));
+    }
+
+    static Set<Call> find(Class<?> type, List<Method> methods) {
+        SelfInvocations search = new SelfInvocations(methods);
+        for (Class<?> owner : methods.isEmpty() ? List.<Class<?>>of() : Supertypes.of(type).values()) {
+            if (!Supertypes.isJdk(owner)) {
+                search.read(owner, owner.getName(), false);
+            }
+        }
+        return search.found;
+    }
+
+    /** In an inner class, the bean is the enclosing instance and not {@code this}. */
+    private void read(Class<?> owner, String className, boolean inner) {
+        String file = className.replace('.', '/');
+        try (InputStream code = owner.getResourceAsStream("/" + file + ".class")) {
+            if (code == null) {
+                return;
+            }
+            new ClassReader(code).accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+                @Override
+                public void visitInnerClass(String name, String outerName, String innerName, int access) {
+                    if (!inner && name.startsWith(file + "$") && (access & Opcodes.ACC_STATIC) == 0) {
+                        read(owner, name.replace('/', '.'), true);
+                    }
+                }
+
+                @Override
+                public MethodVisitor visitMethod(int access, String name, String type, String generic, String[] thrown) {
+                    String caller = className + "." + name.replaceFirst("^lambda\\$(.*)\\$\\d+$", "$1") + "()";
+                    return (access & (Opcodes.ACC_STATIC | Opcodes.ACC_BRIDGE)) != 0 ? null
+                            : new Tracker(caller, inner, Type.getDescriptor(owner));
+                }
+            }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+        } catch (IOException | IllegalArgumentException e) {
+            LogFactory.getLog(SelfInvocations.class).warn("Cannot check " + className + " for calls on 'this'", e);
+        }
+    }
+
+    /** Follows the operand stack to tell {@code this.pay()} from {@code self.pay()}. */
+    private final class Tracker extends MethodVisitor {
+        private final String caller;
+        private final boolean inner;
+        private final String beanType;
+        private final Map<Label, Stack> jumps = new HashMap<>();
+        /** The slots of the stack that hold the bean. */
+        private BitSet self = new BitSet();
+        private int height;
+
+        Tracker(String caller, boolean inner, String beanType) {
+            super(SpringAsmInfo.ASM_VERSION);
+            this.caller = caller;
+            this.inner = inner;
+            this.beanType = beanType;
+        }
+
+        @Override
+        public void visitVarInsn(int opcode, int variable) {
+            visitInsn(opcode);
+            if (opcode == Opcodes.ALOAD && variable == 0 && !inner) {
+                self.set(height - 1);
+            }
+        }
+
+        @Override
+        public void visitInsn(int opcode) {
+            boolean copiesSelf = opcode == Opcodes.DUP && height > 0 && self.get(height - 1);
+            int growth = GROWTH.charAt(opcode) - '4';
+            change(Math.max(-growth, 0), Math.max(growth, 0));
+            if (copiesSelf) {
+                self.set(height - 1);
+            }
+        }
+
+        @Override
+        public void visitIntInsn(int opcode, int operand) {
+            visitInsn(opcode);
+        }
+
+        @Override
+        public void visitTypeInsn(int opcode, String type) {
+            visitInsn(opcode);
+        }
+
+        @Override
+        public void visitLdcInsn(Object value) {
+            change(0, value instanceof Long || value instanceof Double ? 2 : 1);
+        }
+
+        @Override
+        public void visitMultiANewArrayInsn(String type, int dimensions) {
+            change(dimensions, 1);
+        }
+
+        @Override
+        public void visitFieldInsn(int opcode, String owner, String name, String type) {
+            int size = Type.getType(type).getSize();
+            int object = opcode == Opcodes.GETFIELD || opcode == Opcodes.PUTFIELD ? 1 : 0;
+            boolean reads = opcode == Opcodes.GETFIELD || opcode == Opcodes.GETSTATIC;
+            change(object + (reads ? 0 : size), reads ? size : 0);
+            if (reads && inner && name.startsWith("this$") && type.equals(beanType)) {
+                self.set(height - 1);
+            }
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String type, boolean isInterface) {
+            int sizes = Type.getArgumentsAndReturnSizes(type);
+            int taken = (sizes >> 2) - (opcode == Opcodes.INVOKESTATIC ? 1 : 0);
+            if (opcode == Opcodes.INVOKEVIRTUAL || opcode == Opcodes.INVOKEINTERFACE) {
+                note(name + type, taken);
+            }
+            change(taken, sizes & 3);
+        }
+
+        @Override
+        public void visitInvokeDynamicInsn(String name, String type, Handle bootstrap, Object... arguments) {
+            int sizes = Type.getArgumentsAndReturnSizes(type);
+            int taken = (sizes >> 2) - 1;
+            for (Object argument : arguments) {
+                if (argument instanceof Handle reference && taken > 0) {
+                    note(reference.getName() + reference.getDesc(), taken);
+                }
+            }
+            change(taken, sizes & 3);
+        }
+
+        @Override
+        public void visitJumpInsn(int opcode, Label target) {
+            visitInsn(opcode);
+            remember(target);
+        }
+
+        @Override
+        public void visitTableSwitchInsn(int lowest, int highest, Label otherwise, Label... cases) {
+            visitLookupSwitchInsn(otherwise, null, cases);
+        }
+
+        @Override
+        public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
+            change(1, 0);
+            remember(otherwise);
+            List.of(cases).forEach(this::remember);
+        }
+
+        @Override
+        public void visitTryCatchBlock(Label start, Label end, Label handler, String type) {
+            jumps.put(handler, new Stack(1, new BitSet()));
+        }
+
+        @Override
+        public void visitLabel(Label label) {
+            Stack stack = jumps.get(label);
+            if (stack != null) {
+                height = stack.height();
+                self = (BitSet) stack.self().clone();
+            }
+        }
+
+        private void remember(Label target) {
+            jumps.put(target, new Stack(height, (BitSet) self.clone()));
+        }
+
+        private void note(String signature, int taken) {
+            Method callee = targets.get(signature);
+            if (callee != null && height >= taken && self.get(height - taken)) {
+                found.add(new Call(caller, callee));
+            }
+        }
+
+        private void change(int taken, int added) {
+            int base = Math.max(height - taken, 0);
+            height = base + added;
+            self.clear(base, Math.max(self.length(), base));
+        }
+    }
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.key.Parameters;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Names the methods that cannot be protected, so that none runs unprotected in silence. */
+final class StartupChecks {
+    private static final Log LOG = LogFactory.getLog(StartupChecks.class);
+    /** Types whose work goes on after the method returns. */
+    private static final Set<String> DEFERRED = Set.of("org.reactivestreams.Publisher",
+            "java.util.concurrent.Flow$Publisher", "java.util.concurrent.Future", "java.util.concurrent.Callable",
+            "java.util.concurrent.CompletionStage", "kotlinx.coroutines.flow.Flow", "io.smallrye.mutiny.Uni",
+            "io.reactivex.rxjava3.core.SingleSource", "io.reactivex.rxjava3.core.MaybeSource",
+            "io.reactivex.rxjava3.core.ObservableSource", "io.reactivex.rxjava3.core.CompletableSource",
+            "org.springframework.web.context.request.async.DeferredResult",
+            "org.springframework.web.context.request.async.WebAsyncTask",
+            "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
+            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
+    private static final Set<String> NOT_DATA = Set.of("java.io.InputStream", "java.io.Reader", "java.util.Iterator",
+            "java.util.stream.BaseStream", "org.springframework.core.io.InputStreamSource",
+            "org.springframework.web.servlet.ModelAndView", "org.springframework.web.servlet.View");
+
+    private StartupChecks() { }
+
+    /** Returns the {@code @Idempotent} methods of a bean's class, or throws for one that a proxy cannot protect. */
+    static List<Method> protectedMethods(Class<?> type) {
+        List<Method> methods = new ArrayList<>();
+        if (!AnnotationUtils.isCandidateClass(type, Idempotent.class)) {
+            return methods;
+        }
+        Set<String> unnamed = new HashSet<>();
+        for (Method method : declaredMethods(type)) {
+            Idempotent annotation = AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
+            if (annotation == null) {
+                continue;
+            }
+            String fault = fault(method, type);
+            if (fault == null && annotation.bizType().isEmpty() && !unnamed.add(method.getName())) {
+                fault = "it is overloaded, and the overloads would share their records; give each its own bizType";
+            }
+            if (fault != null) {
+                throw refusal(method, fault, null);
+            }
+            methods.add(method);
+        }
+        for (SelfInvocations.Call call : SelfInvocations.find(type, methods)) {
+            LOG.warn(call.caller() + " calls " + describe(call.callee()) + " on 'this', so @Idempotent does NOT "
+                    + "protect that call. Move the method to another bean, or call it through an injected reference.");
+        }
+        return methods;
+    }
+
+    /** Refuses a method whose value cannot be replayed. */
+    static void checkStorable(Method method, Class<?> targetClass, MethodKind kind) {
+        Class<?> stored = ValueCodec.storedClass(method, targetClass);
+        if (!isStorable(stored)) {
+            throw new IllegalArgumentException("a " + stored.getSimpleName() + " cannot be stored for duplicates; "
+                    + "return data such as byte[] or a view's name, or set max-response-bytes=0 or the mode mark");
+        }
+        if (kind == MethodKind.CONTROLLER && stored == void.class && new Parameters(method)
+                .has(Set.of("jakarta.servlet.ServletResponse", "java.io.OutputStream", "java.io.Writer"))) {
+            LOG.warn(describe(method) + " writes its own response, so duplicates get an empty one. Return the "
+                    + "response, or set on-finished=refuse.");
+        }
+    }
+
+    static boolean isStorable(Class<?> type) {
+        return !Supertypes.include(type, NOT_DATA) && !Supertypes.include(type, DEFERRED);
+    }
+
+    static IdempotentException refusal(Method method, String reason, Throwable cause) {
+        return new IdempotentException("misconfigured", "@Idempotent cannot protect " + describe(method) + ": " + reason,
+                0, null, cause);
+    }
+
+    static String describe(Method method) {
+        return method.getDeclaringClass().getName() + "." + method.getName() + "()";
+    }
+
+    /** A class that refers to a missing optional library has no methods that Spring could call either. */
+    private static Method[] declaredMethods(Class<?> type) {
+        try {
+            return ReflectionUtils.getUniqueDeclaredMethods(type, ReflectionUtils.USER_DECLARED_METHODS);
+        } catch (IllegalStateException | LinkageError e) {
+            LOG.debug("Cannot read the methods of " + type.getName(), e);
+            return new Method[0];
+        }
+    }
+
+    private static String fault(Method method, Class<?> type) {
+        int modifiers = method.getModifiers();
+        int forbidden = modifiers & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL);
+        if (forbidden != 0 && !Proxy.isProxyClass(type)) {
+            return "a proxy cannot intercept a " + Modifier.toString(forbidden) + " method; remove that modifier";
+        }
+        if (!Modifier.isPublic(modifiers) && !Modifier.isProtected(modifiers)
+                && !method.getDeclaringClass().getPackageName().equals(type.getPackageName())) {
+            return "a proxy cannot intercept a package-private method of another package; make it public";
+        }
+        Class<?> stored = ValueCodec.storedClass(method, type);
+        if (KotlinDetector.isSuspendingFunction(method) || Supertypes.include(stored, DEFERRED)) {
+            return "its work goes on after it returns (" + stored.getSimpleName() + "), and only CompletableFuture and "
+                    + "CompletionStage are followed to their end; return one of those or the value itself";
+        }
+        return null;
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.json;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonBackReference;
+import com.fasterxml.jackson.annotation.JsonIdentityInfo;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import com.fasterxml.jackson.databind.introspect.VisibilityChecker;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
+import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Writes arguments as JSON for the request hash. It reads fields and does not use the application's mapper: a
+ * write-only or masked property still distinguishes two requests, and a change of presentation does not.
+ */
+public final class ArgumentJson {
+    private final ObjectMapper mapper = JsonMapper.builder()
+            .annotationIntrospector(new FieldIntrospector())
+            .addModules(new Jdk8Module(), new JavaTimeModule())
+            .defaultPropertyInclusion(JsonInclude.Value.construct(JsonInclude.Include.NON_NULL,
+                    JsonInclude.Include.ALWAYS))
+            .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS, SerializationFeature.WRITE_DATES_AS_TIMESTAMPS,
+                    SerializationFeature.FLUSH_AFTER_WRITE_VALUE)
+            .enable(JsonNodeFeature.WRITE_PROPERTIES_SORTED)
+            .build();
+
+    /** Returns a JSON object of the arguments by name. One that is not hashed is written as null. */
+    public byte[] write(String[] names, boolean[] hashed, Object[] arguments) throws IOException {
+        try (ByteArrayBuilder bytes = new ByteArrayBuilder(256)) {
+            try (JsonGenerator out = mapper.createGenerator(bytes)) {
+                SerializerProvider provider = mapper.getSerializerProviderInstance();
+                out.writeStartObject();
+                for (int i = 0; i < names.length; i++) {
+                    provider.defaultSerializeField(names[i], hashed[i] ? arguments[i] : null, out);
+                }
+                out.writeEndObject();
+            }
+            return bytes.toByteArray();
+        }
+    }
+
+    /** Returns the SHA-256 hash of a value, without the named top-level fields. */
+    public String digest(Object value, Collection<String> noise) throws IOException {
+        JsonNode tree = mapper.valueToTree(value);
+        if (tree instanceof ObjectNode object) {
+            object.remove(noise);
+        }
+        return ArgumentSubstitutes.digest(new ByteArrayInputStream(mapper.writeValueAsBytes(tree)));
+    }
+
+    private final class FieldIntrospector extends JacksonAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        /** The annotations that break cycles. */
+        private static final Set<Class<?>> HONOURED = Set.of(JsonIgnore.class, JsonIgnoreProperties.class,
+                JsonBackReference.class, JsonIdentityInfo.class);
+
+        @Override
+        protected <A extends Annotation> A _findAnnotation(Annotated annotated, Class<A> type) {
+            return HONOURED.contains(type) ? annotated.getAnnotation(type) : null;
+        }
+
+        @Override
+        protected boolean _hasOneOf(Annotated annotated, Class<? extends Annotation>[] types) {
+            return false;
+        }
+
+        @Override
+        public Object findSerializer(Annotated annotated) {
+            return annotated instanceof AnnotatedClass ? ArgumentSubstitutes.find(annotated.getRawType(), mapper) : null;
+        }
+
+        @Override
+        public VisibilityChecker<?> findAutoDetectVisibility(AnnotatedClass annotated, VisibilityChecker<?> checker) {
+            Class<?> type = annotated.getRawType();
+            if (Supertypes.isJdk(type) || Proxy.isProxyClass(type)) {
+                return checker;
+            }
+            for (Class<?> base = type.getSuperclass(); base != null; base = base.getSuperclass()) {
+                if (Supertypes.isJdk(base) && base != Object.class && base != Record.class) {
+                    return checker;
+                }
+            }
+            VisibilityChecker<?> fields = checker.withFieldVisibility(Visibility.ANY);
+            return type.isRecord() ? fields
+                    : fields.withGetterVisibility(Visibility.NONE).withIsGetterVisibility(Visibility.NONE);
+        }
+
+        /** Deposit(5) and Withdrawal(5) have the same fields, so members of a hierarchy are written with a name. */
+        @Override
+        public TypeResolverBuilder<?> findTypeResolver(MapperConfig<?> config, AnnotatedClass annotated, JavaType base) {
+            Class<?> type = annotated.getRawType();
+            boolean inHierarchy = Supertypes.of(type).values().stream().anyMatch(one -> !Supertypes.isJdk(one)
+                    && !one.getName().startsWith("com.fasterxml.") && Modifier.isAbstract(one.getModifiers()));
+            if (!inHierarchy || Proxy.isProxyClass(type) || type.isArray() || Enum.class.isAssignableFrom(type)
+                    || Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type)) {
+                return null;
+            }
+            return new StdTypeResolverBuilder().init(JsonTypeInfo.Id.SIMPLE_NAME, null)
+                    .inclusion(JsonTypeInfo.As.PROPERTY);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.json;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.lang.reflect.Method;
+import java.security.DigestOutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import org.springframework.util.ReflectionUtils;
+
+/** What stands in the request hash for an argument whose fields do not describe the request. */
+public final class ArgumentSubstitutes {
+    /** Types that give access to input which cannot be read without consuming it. */
+    public static final Set<String> STREAMS = Set.of("java.io.InputStream", "java.io.Reader",
+            "java.util.stream.BaseStream", "java.util.Iterator", "org.reactivestreams.Publisher",
+            "org.springframework.core.io.InputStreamResource");
+    /** Types that give access to the whole request. */
+    public static final Set<String> RAW_REQUESTS = Set.of("jakarta.servlet.ServletRequest",
+            "org.springframework.web.context.request.WebRequest");
+    /** Types that belong to one delivery and not to the request. */
+    private static final Set<String> PLUMBING = Set.of("jakarta.servlet.ServletResponse",
+            "jakarta.servlet.http.HttpSession", "java.io.OutputStream", "java.io.Writer",
+            "org.springframework.ui.Model", "org.springframework.ui.ModelMap", "org.springframework.validation.Errors",
+            "org.springframework.web.bind.support.SessionStatus", "org.springframework.web.util.UriComponentsBuilder",
+            "org.springframework.http.HttpHeaders", "org.springframework.messaging.MessageHeaders",
+            "org.springframework.messaging.support.MessageHeaderAccessor",
+            "org.springframework.amqp.core.MessageProperties", "com.rabbitmq.client.Channel",
+            "org.springframework.kafka.support.Acknowledgment", "org.apache.kafka.clients.consumer.Consumer",
+            "org.springframework.kafka.listener.adapter.ConsumerRecordMetadata", "jakarta.jms.Session");
+    /** Types that are hashed by the values of these methods. */
+    private static final Map<String, List<String>> PARTS = Map.of(
+            "org.springframework.web.multipart.MultipartFile",
+            List.of("getName", "getOriginalFilename", "getContentType", "getInputStream"),
+            "jakarta.servlet.http.Part", List.of("getName", "getSubmittedFileName", "getContentType", "getInputStream"),
+            "org.springframework.core.io.Resource", List.of("getFilename", "getInputStream"),
+            "java.security.Principal", List.of("getName"),
+            "org.springframework.http.HttpEntity", List.of("getBody"),
+            "org.springframework.messaging.Message", List.of("getPayload"),
+            "org.springframework.amqp.core.Message", List.of("getBody"),
+            "org.apache.kafka.clients.consumer.ConsumerRecord", List.of("key", "value"),
+            "com.google.protobuf.MessageLite", List.of("toByteArray"));
+    private static final Set<String> JSON_AS_TEXT = Set.of("tools.jackson.databind.JsonNode",
+            "org.apache.avro.generic.GenericRecord");
+
+    private interface Substitute {
+        Object of(Object value) throws IOException;
+    }
+
+    private ArgumentSubstitutes() { }
+
+    /** Returns whether values of this type are left out of the hash. */
+    public static boolean isLeftOut(Class<?> type) {
+        return Supertypes.include(type, PLUMBING) || Supertypes.include(type, STREAMS)
+                || Supertypes.include(type, RAW_REQUESTS);
+    }
+
+    /** Returns the serializer for a type, or null if its fields are hashed. */
+    static JsonSerializer<Object> find(Class<?> type, ObjectMapper mapper) {
+        Substitute substitute = substitute(type, mapper);
+        return substitute == null ? null : new JsonSerializer<>() {
+            @Override
+            public void serialize(Object value, JsonGenerator out, SerializerProvider provider) throws IOException {
+                provider.defaultSerializeValue(substitute.of(value), out);
+            }
+
+            @Override
+            public void serializeWithType(Object value, JsonGenerator out, SerializerProvider provider,
+                                          TypeSerializer unused) throws IOException {
+                serialize(value, out, provider);
+            }
+        };
+    }
+
+    static String digest(InputStream content) throws IOException {
+        try (content) {
+            MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
+            content.transferTo(new DigestOutputStream(OutputStream.nullOutputStream(), sha256));
+            return HexFormat.of().formatHex(sha256.digest());
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static Substitute substitute(Class<?> type, ObjectMapper mapper) {
+        if (isLeftOut(type)) {
+            return value -> null;
+        }
+        if (type == byte[].class) {
+            return value -> digest(new ByteArrayInputStream((byte[]) value));
+        }
+        if (Set.class.isAssignableFrom(type) && !SortedSet.class.isAssignableFrom(type)) {
+            return value -> sorted((Set<?>) value, mapper);
+        }
+        if (Supertypes.include(type, JSON_AS_TEXT)) {
+            return value -> mapper.readTree(value.toString());
+        }
+        if (Supertypes.of(type).containsKey("org.hibernate.proxy.HibernateProxy")) {
+            return value -> get(get(value, "getHibernateLazyInitializer"), "getIdentifier");
+        }
+        for (Class<?> base : Supertypes.of(type).values()) {
+            List<String> parts = PARTS.get(base.getName());
+            if (parts != null) {
+                Method[] getters = parts.stream().map(name -> ReflectionUtils.findMethod(base, name))
+                        .toArray(Method[]::new);
+                return getters.length == 1 ? value -> part(getters[0], value) : value -> parts(getters, value);
+            }
+        }
+        return null;
+    }
+
+    /** The order of a hash set differs between JVMs. */
+    private static List<JsonNode> sorted(Set<?> set, ObjectMapper mapper) throws IOException {
+        List<Map.Entry<String, JsonNode>> elements = new ArrayList<>();
+        for (Object element : set) {
+            JsonNode tree = mapper.valueToTree(element);
+            elements.add(Map.entry(mapper.writeValueAsString(tree), tree));
+        }
+        return elements.stream().sorted(Map.Entry.comparingByKey()).map(Map.Entry::getValue).toList();
+    }
+
+    private static Map<String, Object> parts(Method[] getters, Object value) throws IOException {
+        Map<String, Object> parts = new LinkedHashMap<>();
+        for (Method getter : getters) {
+            parts.put(getter.getName(), part(getter, value));
+        }
+        return parts;
+    }
+
+    private static Object get(Object target, String name) {
+        Method getter = ReflectionUtils.findMethod(target.getClass(), name);
+        ReflectionUtils.makeAccessible(getter);
+        return ReflectionUtils.invokeMethod(getter, target);
+    }
+
+    private static Object part(Method getter, Object value) throws IOException {
+        Object part = ReflectionUtils.invokeMethod(getter, value);
+        return getter.getReturnType() == InputStream.class ? digest((InputStream) part) : part;
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.key;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.nebis.spring.json.ArgumentJson;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.util.Collection;
+import java.util.Date;
+import java.util.Optional;
+import org.springframework.beans.BeanUtils;
+
+/** Turns values into parts of a key that are the same in every JVM. */
+public final class KeyParts {
+    private final ArgumentJson json;
+    private final Collection<String> noise;
+
+    /** The noise is the names of the fields that are left out of an object's hash. */
+    public KeyParts(ArgumentJson json, Collection<String> noise) {
+        this.json = json;
+        this.noise = noise;
+    }
+
+    /** Returns a simple value as text and an object as its hash, or null if the value is absent or blank. */
+    String text(Object value) {
+        if (value == null) {
+            return null;
+        }
+        if (value instanceof Optional<?> optional) {
+            return text(optional.orElse(null));
+        }
+        if (value instanceof BigDecimal decimal) {
+            BigDecimal shortest = decimal.stripTrailingZeros();
+            return Math.abs((long) shortest.scale()) > 100 ? shortest.toString() : shortest.toPlainString();
+        }
+        if (value instanceof Enum<?> constant) {
+            return constant.name();
+        }
+        if (value instanceof Date date) {
+            return Long.toString(date.getTime());
+        }
+        if (value instanceof CharSequence || BeanUtils.isSimpleValueType(value.getClass())) {
+            String text = value.toString();
+            return text.isBlank() ? null : text;
+        }
+        if (value instanceof JsonNode node && !node.isContainerNode()) {
+            return node.isNull() ? null : text(node.asText());
+        }
+        try {
+            return json.digest(value, noise);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}
