@@ -17,6 +17,7 @@ add_subdirectory(golden)
 add_subdirectory(compile)
 add_subdirectory(consume)
 add_subdirectory(spring)
+add_subdirectory(packaging)
 add_subdirectory(compat)
 add_subdirectory(tooling)
 

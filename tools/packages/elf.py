@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 DYNSYM, VERDEF, VERNEED, VERSYM = 11, 0x6FFFFFFD, 0x6FFFFFFE, 0x6FFFFFFF
 STB_WEAK, STB_GNU_UNIQUE = 2, 10
+STT_FUNC, STV_PROTECTED = 2, 3
 SYMBOL_BYTES = 24
 UNVERSIONED = 1
 
@@ -98,6 +99,14 @@ class Elf:
         for at in range(table.offset + 4, table.offset + table.size, SYMBOL_BYTES):
             if self.data[at] >> 4 == STB_GNU_UNIQUE:
                 self.data[at] = STB_WEAK << 4 | self.data[at] & 15
+
+    def bind_templates_locally(self) -> None:
+        """A library's instances of std:: templates have no version, so any libstdc++ could replace them."""
+        table = self.sections[DYNSYM]
+        for at in range(table.offset, table.offset + table.size, SYMBOL_BYTES):
+            info, section = self._read("4xBxH", at)
+            if info == STB_WEAK << 4 | STT_FUNC and section and self._text(at).startswith(("_ZSt", "_ZNS", "_ZNKS")):
+                self.data[at + 5] = STV_PROTECTED
 
     def _read(self, layout: str, at: int) -> tuple[int, ...]:
         return struct.unpack_from("<" + layout, self.data, at)

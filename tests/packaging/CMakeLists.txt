@@ -1,0 +1,7 @@
+# clean_root_test.py needs root and the packages, so `make test-package` runs it.
+if(NOT NEBIS_SANITIZE AND NOT NEBIS_COVERAGE)
+    nebis_script_test(packaging.bundle
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres mariadb -- "${CMAKE_CURRENT_SOURCE_DIR}/bundle_test.py"
+                $<TARGET_FILE:nebis_c>
+        LABELS integration TIMEOUT 300 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+endif()
