@@ -165,5 +165,15 @@ install-spring:  ## the Spring Boot starter, with the release build of the engin
 	cmake --preset install >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
 	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)
 
+package:   ## Debian packages, a self-contained tarball and the Spring jar, into build/packages/ (ARGS=tarball: only that)
+	@tools/deps package
+	cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr >/dev/null
+	cmake --build build/install -j$(JOBS)
+	rm -rf build/packages
+	tools/package build/install $(ARGS)
+
+test-package: deps package  ## lintian; then install, run, upgrade and purge the packages in a clean Debian 12; needs root
+	tools/servers run postgres redis -- tests/packaging/clean_root_test.py build/packages
+
 clean:     ## remove build/
 	rm -rf build

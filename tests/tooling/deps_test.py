@@ -76,7 +76,8 @@ class Deps(unittest.TestCase):
 
     def test_make_targets_ask_for_their_own_group(self):
         environment = {"PATH": os.environ["PATH"]}
-        for target, group in (("run", "run"), ("install", "install"), ("test", "test"), ("bench-gateway", "bench")):
+        for target, group in (("run", "run"), ("install", "install"), ("test", "test"), ("bench-gateway", "bench"),
+                              ("package", "package")):
             commands = subprocess.check_output(["make", "-n", target], cwd=SOURCE, text=True, env=environment)
             self.assertEqual(re.findall(r"^tools/deps.*", commands, re.M), [f"tools/deps {group}"])
 

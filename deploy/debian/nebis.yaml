@@ -1,0 +1,31 @@
+# The configuration of nebis-gateway.service. Set `upstream`, then run:
+#
+#   systemctl enable --now nebis-gateway
+#
+# `systemctl reload nebis-gateway` applies changes to routes, callers and upstreams; others need a restart.
+# `nebis config schema` describes every key.
+nebis:
+  idempotent:
+    gateway:
+      # Your service. Clients must not be able to reach it directly.
+      upstream: http://127.0.0.1:3000
+      # Write 0.0.0.0:8080 to accept clients from other machines.
+      listen: 127.0.0.1:8080
+      # The dashboard, /healthz and /metrics. Without a login, every local user can settle records here.
+      # admin: 127.0.0.1:9090
+
+      # Without routes, every POST and PATCH with an Idempotency-Key header is protected.
+      # routes:
+      #   createOrder:
+      #     paths: [/orders]
+      #     caller: credential-bound
+
+    datasources:
+      primary:
+        driver: sqlite
+        path: /var/lib/nebis/nebis.db
+        create-schema: true
+        # Several gateways need one shared database. Replace `driver` and `path` with these two keys, and write
+        # DB_PASSWORD=... into /etc/nebis/environment, readable only by root.
+        # url: postgres://nebis@db.internal/nebis
+        # password: ${DB_PASSWORD}

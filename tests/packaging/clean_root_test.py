@@ -1,0 +1,164 @@
+#!/usr/bin/env python3
+"""Tests the packages of a folder in a new Debian 12 from debootstrap. `make test-package` runs it."""
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import urllib.request
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+SOURCE = HERE.parents[1]
+DEPLOY = SOURCE / "deploy"
+PACKAGES = Path(sys.argv[1]).resolve()
+BASE = SOURCE / "build/clean-root"
+ENVIRONMENT = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
+PROXIES = {name: value for name, value in os.environ.items() if name.lower().endswith("_proxy")}
+LOOPBACK = ["--listen", "127.0.0.1:0", "--admin", "127.0.0.1:0"]
+CLIENT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def run(*command, **options):
+    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
+                            **options)
+    assert result.returncode == 0, f"{command} ended with {result.returncode}:\n{result.stdout}"
+    return result.stdout
+
+
+def package(pattern):
+    file, = PACKAGES.glob(pattern)
+    return file
+
+
+def setUpModule():
+    assert os.geteuid() == 0, "debootstrap and chroot need root"
+    if not BASE.exists():
+        source = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Codename: bookworm", "Label: Debian")
+        partial = BASE.with_suffix(".partial")
+        shutil.rmtree(partial, ignore_errors=True)
+        run("unshare", "--mount", "debootstrap", "--variant=minbase", "bookworm", partial, source.split()[0])
+        partial.rename(BASE)
+
+
+class CleanRoot(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(dir=BASE.parent))) / "root"
+        run("cp", "-a", "--reflink=auto", BASE, self.root)
+        shutil.copytree(PACKAGES, self.root / "packages")
+        for file in "etc/resolv.conf", "etc/hosts":
+            shutil.copyfile(f"/{file}", self.root / file)
+
+    def inside(self, command, user=0, folder="/"):
+        """The mount of /proc ends with the command."""
+        return ["unshare", "--mount-proc", f"--root={self.root}", f"--wd={folder}", f"--setuid={user}",
+                f"--setgid={user}", *command]
+
+    def shell(self, script):
+        return run(*self.inside(["sh", "-ec", script]), env=ENVIRONMENT | PROXIES)
+
+    def start(self, command, user, **environment):
+        """Starts a gateway and returns its process, with `url` and `admin`."""
+        log = Path(tempfile.mkstemp(dir=self.root.parent)[1])
+        with log.open("w") as file:
+            process = subprocess.Popen(self.inside([*command, *LOOPBACK], user, "/var/lib/nebis"), stdout=file,
+                                       stderr=file, env=ENVIRONMENT | environment)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        deadline = time.monotonic() + 120
+        while not (found := re.search(r"admin on (\S+)\s.*listening on (\S+)\s", log.read_text(), re.DOTALL)):
+            self.assertTrue(process.poll() is None and time.monotonic() < deadline, log.read_text())
+            time.sleep(0.02)
+        process.admin, process.url = found.groups()
+        return process
+
+    def stop(self, process):
+        process.terminate()
+        self.assertEqual(process.wait(120), 0)
+
+    def replayed(self, gateway, key):
+        request = urllib.request.Request(gateway.url + "/orders", b"item=tea", {"Idempotency-Key": key})
+        with CLIENT.open(request, timeout=120) as response:
+            return response.headers["Idempotency-Replayed"] == "true"
+
+    def assert_protects(self, gateway, key):
+        self.assertEqual([self.replayed(gateway, key), self.replayed(gateway, key)], [False, True])
+
+    def assert_serves(self, url, text):
+        with CLIENT.open(url, timeout=120) as response:
+            self.assertIn(text, response.read().decode())
+
+    def test_the_tarball_runs_as_the_container_files_run_it(self):
+        dockerfile = (DEPLOY / "docker/Dockerfile").read_text().replace("\\\n", "")
+        self.shell(re.search(r"^RUN --mount=\S+ (.*)", dockerfile, re.MULTILINE)[1])
+        gateway = self.start(["nebis", *json.loads(re.search(r"^CMD (.*)", dockerfile, re.MULTILINE)[1])[:-2]], 10001)
+        self.assert_protects(gateway, "image")
+        self.assert_serves(gateway.admin, "<title>")
+        self.stop(gateway)
+
+        shutil.copytree(SOURCE / "examples/plugin", self.root / "plugin")
+        run("cc", "-shared", "-fPIC", f"-I{self.root}/opt/nebis/include", "biz_seq_no.c", "-o", "biz_seq_no.so",
+            cwd=self.root / "plugin")
+        self.assertIn("configuration ok", self.shell("cd /plugin; nebis config check"))
+
+        postgres = [f"datasources.primary.address={os.environ['NEBIS_TEST_POSTGRES']}",
+                    "datasources.primary.database=postgres", "datasources.primary.username=app"]
+        sidecar = re.search(r"nebis.yaml: \|\n(.*?)^---", (DEPLOY / "kubernetes/sidecar.yaml").read_text(), re.S | re.M)
+        redis = [f"lock.address={os.environ['NEBIS_TEST_REDIS']}"]
+        compose = (DEPLOY / "docker/nebis.yaml").read_text()
+        for name, text, sets in ("compose", compose, redis), ("kubernetes", sidecar[1], []):
+            (self.root / "nebis.yaml").write_text(text)
+            gateway = self.start(["nebis", "gateway", "--demo", "--config=/nebis.yaml",
+                                  *(f"--set={one}" for one in postgres + sets)], 10001, DB_PASSWORD="unused")
+            self.assert_protects(gateway, name)
+            self.assert_serves(gateway.admin + "/healthz", "")
+            self.stop(gateway)
+
+    def test_the_program_installs_runs_upgrades_and_purges(self):
+        self.shell("apt-get update; apt-get install -y --no-install-recommends /packages/nebis_*.deb systemd")
+        self.assertEqual(self.shell("systemd-analyze verify --man=no nebis-gateway.service"), "")
+        self.shell("systemd-analyze security --offline=yes --threshold=20 nebis-gateway.service")
+        self.assertEqual(self.shell("systemctl is-enabled nebis-gateway || true"), "disabled\n")
+        self.shell("test -s /usr/share/man/man1/nebis-records.1.gz; bash /usr/share/bash-completion/completions/nebis")
+        unit = (self.root / "lib/systemd/system/nebis-gateway.service").read_text()
+        command = [*shlex.split(re.search(r"^ExecStart=(.*)", unit, re.MULTILINE)[1]), "--demo"]
+        user = int(self.shell("id -u nebis"))
+        gateway = self.start(command, user)
+        self.assert_protects(gateway, "first")
+        self.assert_serves(gateway.admin, "<title>")
+
+        self.shell("""systemctl enable nebis-gateway; echo '# edited' >>/etc/nebis/nebis.yaml
+                      dpkg-deb -R /packages/nebis_*.deb /newer; sed -i 's/^Version: .*/&+1/' /newer/DEBIAN/control
+                      dpkg-deb -Znone -b /newer /newer.deb; apt-get install -y /newer.deb
+                      grep edited /etc/nebis/nebis.yaml; systemctl is-enabled nebis-gateway""")
+        self.stop(gateway)
+        self.shell("apt-get purge -y nebis; test ! -e /etc/nebis; test ! -e /usr/bin/nebis")
+        self.assertEqual(list(self.root.glob("etc/systemd/system/*/nebis*")), [])
+        self.shell("apt-get install -y --no-install-recommends /packages/nebis_*.deb")
+        self.assertTrue(self.replayed(self.start(command, user), "first"))
+
+    def test_the_development_files_build_c_and_cpp_programs(self):
+        for example in "c", "tutorial":
+            shutil.copytree(SOURCE / "examples" / example, self.root / example)
+        self.shell("apt-get update; apt-get install -y --no-install-recommends /packages/libnebis*.deb "
+                   "gcc libc6-dev pkgconf; cd /c; cc main.c $(pkg-config --cflags --libs nebis); ./a.out")
+        recommended = run("dpkg-deb", "-f", package("libnebis-dev_*.deb"), "Recommends").replace(",", "").strip()
+        self.shell(f"apt-get install -y --no-install-recommends {recommended} g++ cmake make")
+        output = self.shell("cd /tutorial; cmake -B build; make -C build charge; : >nebis.yaml; build/charge")
+        self.assertEqual((output.count("charging"), output.count("receipt")), (1, 2))
+
+
+class Lintian(unittest.TestCase):
+    def test_reports_no_error(self):
+        debs = sorted(PACKAGES.glob("*.deb"))
+        self.assertEqual(len(debs), 3)
+        print(run("lintian", "--fail-on", "error", *debs))
+
+
+if __name__ == "__main__":
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
