@@ -8,6 +8,7 @@
 
 #include <poll.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <mutex>
@@ -26,6 +27,12 @@ constexpr std::size_t packet_header = 8;  // what a packet holds beside the text
 
 std::int64_t millis_until(Deadline deadline) {
     return std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
+}
+
+/// For `localhost`, the client library ignores the port and uses its default socket. That is right only for the default
+/// port, and only if the socket exists: a server in a container has none.
+bool needs_tcp(const Place& place) {
+    return place.host == "localhost" && (place.port != MARIADB_PORT || ::access(MARIADB_UNIX_ADDR, F_OK) != 0);
 }
 
 }  // namespace
@@ -104,6 +111,10 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     std::unique_ptr<Connection> made(new Connection(raw));
     made->spent_ = true;  // until all is well
     if (auto ready = prepare_handle(raw, options); !ready) return std::move(ready).error();
+    if (needs_tcp(place)) {
+        const unsigned protocol = MYSQL_PROTOCOL_TCP;
+        mysql_options(raw, MYSQL_OPT_PROTOCOL, &protocol);
+    }
     made->watch_.join(raw);
     const auto text_or_null = [](const std::string& text) { return text.empty() ? nullptr : text.c_str(); };
     constexpr unsigned long flags = CLIENT_MULTI_STATEMENTS | CLIENT_FOUND_ROWS | CLIENT_REMEMBER_OPTIONS;
