@@ -3,6 +3,8 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Result;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** One attempt, as a {@link TransactionPlan} sees it. */
 public interface Execution {
@@ -20,6 +22,12 @@ public interface Execution {
 
     /** Encodes the method's value; for a future, pass its content. A value that cannot be encoded is not stored. */
     Result success(Object value);
+
+    /** Like {@link #success}, but a ResponseEntity whose status is not final, such as 429, is a failure. */
+    Result resultOf(Object value);
+
+    /** Detaches the call and finishes it when the method's future completes. Returns the future for the caller. */
+    CompletableFuture<Object> finishLater(CompletionStage<?> work);
 
     /** Classifies an exception. It is NOT_EXECUTED if the method itself has not started. */
     Result failure(Throwable failure);

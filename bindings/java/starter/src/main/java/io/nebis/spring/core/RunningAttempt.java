@@ -206,8 +206,8 @@ public final class RunningAttempt implements Execution, IdempotentContext {
         return givenUp;
     }
 
-    /** A ResponseEntity such as 429 or 504 is not a final result. */
-    private Result resultOf(Object value) {
+    @Override
+    public Result resultOf(Object value) {
         Result result = success(value);
         Response response = result.response();
         Certainty certainty = response.status() == 200 ? Certainty.DONE
@@ -242,7 +242,8 @@ public final class RunningAttempt implements Execution, IdempotentContext {
     }
 
     /** The caller's future completes after the record. Cancelling it does not stop the work or end the record. */
-    private CompletableFuture<Object> finishLater(CompletionStage<?> work) {
+    @Override
+    public CompletableFuture<Object> finishLater(CompletionStage<?> work) {
         CompletableFuture<Object> answered = new CompletableFuture<>();
         Cleaner.Cleanable closing = Abandoned.CLEANER.register(this, call::close);
         detach();

@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.jdbc;
+
+import io.nebis.jni.Certainty;
+import io.nebis.jni.Ending;
+import io.nebis.jni.NativeCall;
+import io.nebis.jni.NativeException;
+import io.nebis.jni.Outcome;
+import io.nebis.jni.Result;
+import io.nebis.jni.Statement;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.core.Execution;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.aopalliance.intercept.MethodInvocation;
+import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * One attempt in atomic mode. Its effect commits only together with the finish statement, unless the application
+ * commits a result that it calls retryable.
+ */
+final class AtomicAttempt {
+    private final Execution execution;
+    private final TransactionAttribute attribute;
+    private final Database database;
+    private boolean prepared;
+    /** Set once the finish statement has changed the record. */
+    private TransactionWatch watch;
+    private boolean ownsTransaction;
+    private boolean fencedOff;
+    /** Why the record could not be finished. That is never the method's own refusal. */
+    private RuntimeException finishFailure;
+
+    AtomicAttempt(Execution execution, TransactionAttribute attribute, Database database) {
+        this.execution = execution;
+        this.attribute = attribute;
+        this.database = database;
+    }
+
+    Object run() throws Throwable {
+        Object value;
+        try {
+            value = execution.proceed();
+        } catch (Throwable failure) {
+            end(() -> finishFailure != null ? rolledBack() : execution.failure(failure));
+            keepFailureOfCommit();
+            throw failure;
+        }
+        end(AtomicAttempt::rolledBack);
+        return value;
+    }
+
+    Object runInside(MethodInvocation invocation) throws Throwable {
+        TransactionStatus status = checkTransaction();
+        Object value;
+        try {
+            value = invocation.proceed();
+        } catch (Throwable failure) {
+            if (attribute.rollbackOn(failure)) {
+                // A transaction manager can be set to ignore the failure of a method that joined a transaction.
+                status.setRollbackOnly();
+            } else if (!execution.isRetryable(failure)) {
+                finishRecord(status, () -> execution.committedFailure(failure));
+            }
+            throw failure;
+        }
+        finishRecord(status, () -> {
+            Result result = execution.resultOf(value);
+            return result.certainty() == Certainty.UNKNOWN ? execution.success(value) : result;
+        });
+        return value;
+    }
+
+    private TransactionStatus checkTransaction() {
+        if (prepared) {
+            // Retry advice between Nebis and the transaction leads here after a commit that failed or had an exception.
+            throw new IdempotentException(describe("may have committed, so it cannot be retried within this call. "
+                    + "Retry outside the @Idempotent method."));
+        }
+        finishFailure = null;
+        TransactionStatus status;
+        try {
+            status = TransactionAspectSupport.currentTransactionStatus();
+        } catch (NoTransactionException none) {
+            status = null;
+        }
+        if (status == null || !database.isInTransaction()) {
+            throw refusal("is not running in a transaction of its DataSource. Use proxy-based transaction management "
+                    + "with synchronization");
+        }
+        if (!status.isNewTransaction()) {
+            checkCallersTransaction();
+        }
+        return status;
+    }
+
+    private void checkCallersTransaction() {
+        String remedy = ". Use propagation REQUIRES_NEW";
+        if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            throw refusal("cannot write its record in the caller's read-only transaction" + remedy);
+        }
+        if (database.updatesFromSnapshot(Objects.requireNonNullElse(
+                TransactionSynchronizationManager.getCurrentTransactionIsolationLevel(),
+                TransactionDefinition.ISOLATION_DEFAULT))) {
+            throw refusal("cannot see its record from the caller's transaction, whose isolation level is above "
+                    + "READ COMMITTED" + remedy);
+        }
+    }
+
+    private void finishRecord(TransactionStatus status, Supplier<Result> result) {
+        if (status.isRollbackOnly()) {
+            return;
+        }
+        try {
+            // JPA assigns ids and versions when it flushes, and they belong in the stored response.
+            status.flush();
+            Result stored = result.get();
+            if (stored.certainty() == Certainty.DONE) {
+                writeRecord(stored);
+            }
+            ownsTransaction = status.isNewTransaction();
+        } catch (RuntimeException | Error failure) {
+            // The method's rules must not let this exception commit.
+            status.setRollbackOnly();
+            throw failure;
+        }
+    }
+
+    private void writeRecord(Result result) {
+        prepared = true;
+        try {
+            Statement statement = execution.call().prepare(result);
+            fencedOff = statement != null && !database.finish(statement);
+        } catch (NativeException refused) {
+            finishFailure = new NotExecutedException(describe("was rolled back: " + refused.getMessage()), refused);
+        } catch (RuntimeException failure) {
+            finishFailure = failure;
+        }
+        if (fencedOff) {
+            finishFailure = new NotExecutedException(describe("was rolled back, because it no longer owns its record"));
+        }
+        if (finishFailure != null) {
+            throw finishFailure;
+        }
+        watch = TransactionWatch.start();
+    }
+
+    private void end(Supplier<Result> reason) {
+        NativeCall call = execution.call();
+        if (watch == null) {
+            call.endTransaction(fencedOff ? Ending.NO_ROW_CHANGED : Ending.ROLLED_BACK, reason.get());
+        } else if (watch.ending() == null) {
+            execution.detach();
+            watch.whenEnded(ending -> {
+                try (call) {
+                    endAfterStatement(ending);
+                }
+            });
+        } else {
+            // Spring also reports a commit to a method that joined a transaction which had already ended.
+            endAfterStatement(ownsTransaction ? watch.ending() : Ending.UNDECIDED);
+        }
+    }
+
+    /** The engine answers a failed commit with "unavailable". The caller needs the real reason, such as a conflict. */
+    private void keepFailureOfCommit() {
+        if (watch != null && watch.ending() != null && execution.call().answer().outcome() == Outcome.UNAVAILABLE) {
+            execution.detach();
+            execution.call().close();
+        }
+    }
+
+    private void endAfterStatement(Ending ending) {
+        execution.call().endTransaction(ending, ending == Ending.COMMITTED ? null : rolledBack());
+    }
+
+    private static Result rolledBack() {
+        return Result.failed(Certainty.NOT_EXECUTED, "the transaction was rolled back");
+    }
+
+    private RuntimeException refusal(String problem) {
+        String message = describe(problem + ", or set `mode: execute`.");
+        finishFailure = new IdempotentException("misconfigured", message, 0, null, null);
+        return finishFailure;
+    }
+
+    private String describe(String what) {
+        return "operation '" + execution.method().name() + "' " + what;
+    }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.jdbc;
+
+import io.nebis.jni.NativeOperation;
+import io.nebis.spring.core.Execution;
+import io.nebis.spring.core.TransactionPlan;
+import java.util.List;
+import org.aopalliance.intercept.MethodInvocation;
+
+/** Runs a method whose transaction also finishes its record. */
+final class AtomicPlan implements TransactionPlan {
+    private final DeclaredTransaction transaction;
+    private final Database database;
+
+    AtomicPlan(DeclaredTransaction transaction, Database database) {
+        this.transaction = transaction;
+        this.database = database;
+    }
+
+    @Override
+    public List<String> settings() {
+        // A renewal changes the record, after which such a transaction could never finish it.
+        return database.updatesFromSnapshot(transaction.attribute().getIsolationLevel())
+                ? List.of("mode=atomic", "lock-renew.enabled=false") : List.of("mode=atomic");
+    }
+
+    @Override
+    public void registered(NativeOperation operation) {
+        if (operation.setting("shards").isEmpty()) {
+            database.checkTable(operation.name(), operation.setting("table-name"));
+        }
+    }
+
+    @Override
+    public Object run(Execution execution) throws Throwable {
+        AtomicAttempt attempt = new AtomicAttempt(execution, transaction.attribute(), database);
+        execution.attach(attempt);
+        return attempt.run();
+    }
+
+    @Override
+    public Object runInside(Execution execution, MethodInvocation invocation) throws Throwable {
+        return ((AtomicAttempt) execution.attachment()).runInside(invocation);
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.jdbc;
+
+import io.nebis.spring.core.IdempotentMethod;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.interceptor.TransactionAttribute;
+import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.transaction.interceptor.TransactionInterceptor;
+import org.springframework.util.StringUtils;
+
+/**
+ * A method's {@code @Transactional}.
+ *
+ * @param dataSource that of its transaction manager, or null if that has none
+ */
+record DeclaredTransaction(TransactionAttribute attribute, DataSource dataSource) {
+    /** The bean that {@code @EnableTransactionManagement} declares. */
+    private static final String INTERCEPTOR = "transactionInterceptor";
+
+    /** Returns null if the method is not transactional. */
+    static DeclaredTransaction of(IdempotentMethod method, BeanFactory beans) {
+        if (!beans.containsBean(INTERCEPTOR)
+                || !(beans.getBean(INTERCEPTOR) instanceof TransactionInterceptor advice)) {
+            return null;
+        }
+        TransactionAttributeSource source = advice.getTransactionAttributeSource();
+        TransactionAttribute attribute =
+                source == null ? null : source.getTransactionAttribute(method.method(), method.targetClass());
+        if (attribute == null) {
+            return null;
+        }
+        TransactionManager manager = manager(attribute, method.targetClass(), advice, beans);
+        Object dataSource = manager == null ? null : Wrappers.property(manager, "getDataSource");
+        return new DeclaredTransaction(attribute, dataSource instanceof DataSource found ? found : null);
+    }
+
+    /** Follows the rules of Spring's interceptor, whose own lookup is not public. */
+    private static TransactionManager manager(TransactionAttribute attribute, Class<?> type,
+                                              TransactionInterceptor advice, BeanFactory beans) {
+        if (StringUtils.hasText(attribute.getQualifier())) {
+            return qualified(beans, attribute.getQualifier());
+        }
+        String typeQualifier = BeanFactoryAnnotationUtils.getQualifierValue(type);
+        TransactionManager manager = StringUtils.hasText(typeQualifier) ? qualified(beans, typeQualifier) : null;
+        if (manager == null) {
+            manager = advice.getTransactionManager();
+        }
+        return manager != null ? manager : beans.getBeanProvider(TransactionManager.class).getIfUnique();
+    }
+
+    private static TransactionManager qualified(BeanFactory beans, String qualifier) {
+        try {
+            return BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, qualifier);
+        } catch (NoSuchBeanDefinitionException missing) {
+            return null;
+        }
+    }
+
+    /** Returns whether the method always runs in a transaction, and may write in it. */
+    boolean writes() {
+        return !attribute.isReadOnly() && switch (attribute.getPropagationBehavior()) {
+            case TransactionDefinition.PROPAGATION_SUPPORTS, TransactionDefinition.PROPAGATION_NOT_SUPPORTED,
+                    TransactionDefinition.PROPAGATION_NEVER -> false;
+            default -> true;
+        };
+    }
+}

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.jdbc;
+
+import io.nebis.spring.boot.NebisSettings;
+import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.core.TransactionPlan;
+import io.nebis.spring.core.TransactionStrategy;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+
+/** Chooses between the modes atomic and execute for each method. */
+final class LocalTransactionStrategy implements TransactionStrategy {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalTransactionStrategy.class);
+
+    private final BeanFactory beans;
+    private final ObjectProvider<NebisSettings> settings;
+    private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
+
+    LocalTransactionStrategy(BeanFactory beans, ObjectProvider<NebisSettings> settings) {
+        this.beans = beans;
+        this.settings = settings;
+    }
+
+    @Override
+    public TransactionPlan plan(IdempotentMethod method) {
+        DeclaredTransaction transaction = DeclaredTransaction.of(method, beans);
+        String mode = method.requestedSetting("mode");
+        if ("atomic".equalsIgnoreCase(mode)) {
+            String obstacle = obstacle(method, transaction);
+            if (obstacle != null) {
+                throw new IllegalStateException("operation '" + method.name() + "' cannot have `mode: atomic`, because "
+                        + obstacle + ". Change that, or set `mode: execute` for this operation.");
+            }
+            return new AtomicPlan(transaction, database(transaction));
+        }
+        if (mode != null && !"execute".equalsIgnoreCase(mode)) {
+            return null;
+        }
+        boolean transactional = transaction != null && transaction.writes();
+        if (mode != null || !transactional || expectsOtherEffects(method)) {
+            return new ExecutePlan(transactional, false);
+        }
+        String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction)
+                : "its transaction is not known to be on the MySQL, MariaDB or PostgreSQL database of its records";
+        if (obstacle != null) {
+            LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
+            return new ExecutePlan(true, true);
+        }
+        LOG.info("Operation '{}' commits its record in its transaction", method.name());
+        return new AtomicPlan(transaction, database(transaction));
+    }
+
+    /** A future's work outlasts the transaction, and these settings serve effects that a rollback does not undo. */
+    private static boolean expectsOtherEffects(IdempotentMethod method) {
+        return method.returnsFuture() || method.requestedSetting("outcome-resolver") != null
+                || method.requestedSetting("transaction-hooks") != null;
+    }
+
+    private boolean isOnRecordDatabase(IdempotentMethod method, DeclaredTransaction transaction) {
+        NebisSettings known = settings.getIfAvailable();
+        if (known == null || transaction.dataSource() == null || method.requestedSetting("shards") != null
+                || isRouting(transaction.dataSource())) {
+            return false;
+        }
+        String name = Objects.requireNonNullElse(method.requestedSetting("datasource-name"), "primary");
+        Location records = Location.ofRecords(known, name);
+        if (records == null) {
+            return false;
+        }
+        return known.borrowedDataSource(name) == transaction.dataSource()
+                || records.equals(database(transaction).location());
+    }
+
+    /** A routing data source chooses its database for each transaction. Several libraries have their own kind. */
+    private static boolean isRouting(DataSource dataSource) {
+        return Wrappers.chain(dataSource).flatMap(Wrappers::types).map(Class::getSimpleName)
+                .anyMatch(name -> name.contains("Routing") || name.contains("Sharding"));
+    }
+
+    /** Returns why the method's transaction cannot write a record, or null. */
+    private String obstacle(IdempotentMethod method, DeclaredTransaction transaction) {
+        if (transaction == null) {
+            return "its method is not @Transactional";
+        }
+        if (!transaction.writes()) {
+            return "its @Transactional is read-only or allows running without a transaction";
+        }
+        if (method.returnsFuture()) {
+            return "its future may complete after the commit";
+        }
+        if (transaction.dataSource() == null) {
+            return "its transaction manager has no JDBC DataSource";
+        }
+        return database(transaction).obstacle();
+    }
+
+    private Database database(DeclaredTransaction transaction) {
+        return databases.computeIfAbsent(transaction.dataSource(), Database::inspect);
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.jdbc;
+
+import io.nebis.jni.Ending;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.springframework.core.Ordered;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Learns how the current transaction ends for the work that was done in it so far. */
+final class TransactionWatch implements TransactionSynchronization {
+    private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
+    private boolean committing;
+    private boolean undone;
+    private Ending ending;
+    private Consumer<Ending> listener;
+
+    private TransactionWatch() {
+    }
+
+    /** Returns null if there is no transaction that can write. */
+    static TransactionWatch start() {
+        if (!TransactionSynchronizationManager.isActualTransactionActive()
+                || !TransactionSynchronizationManager.isSynchronizationActive()
+                || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+            return null;
+        }
+        TransactionWatch watch = new TransactionWatch();
+        TransactionSynchronizationManager.registerSynchronization(watch);
+        return watch;
+    }
+
+    /** Returns null while the transaction is open. */
+    synchronized Ending ending() {
+        return ending;
+    }
+
+    /** Calls the listener when the transaction has ended, or at once if it has. */
+    synchronized void whenEnded(Consumer<Ending> newListener) {
+        listener = newListener;
+        if (ending != null) {
+            listener.accept(ending);
+        }
+    }
+
+    @Override
+    public int getOrder() {
+        // The application's own callbacks after the commit then find the record finished.
+        return Ordered.HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public synchronized void savepoint(Object savepoint) {
+        laterSavepoints.add(savepoint);
+    }
+
+    @Override
+    public synchronized void savepointRollback(Object savepoint) {
+        undone |= !laterSavepoints.contains(savepoint);
+    }
+
+    @Override
+    public synchronized void beforeCommit(boolean readOnly) {
+        committing = true;
+    }
+
+    @Override
+    public synchronized void afterCompletion(int status) {
+        if (undone) {
+            ending = Ending.ROLLED_BACK;
+        } else if (status == STATUS_COMMITTED) {
+            // Without `committing`, the work was done in a callback after the commit.
+            ending = committing ? Ending.COMMITTED : Ending.UNDECIDED;
+        } else {
+            // Spring also reports a rollback after a commit whose reply was lost.
+            ending = committing ? Ending.UNDECIDED : Ending.ROLLED_BACK;
+        }
+        if (listener != null) {
+            listener.accept(ending);
+        }
+    }
+}

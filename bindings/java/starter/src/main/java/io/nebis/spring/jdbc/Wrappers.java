@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.jdbc;
+
+import java.lang.reflect.Method;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.springframework.util.ReflectionUtils;
+
+/** Looks through objects of optional libraries, which this package must not link against. */
+final class Wrappers {
+    private static final int MOST_WRAPPERS = 8;
+
+    private Wrappers() {
+    }
+
+    /** Returns a data source and those that it delegates to. */
+    static Stream<Object> chain(Object dataSource) {
+        return Stream.iterate(dataSource, Objects::nonNull, outer -> property(outer, "getTargetDataSource"))
+                .limit(MOST_WRAPPERS);
+    }
+
+    static Stream<Class<?>> types(Object object) {
+        return Stream.<Class<?>>iterate(object.getClass(), Objects::nonNull, Class::getSuperclass);
+    }
+
+    /** Calls a getter. Returns null if the object has none of that name. */
+    static Object property(Object object, String getter) {
+        Method method = ReflectionUtils.findMethod(object.getClass(), getter);
+        return method != null && method.trySetAccessible() ? ReflectionUtils.invokeMethod(method, object) : null;
+    }
+}
