@@ -53,6 +53,11 @@ run-cluster: deps  ## three order services, Redis with Sentinels and a database,
 	$(call BUILD,$(PRESET)) --target nebis-order-cluster
 	build/$(PRESET)/bin/nebis-order-cluster --store $(or $(STORE),postgres) $(ARGS)
 
+run-spring: deps  ## Spring Boot order services on Redis and MariaDB, then with Seata, sent duplicates and killed (ARGS=orders: one)
+	$(call BUILD,$(PRESET)) --target nebis nebis_jni
+	tools/maven compile
+	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis_jni.so --nebis build/$(PRESET)/bin/nebis $(ARGS)
+
 servers: deps  ## real servers on free loopback ports, addresses printed; until Ctrl-C (SERVERS=…)
 	@tools/servers up $(SERVERS)
 
@@ -141,6 +146,10 @@ bench-gateway:  ## the gateway's CPU time for a request, beside nginx, haproxy a
 bench-adapters: deps  ## each adapter's rate, beside the same without Nebis and the engine alone (ARGS='kafka --rounds 3')
 	$(call BUILD,release) --target bench_adapters
 	bench/adapters/run build/release/bin $(ARGS)
+
+bench-spring: deps  ## the Spring Boot starter beside a hand-written aspect, with 64 threads (ARGS='--only mariadb --rounds 3')
+	$(call BUILD,release) --target nebis_jni
+	bench/spring/run build/release/lib/libnebis_jni.so --json build/bench-spring.json $(ARGS)
 
 coverage: deps  ## lines and branches of src/protocol and src/identify
 	@tools/coverage $(JOBS)

@@ -26,6 +26,20 @@ nebis_junit_test(brokers TAGS "brokers & !long" LABEL integration SERVERS kafka 
 nebis_junit_test(topologies TAGS "topologies" LABEL long
                  SERVERS redis-acl redis-tls redis-sentinel redis-cluster postgres-tls mariadb-tls)
 
+nebis_script_test(spring.transactions
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run mariadb postgres --
+            "${maven}" --projects transaction-tests --also-make test "-Dtest=io.nebis.transactions.*Test"
+            -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+    LABELS integration TIMEOUT 900 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set_tests_properties(spring.transactions PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
+nebis_script_test(spring.orders
+    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" orders --short --library $<TARGET_FILE:nebis_jni>
+            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/orders"
+    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+# The lock keeps Maven from rewriting the classes while an instance starts.
+set_tests_properties(spring.orders PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
 nebis_script_test(spring.installed
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>"
     LABELS integration TIMEOUT 900 PROCESSORS 2)

@@ -177,9 +177,9 @@ def shared_table(shop: Shop) -> str:
         listed = subprocess.run([nebis, "records", "list", *config, "-o", "json"], capture_output=True, text=True,
                                 check=False)
         expect(listed.returncode == 0, f"nebis records list failed: {listed.stderr}")
-        dashboard = wait_for("the dashboard", lambda: Request("/api/v1/records").send(admin).body)
-    for reader, page in (("nebis records", json.loads(listed.stdout)), ("the dashboard", dashboard)):
-        operations = {record["operation"] for record in page["records"]}
+        dashboard = wait_for("the dashboard", lambda: Request("/api/v1/records").send(admin).body)["records"]
+    for reader, records in (("nebis records", json.loads(listed.stdout)), ("the dashboard", dashboard)):
+        operations = {record["operation"] for record in records}
         expect(operations == {"createOrder", "payOrder", "gatewayPay"}, f"{reader} lists only {operations}")
     return "`nebis records` and the dashboard list the records of the Java instances and of a C++ gateway"
 

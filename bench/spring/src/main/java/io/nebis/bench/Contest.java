@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.bench;
+
+import io.nebis.bench.Orders.Order;
+import io.nebis.bench.Orders.Receipt;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Lets the contestants take turns on one database, and checks that each order was stored exactly once. */
+final class Contest {
+    private static final int DUPLICATED_KEYS = 256;
+
+    private final Orders orders;
+    private final JdbcTemplate jdbc;
+    private final LongAdder created = new LongAdder();
+
+    Contest(Orders orders, JdbcTemplate jdbc) {
+        this.orders = orders;
+        this.jdbc = jdbc;
+    }
+
+    /** Returns each contestant's turns, one for each round. The warm-up rounds give the JIT compiler its time. */
+    Map<String, List<Load.Turn>> run(int warmUps, int rounds, Duration turn)
+            throws InterruptedException, ExecutionException {
+        Map<String, Runnable> contestants = new LinkedHashMap<>();
+        contestants.put("fresh-unprotected", () -> create(orders::unprotected));
+        contestants.put("fresh-by-hand", () -> create(orders::byHand));
+        contestants.put("fresh", () -> create(orders::starter));
+        contestants.put("duplicates-by-hand", duplicates(orders::byHand));
+        contestants.put("duplicates", duplicates(orders::starter));
+        contestants.put("duplicates-uncached", duplicates(orders::starterUncached));
+        Map<String, List<Load.Turn>> turns = new LinkedHashMap<>();
+        List<String> order = new ArrayList<>(contestants.keySet());
+        try (Load load = new Load()) {
+            for (int round = -warmUps; round < rounds; round++) {
+                System.err.print(round < 0 ? "  warm-up" : "  round " + (round + 1));
+                for (String name : order) {
+                    Load.Turn result = load.run(contestants.get(name), turn);
+                    System.err.printf(" %s=%.0f/s", name, result.perSecond());
+                    if (round >= 0) {
+                        turns.computeIfAbsent(name, key -> new ArrayList<>()).add(result);
+                    }
+                }
+                System.err.println();
+                // A turn leaves background work behind, which must not always slow down the same successor.
+                Collections.reverse(order);
+            }
+        }
+        audit();
+        return turns;
+    }
+
+    private Order create(Function<Order, Receipt> method) {
+        ThreadLocalRandom random = ThreadLocalRandom.current();
+        Order order = new Order(new UUID(random.nextLong(), random.nextLong()).toString(), 7, "tea", 2);
+        send(method, order);
+        created.increment();
+        return order;
+    }
+
+    private Runnable duplicates(Function<Order, Receipt> method) {
+        List<Order> finished = Stream.generate(() -> create(method)).limit(DUPLICATED_KEYS).toList();
+        return () -> send(method, finished.get(ThreadLocalRandom.current().nextInt(DUPLICATED_KEYS)));
+    }
+
+    private static void send(Function<Order, Receipt> method, Order order) {
+        Receipt receipt = method.apply(order);
+        if (!receipt.number().equals(order.number())) {
+            throw new IllegalStateException(order + " was answered with " + receipt);
+        }
+    }
+
+    private void audit() {
+        Long stored = jdbc.queryForObject("SELECT count(*) FROM bench_orders", Long.class);
+        if (stored == null || stored != created.sum()) {
+            throw new IllegalStateException(created.sum() + " orders were sent, but " + stored + " are stored");
+        }
+    }
+}

@@ -1,0 +1,22 @@
+spring:
+  main:
+    banner-mode: "off"
+    web-application-type: none
+  datasource:
+    username: app
+    password: app-secret
+    hikari:
+      maximum-pool-size: 32
+
+logging:
+  level:
+    root: warn
+
+nebis:
+  idempotent:
+    datasources:
+      primary:
+        create-schema: true
+    operations:
+      uncached:
+        local-cache-millis: 0

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.transactions;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+
+/** A pool whose next commit a test can replace. It counts the connections that it lends. */
+final class FaultyDataSource extends DelegatingDataSource implements AutoCloseable {
+    interface Commit {
+        void run(Connection connection) throws SQLException;
+    }
+
+    private final HikariDataSource pool;
+    private final AtomicReference<Commit> nextCommit = new AtomicReference<>();
+    private final AtomicInteger lent = new AtomicInteger();
+
+    FaultyDataSource(HikariDataSource pool) {
+        super(pool);
+        this.pool = pool;
+    }
+
+    void onNextCommit(Commit commit) {
+        nextCommit.set(commit);
+    }
+
+    /** Breaks the connection during the next commit, before or after the server has received it. */
+    void loseNextCommit(boolean afterServerCommitted) {
+        onNextCommit(connection -> {
+            if (afterServerCommitted) {
+                connection.commit();
+            }
+            connection.unwrap(Connection.class).close();
+            pool.evictConnection(connection);
+            throw new SQLException("the connection was lost", "08006");
+        });
+    }
+
+    int lent() {
+        return lent.get();
+    }
+
+    @Override
+    public Connection getConnection() throws SQLException {
+        lent.incrementAndGet();
+        Connection connection = pool.getConnection();
+        return (Connection) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Connection.class},
+                (proxy, method, arguments) -> {
+                    Commit commit = method.getName().equals("commit") ? nextCommit.getAndSet(null) : null;
+                    if (commit != null) {
+                        commit.run(connection);
+                        return null;
+                    }
+                    try {
+                        return method.getName().equals("equals") ? proxy == arguments[0]
+                                : method.invoke(connection, arguments);
+                    } catch (InvocationTargetException failure) {
+                        throw failure.getCause();
+                    }
+                });
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+    }
+}
