@@ -344,7 +344,9 @@ protocol::RowView Call::view(const std::optional<Record>& record, StoreMillis no
 bool Call::stores_response(const Action& action) const {
     if (action.kind == Action::Kind::note) return result_.handler_ran();
     const bool open = ctx_.settings().mode == Mode::hooked && action.status == RecordStatus::unknown;
-    return is_terminal(action.status) || (open && result_.handler_ran());
+    // A handler that threw has no response. Its refusal must not be replayed as a success if the coordinator commits.
+    const bool returned = result_.handler_ran() && (!result_.thrown() || result_.thrown_as() == RecordStatus::success);
+    return is_terminal(action.status) || (open && returned);
 }
 
 /// Performs the three kinds of `finish`, and the `note` of `hooked` mode, which updates a PROCESSING record.
