@@ -1,4 +1,4 @@
 # The layers of Nebis::core, lowest first. A layer includes only those before it; tools/lint/arrows checks that.
-foreach(layer IN ITEMS base public protocol telemetry identify payload config runtime admin)
+foreach(layer IN ITEMS base public protocol telemetry identify payload config runtime admin branch)
     add_subdirectory(${layer})
 endforeach()

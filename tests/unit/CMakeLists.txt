@@ -2,6 +2,7 @@
 add_subdirectory(protocol)
 add_subdirectory(telemetry)
 add_subdirectory(identify)
+add_subdirectory(branch)
 add_subdirectory(codec)
 add_subdirectory(payload)
 add_subdirectory(config)

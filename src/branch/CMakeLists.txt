@@ -1,0 +1,1 @@
+nebis_core_part(branch SOURCES branch.cpp branch_request.cpp phase.cpp)
