@@ -7,7 +7,7 @@ add_library(nebis_gateway STATIC
     proxy/acceptor.cpp proxy/access_log.cpp proxy/attempt.cpp proxy/client.cpp proxy/connect.cpp proxy/forwarding.cpp
     proxy/metrics.cpp proxy/pool.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
     admin/access.cpp admin/api.cpp admin/input.cpp admin/password_hash.cpp admin/password_login.cpp admin/problem.cpp
-    admin/server.cpp admin/settings.cpp admin/site.cpp
+    admin/server.cpp admin/settings.cpp admin/site.cpp proxy/dtm.cpp
 )
 nebis_position_independent_(nebis_gateway)
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})

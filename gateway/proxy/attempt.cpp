@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "headers.hpp"
+#include "proxy/dtm.hpp"
 #include "proxy/stripe.hpp"
 
 #include <algorithm>
@@ -165,6 +166,7 @@ void EngineCall::respond(Answer answer) {
     Response response = exchange_.respond(std::move(answer));
     if (replays && !client_.cors()) repeat_service_cors(response, client_);
     if (route_.stripe && is_problem) to_stripe_error(response);
+    if (route_.dtm && is_problem) to_dtm_answer(response);
     if (route_.stripe && replays && response.status >= 400)
         response.headers.push_back({"Stripe-Should-Retry", "false"});
     client_.send(std::move(response));

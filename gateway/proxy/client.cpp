@@ -3,6 +3,7 @@
 
 #include "headers.hpp"
 #include "problems.hpp"
+#include "proxy/dtm.hpp"
 #include "proxy/stripe.hpp"
 
 namespace nebis::gateway {
@@ -74,6 +75,7 @@ Response Client::problem(std::string_view word, std::string detail) const {
                                                 .retry_after = retryable ? 1 : 0},
                                                setup->presentation);
     if (route && route->stripe) to_stripe_error(response);
+    if (route && route->dtm) to_dtm_answer(response);
     return response;
 }
 

@@ -167,8 +167,9 @@ std::vector<DriverKey> route_keys() {
         text_key("routes.<name>.caller", "",
                  "Required for a protected route: a name under `callers`, or `credential-bound`, `api-key`, "
                  "`trusted-header` or `public`."),
-        choice_key("routes.<name>.wire-profile", "standard", {"standard", "ietf", "stripe"},
-                   "`ietf` accepts only quoted keys. `stripe` uses Stripe's statuses, headers and error bodies, and "
+        choice_key("routes.<name>.wire-profile", "standard", {"standard", "ietf", "stripe", "dtm"},
+                   "`ietf` accepts only quoted keys. `dtm` is for a branch that dtm calls. `stripe` uses Stripe's "
+                   "statuses, headers and error bodies, and "
                    "makes the key optional."),
         list_key("routes.<name>.keep-statuses", "",
                  "Statuses, or classes such as `5xx`, that are stored and replayed. By default, all that the next two "

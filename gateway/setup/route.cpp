@@ -100,7 +100,7 @@ void read_matching(const Section& section, Route& route) {
 }
 
 /// Single statuses override classes, whichever list they are in.
-std::function<Certainty(const http::Reply&)> read_statuses(const Section& section) {
+std::function<Certainty(const http::Reply&)> read_statuses(const Section& section, bool dtm) {
     std::map<int, Certainty> listed;  // a class is listed as its digit
     for (const auto& [key, certainty] : {std::pair{"keep-statuses", Certainty::done},
                                          {"release-statuses", Certainty::not_executed},
@@ -114,10 +114,14 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
                 section.refuse(key, item + " is in two lists", "keep it in one");
         }
     }
-    return [listed](const http::Reply& reply) {
+    return [listed, dtm](const http::Reply& reply) {
         auto found = listed.find(reply.status);
         if (found == listed.end()) found = listed.find(reply.status / 100);
-        return found == listed.end() ? http::certainty_of(reply) : found->second;
+        if (found != listed.end()) return found->second;
+        const Certainty certainty = http::certainty_of(reply);
+        if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
+        // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
+        return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
     };
 }
 
@@ -125,11 +129,12 @@ std::shared_ptr<const http::Presentation> route_presentation(const Section& sect
     const Configuration& configuration = section.configuration();
     http::Presentation presentation = read_presentation(configuration);
     if (presentation.documentation_url.empty()) presentation.documentation_url = draft_url;
-    presentation.certainty = read_statuses(section);
+    presentation.certainty = read_statuses(section, route.dtm);
     if (configuration.text("http.cors.allowed-origins").empty())
         for (const char* name :
              {"Access-Control-Allow-Origin", "Access-Control-Allow-Credentials", "Access-Control-Expose-Headers"})
             presentation.replay_headers.emplace_back(name);
+    if (route.dtm) presentation.in_progress_status = 425;
     if (route.stripe) {
         presentation.replayed_header = "Idempotent-Replayed";
         presentation.in_progress_status = 409;
@@ -165,7 +170,8 @@ void choose_key(const Section& section, const OperationKeys& keys, Route& route,
         if (keys.text("key-from-token").empty())
             section.refuse("token-path", "the route's key is not a token", "remove the other key source");
     } else if (!chosen) {
-        route.policy.key = header("Idempotency-Key");
+        route.policy.key = route.dtm ? KeyRule("#query['gid'] + '/' + #query['branch_id'] + '/' + #query['op']")
+                                     : header("Idempotency-Key");
     }
     if ((implicit || route.stripe) && !keys.written("key-required")) route.policy.key_required = false;
     route.key_header = keys.text("key-from-header");
@@ -177,6 +183,8 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     policy.operation = route.name;
     const OperationKeys keys(section.configuration(), policy);
     route.stripe = section.text("wire-profile") == "stripe";
+    route.dtm = section.text("wire-profile") == "dtm";
+    if (route.dtm && route.methods.empty()) route.methods = {"GET", "POST"};  // GET for an empty payload
     if (route.methods.empty())
         route.methods = route.stripe ? std::vector<std::string>{"POST"} : std::vector<std::string>{"POST", "PATCH"};
     const bool bound = choose_caller(gateway, section, route, parts, implicit) == "credential-bound";

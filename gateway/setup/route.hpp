@@ -39,6 +39,7 @@ struct Route {
     bool allows_corrections = false;  ///< another request may take a key that was released
     bool has_resolver = false;        ///< a URL or a plug-in
     bool stripe = false;
+    bool dtm = false;
     // These need the engine.
     Operation operation;
     std::optional<http::Cors> cors;
