@@ -29,7 +29,7 @@ set(NEBIS_MISSING "")
 
 # ---- drivers whose client library is somebody else's: an option each, named as the driver. ON: the library must be
 # there. OFF: the driver is left out. AUTO: it is built when its library is there; so in projects that take Nebis in.
-set(_nebis_drivers MYSQL POSTGRES REDIS SQLITE ETCD ZOOKEEPER)
+set(_nebis_drivers MYSQL POSTGRES REDIS SQLITE ETCD ZOOKEEPER DTM)
 set(_nebis_default AUTO)
 if(PROJECT_IS_TOP_LEVEL)
     set(_nebis_default ON)
@@ -65,6 +65,10 @@ endif()
 if(NEBIS_WITH_ETCD)
     find_package(CURL)
     nebis_needs_(libcurl4-openssl-dev FOUND CURL_FOUND UNLESS NEBIS_WITH_ETCD)
+endif()
+if(NEBIS_WITH_DTM)
+    find_package(CURL)
+    nebis_needs_(libcurl4-openssl-dev FOUND CURL_FOUND UNLESS NEBIS_WITH_DTM)
 endif()
 
 set(NEBIS_LEFT_OUT "")

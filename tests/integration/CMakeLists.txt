@@ -1,4 +1,5 @@
 add_subdirectory(composed)
+add_subdirectory(dtm)
 add_subdirectory(engines)
 add_subdirectory(etcd)
 add_subdirectory(faultproxy)

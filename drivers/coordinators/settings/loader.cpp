@@ -44,6 +44,15 @@ std::vector<OwnedKey> coordinator_keys() {
         {"", millis("transaction-timeout-millis", "60000", 1000, day,
                     "The coordinator rolls back a transaction that stays open for longer.")},
         {"dtm", text("url", "dtm only: the server's HTTP address, such as `http://dtm:36789`.")},
+        {"dtm",
+         text("ca-file",
+              "dtm only: PEM file with the certificates to trust for dtm and the branches, instead of the system's.")},
+        {"dtm",
+         text("authorization", "dtm only: the `Authorization` header for a proxy in front of dtm.", Kind::secret)},
+        {"dtm",
+         text("branch-authorization",
+              "dtm only: the `Authorization` header of every call to a branch. dtm stores it with the transaction.",
+              Kind::secret)},
         {"seata", text("address", "Seata only: the server's `host:port`.")},
     };
 }
