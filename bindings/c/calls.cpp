@@ -107,6 +107,7 @@ std::exception_ptr failure_of(const nebis_result& result) {
     if (result.certainty == NEBIS_DONE) return nullptr;
     runtime::ForeignException facts;
     if (result.response.status != 0) facts.refusal_status = result.response.status;
+    facts.refusal_headers = headers_of(result.response.headers, result.response.header_count);
     const char* const* const types = result.exception_types;
     for (std::size_t i = 0; types != nullptr && i < most_exception_types && types[i] != nullptr; ++i) {
         facts.types.emplace_back(types[i]);
@@ -157,7 +158,7 @@ void show_answer(nebis_call& call) {
     Answer& answer = call.steps->answer();
     if (answer.rejected) {
         call.refusal_type = stored_refusal_type(answer.response);
-        answer.response.headers.clear();
+        std::erase_if(answer.response.headers, [](const Header& one) { return one.name == "Nebis-Refusal-Type"; });
     }
     if (!remote::has_response(answer)) call.problem = remote::problem_of(answer);
     call.response.show(answer.response);

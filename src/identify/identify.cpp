@@ -249,6 +249,7 @@ Result<std::string> Identifier::State::from_fields(Body& body) const {
 Result<std::string> Identifier::State::from_generator(const Request& request) const {
     try {
         auto key = rules.generator->generate(request);
+        if (!key && !rules.key_required && key.error().code() == "key-missing") return std::string();
         if (!key) return key;
         if (base::trim(*key).empty()) return no_key("the key generator returned a blank key");
         if (key->size() > max_key_bytes) {

@@ -80,7 +80,8 @@ TEST(CCall, a_failure_decides_what_the_retry_gets) {
         const std::string key = std::to_string(++keys);
         const std::array<const char*, 3> types{type, base, nullptr};
         nebis_result failure = result("why", certainty);
-        failure.response.status = 402;
+        const nebis_header code{bytes("Code"), bytes("4711")};
+        failure.response = {402, &code, 1, failure.response.body};
         failure.exception_types = types.data();
         finish(begin(pay, key), failure);
         return begin(pay, key);
@@ -97,6 +98,8 @@ TEST(CCall, a_failure_decides_what_the_retry_gets) {
         EXPECT_EQ(text(answer(refused).refusal_type), "shop.Order$Closed");
         EXPECT_EQ(text(answer(refused).response.body), "why");
         EXPECT_EQ(answer(refused).response.status, 402);
+        ASSERT_EQ(answer(refused).response.header_count, 1U);
+        EXPECT_EQ(text(answer(refused).response.headers[0].value), "4711");
     }
     char* health = nullptr;
     must(nebis_health(program.get(), &health));

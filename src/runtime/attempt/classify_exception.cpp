@@ -37,6 +37,7 @@ void add_types(const std::type_info* type, std::vector<std::string>& names) {
 struct ExceptionFacts {
     std::vector<std::string> types;
     std::string text = "the handler failed";
+    std::vector<Header> refusal_headers;
     const NotExecuted* not_executed = nullptr;
     const Rejected* rejected = nullptr;
     const RepeatSubmitException* repeat = nullptr;
@@ -67,6 +68,7 @@ ExceptionFacts inspect_exception(const std::exception_ptr& failure) {
         if (const auto* foreign = dynamic_cast<const ForeignException*>(&e)) {
             facts.types = foreign->types;
             facts.refusal_status = foreign->refusal_status;
+            facts.refusal_headers = foreign->refusal_headers;
         } else {
             add_types(abi::__cxa_current_exception_type(), facts.types);
         }
@@ -83,8 +85,9 @@ bool listed(const std::vector<std::string>& list, const std::vector<std::string>
 }
 
 Classification refused(const ExceptionFacts& facts) {
-    Classification rejection{RecordStatus::rejected,
-                             {facts.rejected ? facts.rejected->status() : facts.refusal_status, {}, facts.text, false}};
+    Classification rejection{
+        RecordStatus::rejected,
+        {facts.rejected ? facts.rejected->status() : facts.refusal_status, facts.refusal_headers, facts.text, false}};
     if (!facts.types.empty()) add_refusal_type(rejection.refusal, facts.types.front());
     return rejection;
 }

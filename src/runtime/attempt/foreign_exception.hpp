@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/request.hpp"
+
 #include <string>
 #include <vector>
 
@@ -12,6 +14,7 @@ struct ForeignException {
 
     std::vector<std::string> types;  ///< the thrown type first
     int refusal_status = 422;
+    std::vector<Header> refusal_headers;
 };
 
 }  // namespace nebis::runtime
