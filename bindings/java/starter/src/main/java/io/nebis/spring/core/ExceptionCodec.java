@@ -51,7 +51,8 @@ final class ExceptionCodec {
             LOG.debug("A replay of " + failure.getClass().getName() + " will be a RejectedException", e);
             headers.set(0, new Header(CLASS, ""));
         }
-        int status = failure instanceof RejectedException rejected ? rejected.getStatus() : HttpValues.statusOf(failure);
+        int status = failure instanceof RejectedException rejected
+                ? rejected.getStatus() : HttpValues.statusOf(failure);
         String message = errorResponse ? HttpValues.reasonOf(failure) : failure.getMessage();
         message = message == null ? "" : message.substring(0, Math.min(message.length(), LONGEST_MESSAGE));
         return new Response(isError(status) ? status : 422, headers, message.getBytes(StandardCharsets.UTF_8));

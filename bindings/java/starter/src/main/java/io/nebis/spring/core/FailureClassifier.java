@@ -64,7 +64,8 @@ final class FailureClassifier {
         }
         int status = HttpValues.statusOf(failure);
         if (status >= 400 && status < 500) {
-            return HttpValues.certaintyOf(status, false) == Certainty.DONE ? Certainty.REJECTED : Certainty.NOT_EXECUTED;
+            return HttpValues.certaintyOf(status, false) == Certainty.DONE
+                    ? Certainty.REJECTED : Certainty.NOT_EXECUTED;
         }
         boolean refuses = failure instanceof IllegalArgumentException || Supertypes.of(failure.getClass()).values()
                 .stream().anyMatch(type -> "BizException".equals(type.getSimpleName()));

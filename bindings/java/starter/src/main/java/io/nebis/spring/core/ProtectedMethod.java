@@ -75,7 +75,7 @@ final class ProtectedMethod implements IdempotentMethod {
         plan = choosePlan();
 
         List<String> settings = new ArrayList<>(plan.settings());
-        settings.addAll(requests.settings());
+        settings.addAll(requests.settings(policy));
         operation = shared.engine().register(policy.name(), policy.forEngine(settings));
         mode = operation.setting("mode");
         storesValues = !"mark".equals(mode) && !"0".equals(operation.setting("max-response-bytes"));
@@ -228,7 +228,11 @@ final class ProtectedMethod implements IdempotentMethod {
     /** Reads the first value back, so that a type that cannot be replayed shows before the first duplicate. */
     private void checkReplay(Response response) {
         try {
-            values.decode(response);
+            // Lengths are compared because the order of a set may differ.
+            if (values.encode(values.decode(response)).body().length != response.body().length) {
+                warnOnce("changes when it is read back from its JSON, so duplicates will get a different one; declare "
+                        + "concrete types or add @JsonTypeInfo", null);
+            }
         } catch (IOException | RuntimeException e) {
             warnOnce("cannot be read back from its JSON, so duplicates will learn only that the request is done; "
                     + "declare concrete types or add @JsonTypeInfo", e);

@@ -15,6 +15,7 @@ import io.nebis.spring.key.Parameters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -52,8 +53,15 @@ final class RequestBuilder {
         ownKey = chooseKey(method.annotation().keyExpression(), policy);
     }
 
-    List<String> settings() {
-        return ownKey == null ? List.of() : List.of("own-key=" + ownKey.description());
+    List<String> settings(OperationPolicy policy) {
+        if (ownKey == null) {
+            return List.of();
+        }
+        String rule = "own-key=" + ownKey.description();
+        // As with the engine's own expressions: the client has no other key for a corrected request.
+        boolean businessKey = !(ownKey instanceof Generated)
+                && "automatic".equals(Objects.toString(policy.requested("corrected-requests"), "automatic"));
+        return businessKey ? List.of(rule, "corrected-requests=allow") : List.of(rule);
     }
 
     /** Reads the effective settings, and refuses those that this method cannot serve. */
@@ -85,6 +93,9 @@ final class RequestBuilder {
             // A service may be called several times for one HTTP request, so it does not inherit that request's key.
             if (kind != MethodKind.SERVICE) {
                 names.addAll(List.of("Idempotency-Key", "X-Idempotent-Token"));
+            } else if (!parameters.anyHashed()) {
+                throw new IllegalArgumentException("it has no argument that identifies a request; add one, or set "
+                        + "keyGenerator or keyFromHeader");
             }
         }
         names.addAll(ProtectedMethod.list(operation, "scope-header"));

@@ -216,7 +216,7 @@ public final class RunningAttempt implements Execution, IdempotentContext {
                 : Result.failed(certainty, "the method returned the status " + response.status());
     }
 
-    /** Returns true if the caller gets the method's value, throws its exception, or returns false for another answer. */
+    /** Returns whether the caller gets the method's own result. If that is an exception, throws it. */
     private boolean isOwnResult(Throwable failure) throws Throwable {
         Answer answer = call.answer();
         if (answer == null && failure == null) {

@@ -65,7 +65,8 @@ final class SelfInvocations {
                 }
 
                 @Override
-                public MethodVisitor visitMethod(int access, String name, String type, String generic, String[] thrown) {
+                public MethodVisitor visitMethod(int access, String name, String type, String generic,
+                                                 String[] thrown) {
                     String caller = className + "." + name.replaceFirst("^lambda\\$(.*)\\$\\d+$", "$1") + "()";
                     return (access & (Opcodes.ACC_STATIC | Opcodes.ACC_BRIDGE)) != 0 ? null
                             : new Tracker(caller, inner, Type.getDescriptor(owner));

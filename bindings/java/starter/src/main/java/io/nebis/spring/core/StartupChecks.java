@@ -85,8 +85,8 @@ final class StartupChecks {
     }
 
     static IdempotentException refusal(Method method, String reason, Throwable cause) {
-        return new IdempotentException("misconfigured", "@Idempotent cannot protect " + describe(method) + ": " + reason,
-                0, null, cause);
+        return new IdempotentException("misconfigured",
+                "@Idempotent cannot protect " + describe(method) + ": " + reason, 0, null, cause);
     }
 
     static String describe(Method method) {

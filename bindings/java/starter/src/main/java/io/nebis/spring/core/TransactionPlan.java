@@ -10,7 +10,7 @@ import org.aopalliance.intercept.MethodInvocation;
  * Seata's and Spring's transaction interceptors, {@link #runInside}. A duplicate reaches neither method.
  */
 public interface TransactionPlan {
-    /** Returns settings to register the operation with, such as "mode=atomic". Those of the annotation override them. */
+    /** Returns settings to register the operation with, such as "mode=atomic". The annotation overrides them. */
     default List<String> settings() {
         return List.of();
     }

@@ -114,7 +114,8 @@ final class ValueCodec {
     }
 
     private static Type content(Type wrapper) {
-        Type content = wrapper instanceof ParameterizedType generic ? generic.getActualTypeArguments()[0] : Object.class;
+        Type content = wrapper instanceof ParameterizedType generic
+                ? generic.getActualTypeArguments()[0] : Object.class;
         return content instanceof WildcardType wildcard ? wildcard.getUpperBounds()[0] : content;
     }
 

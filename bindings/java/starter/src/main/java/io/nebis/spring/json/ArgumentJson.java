@@ -7,24 +7,27 @@ import com.fasterxml.jackson.annotation.JsonIdentityInfo;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.PropertyName;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
 import com.fasterxml.jackson.databind.cfg.MapperConfig;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import com.fasterxml.jackson.databind.introspect.VirtualAnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.VisibilityChecker;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
-import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.VirtualBeanPropertyWriter;
+import com.fasterxml.jackson.databind.util.SimpleBeanPropertyDefinition;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.ByteArrayInputStream;
@@ -33,7 +36,7 @@ import java.lang.annotation.Annotation;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -94,7 +97,8 @@ public final class ArgumentJson {
 
         @Override
         public Object findSerializer(Annotated annotated) {
-            return annotated instanceof AnnotatedClass ? ArgumentSubstitutes.find(annotated.getRawType(), mapper) : null;
+            return annotated instanceof AnnotatedClass
+                    ? ArgumentSubstitutes.find(annotated.getRawType(), mapper) : null;
         }
 
         @Override
@@ -108,23 +112,41 @@ public final class ArgumentJson {
                     return checker;
                 }
             }
-            VisibilityChecker<?> fields = checker.withFieldVisibility(Visibility.ANY);
-            return type.isRecord() ? fields
-                    : fields.withGetterVisibility(Visibility.NONE).withIsGetterVisibility(Visibility.NONE);
+            return checker.withFieldVisibility(Visibility.ANY).withGetterVisibility(Visibility.NONE)
+                    .withIsGetterVisibility(Visibility.NONE);
         }
 
         /** Deposit(5) and Withdrawal(5) have the same fields, so members of a hierarchy are written with a name. */
         @Override
-        public TypeResolverBuilder<?> findTypeResolver(MapperConfig<?> config, AnnotatedClass annotated, JavaType base) {
+        public void findAndAddVirtualProperties(MapperConfig<?> config, AnnotatedClass annotated,
+                                                List<BeanPropertyWriter> properties) {
             Class<?> type = annotated.getRawType();
-            boolean inHierarchy = Supertypes.of(type).values().stream().anyMatch(one -> !Supertypes.isJdk(one)
-                    && !one.getName().startsWith("com.fasterxml.") && Modifier.isAbstract(one.getModifiers()));
-            if (!inHierarchy || Proxy.isProxyClass(type) || type.isArray() || Enum.class.isAssignableFrom(type)
-                    || Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type)) {
-                return null;
+            if (!Proxy.isProxyClass(type) && !type.isSynthetic() && Supertypes.of(type).values().stream()
+                    .anyMatch(one -> !Supertypes.isJdk(one) && Modifier.isAbstract(one.getModifiers()))) {
+                properties.add(new TypeName(config, annotated, config.constructType(String.class)));
             }
-            return new StdTypeResolverBuilder().init(JsonTypeInfo.Id.SIMPLE_NAME, null)
-                    .inclusion(JsonTypeInfo.As.PROPERTY);
+        }
+    }
+
+    private static final class TypeName extends VirtualBeanPropertyWriter {
+        private static final long serialVersionUID = 1L;
+        private static final PropertyName NAME = PropertyName.construct("@type");
+
+        TypeName(MapperConfig<?> config, AnnotatedClass owner, JavaType text) {
+            super(SimpleBeanPropertyDefinition.construct(config,
+                    new VirtualAnnotatedMember(owner, owner.getRawType(), NAME.getSimpleName(), text), NAME),
+                    owner.getAnnotations(), text);
+        }
+
+        @Override
+        protected Object value(Object bean, JsonGenerator out, SerializerProvider provider) {
+            return bean.getClass().getSimpleName();
+        }
+
+        @Override
+        public VirtualBeanPropertyWriter withConfig(MapperConfig<?> config, AnnotatedClass owner,
+                                                    BeanPropertyDefinition definition, JavaType type) {
+            return this;
         }
     }
 }

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -77,12 +76,6 @@ public final class ArgumentSubstitutes {
             @Override
             public void serialize(Object value, JsonGenerator out, SerializerProvider provider) throws IOException {
                 provider.defaultSerializeValue(substitute.of(value), out);
-            }
-
-            @Override
-            public void serializeWithType(Object value, JsonGenerator out, SerializerProvider provider,
-                                          TypeSerializer unused) throws IOException {
-                serialize(value, out, provider);
             }
         };
     }

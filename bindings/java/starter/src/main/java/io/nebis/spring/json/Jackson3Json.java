@@ -77,7 +77,8 @@ final class Jackson3Json implements ValueJson {
     @Override
     public Codec codec(Type type, Class<?> context) {
         JavaType declared = mapper.constructType(GenericTypeResolver.resolveType(type, context));
-        ObjectWriter writer = mapper.writerFor(declared);
+        // Unlike writerFor, forType writes the elements of a List<Base> by their own classes.
+        ObjectWriter writer = mapper.writer().forType(declared);
         ObjectReader reader = mapper.readerFor(declared);
         return new Codec() {
             @Override
@@ -86,7 +87,7 @@ final class Jackson3Json implements ValueJson {
                         || declared.isPrimitive()) {
                     return writer.writeValueAsBytes(value);
                 }
-                return mapper.writerFor(specialize(declared, value.getClass())).writeValueAsBytes(value);
+                return mapper.writer().forType(specialize(declared, value.getClass())).writeValueAsBytes(value);
             }
 
             @Override

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.springframework.core.DefaultParameterNameDiscoverer;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedMethod;
@@ -60,11 +61,12 @@ public final class Parameters {
 
     /** Returns whether the method can read input that the hash would miss, so that different requests look alike. */
     public boolean hideInput() {
-        boolean anyHashed = false;
-        for (boolean one : hashed) {
-            anyHashed |= one;
-        }
-        return has(ArgumentSubstitutes.STREAMS) || has(ArgumentSubstitutes.RAW_REQUESTS) && !anyHashed;
+        return has(ArgumentSubstitutes.STREAMS) || has(ArgumentSubstitutes.RAW_REQUESTS) && !anyHashed();
+    }
+
+    /** Returns whether at least one parameter is hashed. */
+    public boolean anyHashed() {
+        return IntStream.range(0, hashed.length).anyMatch(i -> hashed[i]);
     }
 
     /** Returns whether a parameter has one of these types. */
