@@ -111,7 +111,8 @@ class Installed(unittest.TestCase):
         result = subprocess.run(self.command(BOOT_4, "-Dos.arch=aarch64"), cwd=self.folder, capture_output=True,
                                 text=True, timeout=PATIENCE, check=False)
         self.assertEqual(result.returncode, 1)
-        self.assertRegex(result.stdout, r"(?s)APPLICATION FAILED TO START.*Linux on aarch64.*Action:\s+Put the Nebis gateway")
+        self.assertRegex(result.stdout,
+                         r"(?s)APPLICATION FAILED TO START.*Linux on aarch64.*Action:\s+Put the Nebis gateway")
 
 
 if __name__ == "__main__":

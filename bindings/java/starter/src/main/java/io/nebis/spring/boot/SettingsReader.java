@@ -23,6 +23,7 @@ import org.springframework.boot.origin.Origin;
 import org.springframework.boot.origin.PropertySourceOrigin;
 import org.springframework.boot.origin.SystemEnvironmentOrigin;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /**
  * Reads the properties under {@code nebis.idempotent} and {@code forgeadmin.idempotent} by Spring's rules: the source
@@ -90,8 +91,11 @@ final class SettingsReader {
 
     private void readProperty(ConfigurationProperty property, Map<String, Written> found) {
         Origin origin = property.getOrigin();
-        if (origin instanceof PropertySourceOrigin wrapper && wrapper.getOrigin() != null) {
-            origin = wrapper.getOrigin();
+        if (origin instanceof PropertySourceOrigin place && place.getOrigin() != null) {
+            origin = place.getOrigin();
+        } else if (origin instanceof PropertySourceOrigin place
+                && place.getPropertySource() instanceof SystemEnvironmentPropertySource) {
+            origin = new SystemEnvironmentOrigin(place.getPropertyName());
         }
         List<String> words = words(property.getName(), origin);
         String root = property.getName().getElement(0, Form.UNIFORM) + ".idempotent.";

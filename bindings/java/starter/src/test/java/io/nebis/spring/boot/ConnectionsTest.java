@@ -127,7 +127,7 @@ class ConnectionsTest {
                 .execute("CREATE DATABASE scripts OWNER app");
         DataSource empty = new DriverManagerDataSource(postgres().replaceFirst("postgres$", "scripts"), "app", "");
         String scripts = "classpath:META-INF/nebis/sql/postgres/";
-        assertThat(Applications.failure(with("dataSource", empty))).contains("idempotent_record is missing",
+        assertThat(Applications.failure(with("dataSource", empty))).contains("a table is missing",
                 "nebis.idempotent.datasources.primary.create-schema=true", scripts + "schema.sql");
         Applications.assertSharesRecords(() -> with("dataSource", empty, SqlScripts.class).properties(
                 "spring.sql.init.mode=always",
