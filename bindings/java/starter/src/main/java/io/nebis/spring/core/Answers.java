@@ -7,6 +7,7 @@ import io.nebis.jni.Outcome;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.listener.SkippedListener;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;
 import org.apache.commons.logging.Log;
@@ -31,6 +32,14 @@ final class Answers {
 
     /** The cause is the exception of this call's own attempt, or null. */
     Object deliver(NativeCall call, IdempotentInvocation invocation, Throwable cause) throws Throwable {
+        Object value = valueOf(call, invocation, cause);
+        if (kind == MethodKind.LISTENER) {
+            SkippedListener.acknowledge(invocation.arguments());
+        }
+        return value;
+    }
+
+    private Object valueOf(NativeCall call, IdempotentInvocation invocation, Throwable cause) throws Throwable {
         Answer answer = call.answer();
         Outcome outcome = answer.outcome();
         boolean replayed = outcome == Outcome.REPLAYED;

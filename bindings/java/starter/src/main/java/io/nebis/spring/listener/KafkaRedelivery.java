@@ -4,9 +4,7 @@ package io.nebis.spring.listener;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.DirectFieldAccessor;
@@ -16,7 +14,6 @@ import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.AfterRollbackProcessor;
 import org.springframework.kafka.listener.CommonErrorHandler;
-import org.springframework.kafka.listener.ContainerProperties;
 import org.springframework.kafka.listener.DefaultAfterRollbackProcessor;
 import org.springframework.kafka.listener.DefaultErrorHandler;
 import org.springframework.kafka.listener.MessageListenerContainer;
@@ -29,7 +26,7 @@ import org.springframework.util.backoff.FixedBackOff;
  */
 final class KafkaRedelivery implements SmartLifecycle {
     private static final BackOff FOREVER = new FixedBackOff(Redelivery.PAUSE_MILLIS, FixedBackOff.UNLIMITED_ATTEMPTS);
-    private static final BackOff NEVER = new FixedBackOff(0, 0);
+    private static final Set<String> FOR_BOTH = Set.of("onPartitionsAssigned", "clearThreadState");
 
     private final ObjectProvider<KafkaListenerEndpointRegistry> registries;
     private final Redelivery.OnUnknown onUnknown;
@@ -53,51 +50,35 @@ final class KafkaRedelivery implements SmartLifecycle {
     }
 
     private void install(AbstractMessageListenerContainer<?, ?> container) {
-        ContainerProperties properties = container.getContainerProperties();
-        boolean transactional = properties.getKafkaAwareTransactionManager() != null;
+        boolean transactional = container.getContainerProperties().getKafkaAwareTransactionManager() != null;
         CommonErrorHandler own = container.getCommonErrorHandler();
         if (own != null || !transactional) {
             CommonErrorHandler others = own != null ? own : new DefaultErrorHandler();
-            container.setCommonErrorHandler(route(CommonErrorHandler.class, others,
-                    handler(FOREVER, others, properties), handler(NEVER, others, properties)));
+            DefaultErrorHandler keep = new DefaultErrorHandler(FOREVER);
+            // No cause, such as a ClassCastException, may end the retries.
+            keep.setClassifications(Map.of(), true);
+            keep.setSeekAfterError(others.seeksAfterHandling());
+            container.setCommonErrorHandler(route(CommonErrorHandler.class, keep, others));
         }
         if (transactional) {
+            DefaultAfterRollbackProcessor<?, ?> keep = new DefaultAfterRollbackProcessor<>(FOREVER);
+            keep.setClassifications(Map.of(), true);
             // The container has no public getter for it.
             DirectFieldAccessor fields = new DirectFieldAccessor(container);
-            fields.setPropertyValue("afterRollbackProcessor", route(AfterRollbackProcessor.class,
-                    fields.getPropertyValue("afterRollbackProcessor"), new DefaultAfterRollbackProcessor<>(FOREVER),
-                    new DefaultAfterRollbackProcessor<>(ignore(), NEVER)));
+            fields.setPropertyValue("afterRollbackProcessor",
+                    route(AfterRollbackProcessor.class, keep, fields.getPropertyValue("afterRollbackProcessor")));
         }
     }
 
-    private static DefaultErrorHandler handler(BackOff backOff, CommonErrorHandler like,
-                                               ContainerProperties properties) {
-        DefaultErrorHandler handler = new DefaultErrorHandler(ignore()::accept, backOff);
-        // No cause, such as a ClassCastException, may end the retries.
-        handler.setClassifications(Map.of(), true);
-        handler.setSeekAfterError(like.seeksAfterHandling());
-        handler.setCommitRecovered(properties.getAckMode() == ContainerProperties.AckMode.MANUAL_IMMEDIATE);
-        return handler;
-    }
-
-    private static BiConsumer<ConsumerRecord<?, ?>, Exception> ignore() {
-        return (record, failure) -> { };
-    }
-
-    /** Returns a handler that passes each call to one of three, chosen by the exception among its arguments. */
-    private <T> T route(Class<T> type, Object others, Object keep, Object acknowledge) {
+    /** Returns a handler that passes each call to one of the two, chosen by the exception among its arguments. */
+    private <T> T route(Class<T> type, Object keep, Object others) {
         ProxyFactory proxy = new ProxyFactory(type, (MethodInterceptor) call -> {
-            Throwable failure = Arrays.stream(call.getArguments()).filter(Throwable.class::isInstance)
-                    .map(Throwable.class::cast).findFirst().orElse(null);
-            if (Set.of("onPartitionsAssigned", "clearThreadState").contains(call.getMethod().getName())) {
+            if (FOR_BOTH.contains(call.getMethod().getName())) {
                 AopUtils.invokeJoinpointUsingReflection(keep, call.getMethod(), call.getArguments());
             }
-            Object target = switch (Redelivery.of(failure, onUnknown)) {
-                case WAIT, HOLD -> keep;
-                case ACKNOWLEDGE -> acknowledge;
-                case ERROR_HANDLER -> others;
-            };
-            return AopUtils.invokeJoinpointUsingReflection(target, call.getMethod(), call.getArguments());
+            boolean kept = Arrays.stream(call.getArguments()).anyMatch(argument -> argument instanceof Throwable failure
+                    && Redelivery.of(failure, onUnknown) != Redelivery.ERROR_HANDLER);
+            return AopUtils.invokeJoinpointUsingReflection(kept ? keep : others, call.getMethod(), call.getArguments());
         });
         return type.cast(proxy.getProxy(type.getClassLoader()));
     }

@@ -9,8 +9,6 @@ enum Redelivery {
     WAIT,
     /** The record is UNKNOWN. The message is delivered again until the record is settled. */
     HOLD,
-    /** The message was handled before. */
-    ACKNOWLEDGE,
     /** The container's own error handling decides. */
     ERROR_HANDLER;
 
@@ -28,7 +26,6 @@ enum Redelivery {
                     case "in-progress", "fenced-off", "unavailable", "overloaded", "too-many-new-keys" -> WAIT;
                     case "outcome-unknown", "handler-failed", "corrupt", "misconfigured" ->
                             onUnknown == OnUnknown.HOLD ? HOLD : ERROR_HANDLER;
-                    case "duplicate", "done-not-stored" -> ACKNOWLEDGE;
                     default -> ERROR_HANDLER;
                 };
             }
