@@ -44,7 +44,8 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (!(bean instanceof AopInfrastructureBean) && !check(ProtectedMethods.targetClass(bean)).isEmpty()) {
+        if (!(bean instanceof AopInfrastructureBean)) {
+            check(ProtectedMethods.targetClass(bean));
             addInnerAdvice(bean);
         }
         return bean;

@@ -67,6 +67,7 @@ final class ProtectedMethod implements IdempotentMethod {
         this.method = method;
         this.targetClass = targetClass;
         annotation = AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
+        StartupChecks.checkInterceptable(method, targetClass);
         kind = MethodKind.of(method);
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
                 shared.beans()::resolveEmbeddedValue);

@@ -4,6 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -42,7 +43,11 @@ final class ProtectedMethods {
         ProtectedMethod method = methods.get(key);
         if (method == null) {
             Class<?> targetClass = targetClass(target);
-            method = register(AopUtils.getMostSpecificMethod(invoked, targetClass), targetClass);
+            Class<?> declaring = invoked.getDeclaringClass();
+            // The class behind a repository or an HTTP client is generated or shared, so it cannot name an operation.
+            method = Proxy.isProxyClass(targetClass) || !declaring.isAssignableFrom(targetClass)
+                    ? register(invoked, declaring)
+                    : register(AopUtils.getMostSpecificMethod(invoked, targetClass), targetClass);
             methods.put(key, method);
         }
         return method;

@@ -41,7 +41,7 @@ final class StartupChecks {
     /** Returns the {@code @Idempotent} methods of a bean's class, or throws for one that a proxy cannot protect. */
     static List<Method> protectedMethods(Class<?> type) {
         List<Method> methods = new ArrayList<>();
-        if (!AnnotationUtils.isCandidateClass(type, Idempotent.class)) {
+        if (Proxy.isProxyClass(type) || !AnnotationUtils.isCandidateClass(type, Idempotent.class)) {
             return methods;
         }
         Set<String> unnamed = new HashSet<>();
@@ -50,12 +50,9 @@ final class StartupChecks {
             if (annotation == null) {
                 continue;
             }
-            String fault = fault(method, type);
-            if (fault == null && annotation.bizType().isEmpty() && !unnamed.add(method.getName())) {
-                fault = "it is overloaded, and the overloads would share their records; give each its own bizType";
-            }
-            if (fault != null) {
-                throw refusal(method, fault, null);
+            checkInterceptable(method, type);
+            if (annotation.bizType().isEmpty() && !unnamed.add(method.getName())) {
+                throw refusal(method, "its overloads would share their records; give each its own bizType", null);
             }
             methods.add(method);
         }
@@ -64,6 +61,13 @@ final class StartupChecks {
                     + "protect that call. Move the method to another bean, or call it through an injected reference.");
         }
         return methods;
+    }
+
+    static void checkInterceptable(Method method, Class<?> type) {
+        String fault = fault(method, type);
+        if (fault != null) {
+            throw refusal(method, fault, null);
+        }
     }
 
     /** Refuses a method whose value cannot be replayed. */
@@ -106,7 +110,7 @@ final class StartupChecks {
     private static String fault(Method method, Class<?> type) {
         int modifiers = method.getModifiers();
         int forbidden = modifiers & (Modifier.PRIVATE | Modifier.STATIC | Modifier.FINAL);
-        if (forbidden != 0 && !Proxy.isProxyClass(type)) {
+        if (forbidden != 0) {
             return "a proxy cannot intercept a " + Modifier.toString(forbidden) + " method; remove that modifier";
         }
         if (!Modifier.isPublic(modifiers) && !Modifier.isProtected(modifiers)
