@@ -22,12 +22,11 @@ final class DeclaredOperations {
                     || !AnnotationUtils.isCandidateClass(found, Idempotent.class)) {
                 continue;
             }
-            Class<?> type = ClassUtils.getUserClass(found);
             MethodIntrospector.MetadataLookup<Idempotent> lookup =
                     method -> AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
-            MethodIntrospector.selectMethods(type, lookup).forEach((method, annotation) -> names.add(
-                    annotation.bizType().isEmpty() ? type.getSimpleName() + "." + method.getName()
-                            : beans.resolveEmbeddedValue(annotation.bizType())));
+            MethodIntrospector.selectMethods(ClassUtils.getUserClass(found), lookup).values().stream()
+                    .map(Idempotent::bizType).filter(name -> !name.isEmpty())
+                    .forEach(name -> names.add(beans.resolveEmbeddedValue(name)));
         }
         return names;
     }

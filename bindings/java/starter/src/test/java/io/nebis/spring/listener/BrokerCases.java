@@ -19,22 +19,25 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** What every broker's listeners must do. The containers give up on a failed message at once, as strict ones do. */
 abstract class BrokerCases {
-    static final Duration PATIENCE = Duration.ofSeconds(90);
+    static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /** The topic or queue, and the consumer group. */
     final String destination = "test-" + UUID.randomUUID();
     final Effects effects = new Effects();
     @TempDir
     private Path folder;
+
+    @ImportAutoConfiguration(NebisListenerAutoConfiguration.class)
+    static class Listeners { }
 
     /** What the listeners did, and what the application's error handling received. */
     static final class Effects {
@@ -61,7 +64,7 @@ abstract class BrokerCases {
     abstract void call(ApplicationContext context, String message);
 
     ConfigurableApplicationContext start(SpringApplicationBuilder application, String... properties) {
-        return application.sources(NebisListenerAutoConfiguration.class).properties(Applications.CREATE_SCHEMA,
+        return application.sources(Listeners.class).properties(Applications.CREATE_SCHEMA,
                 "destination=" + destination, "nebis.idempotent.duplicate-handler=return",
                 "nebis.idempotent.datasources.primary.url=jdbc:sqlite:" + folder.resolve("records.db"))
                 .properties(properties)
@@ -69,10 +72,10 @@ abstract class BrokerCases {
     }
 
     static void awaitAnswers(ApplicationContext context, String outcome, int count) {
-        Pattern counter = Pattern.compile("nebis_requests_total\\{operation=\"consume\",outcome=\"" + outcome
-                + "\"} (\\d+)");
-        await().atMost(PATIENCE).until(() -> counter.matcher(context.getBean(NativeEngine.class).metrics()).results()
-                .anyMatch(found -> Integer.parseInt(found.group(1)) >= count));
+        String series = "nebis_requests_total{operation=\"consume\",outcome=\"" + outcome + "\"} ";
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(context.getBean(NativeEngine.class).metrics().lines()
+                .filter(line -> line.startsWith("nebis_requests_total{operation=\"consume\"")))
+                .anyMatch(line -> line.startsWith(series) && Double.parseDouble(line.replace(series, "")) >= count));
     }
 
     void awaitDone(String... messages) {
@@ -131,7 +134,7 @@ abstract class BrokerCases {
         try (var context = start(application())) {
             leaveUnknown(context, "a");
             send("a");
-            awaitAnswers(context, "unknown", 2);
+            awaitAnswers(context, "outcome_unknown", 2);
         }
         await().atMost(PATIENCE).until(() -> remaining() == 1);
         ConfigurableApplicationContext retrying = start(application(), "nebis.idempotent.on-unknown=retry",
