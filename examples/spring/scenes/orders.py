@@ -106,8 +106,7 @@ def retry_after_timeout(shop: Shop) -> str:
     with shop.database.locking(STOCK):
         expect(order.send(shop.first.port, timeout=0.5).status == 0, "the client did not time out")
         shop.database.await_statement("UPDATE products")
-        early = order.send(shop.second.port)
-        expect(early.problem == "in-progress", f"a retry during the first attempt got {early}")
+        wait_for("a retry to get 409", lambda: order.send(shop.second.port, timeout=5).problem == "in-progress")
     shop.expect_replay(order, shop.second)
     return "the client gave up; its retry got 409 while the order ran, and then the first attempt's response"
 

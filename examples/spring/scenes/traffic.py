@@ -14,6 +14,7 @@ class Customers:
 
     def __init__(self, shop: Callable[[int], None], threads: int = 8) -> None:
         self.shop, self.served = shop, 0
+        self.pause_seconds = 1.0
         self.numbers = itertools.count(1)
         self.stopping = threading.Event()
         self.failure: Exception | None = None
@@ -34,8 +35,7 @@ class Customers:
 
     def run(self) -> None:
         try:
-            # The pause leaves CPU time for an instance that is starting.
-            while not self.stopping.wait(0.05):
+            while not self.stopping.wait(self.pause_seconds):
                 self.shop(next(self.numbers))
                 with self.lock:
                     self.served += 1
@@ -47,12 +47,15 @@ class Customers:
             raise self.failure
 
     def await_more(self, count: int) -> None:
+        """Lets the customers run at full speed, so that a kill right afterwards hits requests in progress."""
         goal = self.served + count
+        self.pause_seconds = 0.0
         wait_for(f"{count} more customers to be served", lambda: self.failure or self.served >= goal)
+        self.pause_seconds = 1.0  # leaves CPU time for a process that is starting
         self.check()
 
     def kill_and_restart(self, instance: Instance) -> None:
-        self.await_more(20)
+        self.await_more(40)
         instance.kill()
         instance.start()
         instance.await_ready()
