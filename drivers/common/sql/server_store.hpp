@@ -3,6 +3,7 @@
 
 #include "nebis/admin_store.hpp"
 #include "nebis/key_check.hpp"
+#include "sql/plain_session.hpp"
 #include "sql/schema_checks.hpp"
 
 #include <atomic>
@@ -14,7 +15,7 @@ namespace nebis::driver {
 
 /// The base of the MySQL and PostgreSQL stores: opens connections and applies `create-schema` once.
 template <class Options, class Connection>
-class ServerStore : public Store, public KeyCheck, public AdminStore {
+class ServerStore : public Store, public KeyCheck, public AdminStore, public PlainSessions {
 public:
     StoreTraits traits() const noexcept override {
         StoreTraits traits;
@@ -26,6 +27,12 @@ public:
         auto connection = connect(deadline);
         if (!connection) return std::move(connection).error();
         return create_tables(**connection, deadline);
+    }
+
+    Result<std::unique_ptr<PlainSession>> open_plain(Deadline deadline) const override {
+        auto connection = Connection::open(options_, deadline);
+        if (!connection) return std::move(connection).error();
+        return std::unique_ptr<PlainSession>(std::make_unique<PlainSessionOn<Connection>>(*std::move(connection)));
     }
 
     const Options& options() const noexcept { return options_; }

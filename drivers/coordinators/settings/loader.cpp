@@ -33,6 +33,9 @@ std::vector<OwnedKey> coordinator_keys() {
                            std::string about) {
         return DriverKey{std::move(name), Kind::integer, std::move(fallback), min, max, {}, std::move(about)};
     };
+    const auto word = [](std::string key, std::string fallback, std::string about) {
+        return DriverKey{std::move(key), Kind::text, std::move(fallback), 1, 128, {}, std::move(about)};
+    };
     DriverKey driver = text("driver",
                             "The kind of coordinator. An operation with `mode: hooked` chooses this entry with "
                             "`transaction-hooks: <name>`.",
@@ -54,6 +57,19 @@ std::vector<OwnedKey> coordinator_keys() {
               "dtm only: the `Authorization` header of every call to a branch. dtm stores it with the transaction.",
               Kind::secret)},
         {"seata", text("address", "Seata only: the server's `host:port`.")},
+        {"seata", text("address",
+                       "Seata only: the server's `host:port`. Separate the nodes of one cluster with commas; Nebis "
+                       "uses the first that answers.")},
+        {"seata", word("application-id", "nebis", "Seata only: the application's name in Seata's log and console.")},
+        {"seata", word("transaction-group", "default_tx_group", "Seata only: the transaction service group.")},
+        {"seata", text("witness-datasources",
+                       "Seata only: the data sources of all databases to which AT branches write. Recovery reads their "
+                       "tables `nebis_witness` and `undo_log`. Without them, an outcome that Seata has forgotten stays "
+                       "UNKNOWN.",
+                       Kind::list)},
+        {"seata", word("undo-log-table", "undo_log", "Seata only: the name of Seata's undo table in those databases.")},
+        {"seata", millis("witness-delay-millis", "60000", 0, day,
+                         "Seata only: how long a witness is kept after its record has become SUCCESS.")},
     };
 }
 

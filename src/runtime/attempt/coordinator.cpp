@@ -2,6 +2,7 @@
 #include "runtime/attempt/coordinator.hpp"
 
 #include "base/coverage_point.hpp"
+#include "nebis/commit_observer.hpp"
 
 namespace nebis::runtime {
 
@@ -32,6 +33,11 @@ Resolution ask_coordinator(TransactionHooks& hooks, const Record& record) {
         NEBIS_COVER("the coordinator threw");
     }
     return resolution;
+}
+
+void report_recorded(TransactionHooks* hooks, std::string_view transaction) noexcept {
+    auto* const observer = dynamic_cast<CommitObserver*>(hooks);
+    if (observer && !transaction.empty()) observer->recorded(transaction);
 }
 
 }  // namespace nebis::runtime

@@ -6,6 +6,7 @@
 #include "nebis/split.hpp"
 #include "payload/redaction.hpp"
 #include "protocol/record_rules.hpp"
+#include "runtime/attempt/coordinator.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/call/request_log.hpp"
 
@@ -406,6 +407,12 @@ protocol::Event Call::finished(Result<FinishOutcome> outcome) {
     if (written && action_.kind == Action::Kind::finish && action_.what == Action::Finish::own) {
         base::failpoint("after-finish");
         flight_.set_recorded(action_.status);
+    }
+    if (ctx_.settings().mode == Mode::hooked && written && action_.kind == Action::Kind::finish &&
+        action_.status == RecordStatus::success) {
+        const bool settled = action_.what == Action::Finish::settle && answers_.record();
+        report_recorded(ctx_.settings().transaction_hooks.object.get(),
+                        settled ? answers_.record()->outcome_ref : runner_.transaction_id());
     }
     // Duplicates do not wait for the remaining clean-up.
     if (machine_.answered()) flight_.complete_after_answer(machine_.version());

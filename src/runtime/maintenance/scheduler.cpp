@@ -134,8 +134,11 @@ void Scheduler::resolve_hooked(StoreClient& store, const Record& record) {
     request.retention_millis = operation->settings.retention.count();
     request.status = resolution->kind == Resolution::Kind::happened ? RecordStatus::success : RecordStatus::fail;
     if (request.status == RecordStatus::success) request.response = &shared->resolution->response;
-    (void)store.run(std::make_shared<StoreJob>(request, Clock::now() + pass_wait,
-                                               shared));  // on failure, the next duplicate asks the coordinator
+    const auto job = std::make_shared<StoreJob>(request, Clock::now() + pass_wait, shared);
+    if (store.run(job)) return;  // the next duplicate asks the coordinator
+    const auto& finished = std::get<Result<FinishOutcome>>(job->out);
+    if (finished && finished->applied && request.status == RecordStatus::success)
+        report_recorded(operation->settings.transaction_hooks.object.get(), record.outcome_ref);
 }
 
 Result<Scheduler::Cleaned> Scheduler::clean(StoreClient& store) {

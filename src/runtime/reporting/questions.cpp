@@ -55,6 +55,8 @@ Result<std::string> answer_question(EngineContext& engine, const NoteStore& note
         resolution.response = {resolution.response.status, {}, {}, true};
     const auto settled = settle_record(target, record, resolution, question.reason);
     if (!settled) return settled.error();
+    if (*settled && resolution.kind == Resolution::Kind::happened)
+        report_recorded(operation.settings.transaction_hooks.object.get(), record.outcome_ref);
     return std::string(*settled ? audit_action(resolution.kind) : "stale");
 }
 
