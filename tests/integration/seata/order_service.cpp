@@ -16,7 +16,7 @@ Request seata_order(const std::string& key) {
 Policy seata_order_policy() {
     Policy policy;
     policy.operation = "order";
-    policy.key = KeyRule::header("Idempotency-Key");
+    policy.key = header("Idempotency-Key");
     return policy;
 }
 
