@@ -216,6 +216,14 @@ nebis_status nebis_next_question(nebis_engine* engine, int64_t timeout_millis, c
     });
 }
 
+nebis_status nebis_next_recorded(nebis_engine* engine, char** transaction_id) {
+    if (!engine || !transaction_id) return misuse("nebis_next_recorded: an argument is null");
+    return guarded([&] {
+        const std::string transaction = engine->coordinator->next_recorded();
+        return transaction.empty() ? fail(NEBIS_TIMEOUT, "no id is waiting") : give(transaction, transaction_id);
+    });
+}
+
 nebis_status nebis_reply(nebis_engine* engine, const char* transaction_id, nebis_ending ending) {
     if (!engine || !transaction_id) return misuse("nebis_reply: an argument is null");
     return guarded([&] {

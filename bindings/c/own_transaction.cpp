@@ -13,6 +13,7 @@ namespace {
 using Stage = Steps::Stage;
 
 constexpr std::chrono::seconds reply_timeout(5);
+constexpr std::size_t max_recorded = 16'384;
 /// Stored for a transaction that may have committed although the program never gave its id.
 constexpr std::string_view never_joined = "(no transaction id)";
 
@@ -94,6 +95,23 @@ Result<TransactionHooks::Decision> OwnCoordinator::decision(const std::string& t
     const Decision decided = question->decision.value_or(Decision::undecided);
     questions_.erase(question);
     return decided;
+}
+
+void OwnCoordinator::recorded(std::string_view transaction) noexcept {
+    try {
+        const std::lock_guard lock(mutex_);
+        if (recorded_.size() == max_recorded) recorded_.pop_front();
+        recorded_.emplace_back(transaction);
+    } catch (const std::bad_alloc&) {  // the program keeps its evidence, which is harmless
+    }
+}
+
+std::string OwnCoordinator::next_recorded() {
+    const std::lock_guard lock(mutex_);
+    if (recorded_.empty()) return {};
+    std::string transaction = std::move(recorded_.front());
+    recorded_.pop_front();
+    return transaction;
 }
 
 std::string OwnCoordinator::next_question(std::chrono::milliseconds timeout) {

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/commit_observer.hpp"
 #include "nebis/extend.hpp"
 #include "nebis/nebis.h"
 
 #include <condition_variable>
+#include <deque>
 #include <list>
 #include <mutex>
 #include <optional>
@@ -20,13 +22,16 @@ public:
 };
 
 /// `hooked`: each hook waits for the program's next step. Recovery's questions wait until the program replies.
-class OwnCoordinator final : public TransactionHooks {
+class OwnCoordinator final : public TransactionHooks, public CommitObserver {
 public:
     Result<std::string> before_transaction(const Execution& execution) override;
     Result<void> commit(const std::string& transaction) override;
     Result<void> rollback(const std::string& transaction) override;
     Result<Decision> decision(const std::string& transaction) override;
+    void recorded(std::string_view transaction) noexcept override;
 
+    /// Returns a transaction that was reported by `recorded`; empty if none waits.
+    std::string next_recorded();
     /// Returns a transaction that recovery asks about; empty after the timeout.
     std::string next_question(std::chrono::milliseconds timeout);
     void reply(std::string_view transaction, nebis_ending ending);
@@ -43,6 +48,7 @@ private:
     std::mutex mutex_;
     std::condition_variable changed_;
     std::list<Question> questions_;  ///< one for each waiting thread
+    std::deque<std::string> recorded_;
     bool closed_ = false;
 };
 

@@ -165,6 +165,10 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_nextQuestion(JNIEnv* env, jclass, 
         env, [&](char** text) { return timeout_is_ok(nebis_next_question(as_engine(engine), millis, text)); });
 }
 
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_nextRecorded(JNIEnv* env, jclass, jlong engine) {
+    return returned_text(env, [&](char** text) { return timeout_is_ok(nebis_next_recorded(as_engine(engine), text)); });
+}
+
 JNIEXPORT void Java_io_nebis_jni_Native_reply(JNIEnv* env, jclass, jlong engine, jbyteArray packed, jint ending) {
     guarded(env, [&] {
         Reader in(env, packed);

@@ -251,6 +251,9 @@ nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const 
 nebis_status nebis_next_question(nebis_engine* engine, int64_t timeout_millis, char** transaction_id);
 /// `ending` is NEBIS_COMMITTED, NEBIS_ROLLED_BACK, or NEBIS_UNDECIDED if you are not certain.
 nebis_status nebis_reply(nebis_engine* engine, const char* transaction_id, nebis_ending ending);
+/// Takes the id of a transaction whose record is stored as SUCCESS, or returns NEBIS_TIMEOUT at once. Recovery no longer
+/// needs your evidence of that commit. Only the latest 16,384 ids wait.
+nebis_status nebis_next_recorded(nebis_engine* engine, char** transaction_id);
 
 // NOLINTEND(modernize-*)
 

@@ -35,6 +35,8 @@ final class Native {
 
     static native byte[] nextQuestion(long engine, long timeoutMillis);
 
+    static native byte[] nextRecorded(long engine);
+
     static native void reply(long engine, byte[] transactionId, int ending);
 
     static native long register(long engine, byte[] nameAndSettings);

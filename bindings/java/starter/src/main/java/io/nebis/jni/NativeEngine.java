@@ -79,6 +79,11 @@ public final class NativeEngine implements AutoCloseable {
         return poll(timeoutMillis, slice -> Native.nextQuestion(handle, slice));
     }
 
+    /** Returns the id of a transaction whose record is stored as SUCCESS, or null if none waits. */
+    public String nextRecorded() {
+        return Unpacker.text(use(Native::nextRecorded));
+    }
+
     /** Answers a question of {@link #nextQuestion}. */
     public void reply(String transactionId, Ending ending) {
         byte[] packed = new Packer(128).name(transactionId).array();
