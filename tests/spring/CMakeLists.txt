@@ -23,6 +23,7 @@ endfunction()
 
 nebis_junit_test(starter TAGS "!brokers & !seata & !long" LABEL integration SERVERS redis mariadb postgres)
 nebis_junit_test(brokers TAGS "brokers & !long" LABEL integration SERVERS kafka rabbitmq)
+nebis_junit_test(seata TAGS "seata" LABEL integration SERVERS seata postgres)
 nebis_junit_test(topologies TAGS "topologies" LABEL long
                  SERVERS redis-acl redis-tls redis-sentinel redis-cluster postgres-tls mariadb-tls)
 

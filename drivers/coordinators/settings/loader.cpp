@@ -41,6 +41,13 @@ std::vector<OwnedKey> coordinator_keys() {
                             "`transaction-hooks: <name>`.",
                             Kind::choice);
     driver.choices = {"dtm", "seata"};
+    DriverKey witnesses =
+        text("witness-datasources",
+             "Seata only: the data sources of all databases to which AT branches write. Recovery reads "
+             "their tables `nebis_witness` and `undo_log`. Without them, an outcome that Seata has "
+             "forgotten stays UNKNOWN.",
+             Kind::list);
+    witnesses.min = 0;
     return {
         {"", driver},
         {"", millis("timeout-millis", "5000", 100, ten_minutes, "The time limit for each call to the coordinator.")},
@@ -62,11 +69,7 @@ std::vector<OwnedKey> coordinator_keys() {
                        "uses the first that answers.")},
         {"seata", word("application-id", "nebis", "Seata only: the application's name in Seata's log and console.")},
         {"seata", word("transaction-group", "default_tx_group", "Seata only: the transaction service group.")},
-        {"seata", text("witness-datasources",
-                       "Seata only: the data sources of all databases to which AT branches write. Recovery reads their "
-                       "tables `nebis_witness` and `undo_log`. Without them, an outcome that Seata has forgotten stays "
-                       "UNKNOWN.",
-                       Kind::list)},
+        {"seata", witnesses},
         {"seata", word("undo-log-table", "undo_log", "Seata only: the name of Seata's undo table in those databases.")},
         {"seata", millis("witness-delay-millis", "60000", 0, day,
                          "Seata only: how long a witness is kept after its record has become SUCCESS.")},

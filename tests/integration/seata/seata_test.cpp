@@ -165,7 +165,8 @@ TEST_F(Seata, a_transaction_that_timed_out_is_no_success) {
 TEST_F(Seata, a_lost_reply_to_the_commit_is_settled_on_another_connection) {
     faultproxy::FaultProxy proxy(servers().group.port(coordinator));
     // The first node speaks another protocol, so the second one is used.
-    const SeataOrders orders = service("address=" + servers().group.address("seata-at-mariadb") + "," + proxy.address());
+    const SeataOrders orders =
+        service("address=" + servers().group.address("seata-at-mariadb") + "," + proxy.address());
     const auto lose_commit = [&](const std::string& xid) { proxy.lose_reply_to(xid, faultproxy::After::reset); };
     const std::string xid = orders.place("lost-reply", {.after_branches = lose_commit}).response.body;
     EXPECT_EQ(proxy.counts().lost_replies, 1U);
@@ -214,12 +215,16 @@ TEST_F(Seata, without_witness_databases_a_forgotten_outcome_stays_unknown) {
 
 TEST_F(Seata, a_coordinator_killed_at_each_step_leaves_one_order_and_a_failed_rollback_stays_unknown) {
     const SeataOrders orders = service();
-    // Seata cannot undo a row that was changed outside the transaction, and stops before the witness's branch.
-    const auto spoil = [](const std::string& xid) {
-        servers().mariadb.run("UPDATE effects SET name = 'changed' WHERE xid = '" + xid + "'");
-        fail(xid);
+    // Seata cannot undo a row that was changed outside the transaction. The witness may stay or go.
+    const auto spoil = [&](const std::string& key, auto& database) {
+        const auto change = [&](const std::string& xid) {
+            database.run("UPDATE effects SET name = 'changed' WHERE xid = '" + xid + "'");
+            fail(xid);
+        };
+        EXPECT_EQ(orders.place(key, {.after_branches = change}).outcome, Outcome::outcome_unknown);
     };
-    EXPECT_EQ(orders.place("spoiled", {.after_branches = spoil}).outcome, Outcome::outcome_unknown);
+    spoil("spoiled-witness", servers().postgres);
+    spoil("spoiled-other", servers().mariadb);
 
     // One request waits at each step, so that one restart serves them all.
     const std::vector<std::string> points{"after-begin",    "seata-begun",         "between-branches",
@@ -246,8 +251,9 @@ TEST_F(Seata, a_coordinator_killed_at_each_step_leaves_one_order_and_a_failed_ro
 
     for (const std::string& point : points) expect_one_order(orders, "tc-" + point);
     EXPECT_EQ(orders.record("tc-seata-after-commit").attempts, 1U);
-    EXPECT_EQ(orders.place("spoiled").outcome, Outcome::outcome_unknown);
-    EXPECT_TRUE(has_witness(orders.record("spoiled").outcome_ref));
+    EXPECT_TRUE(has_witness(orders.record("spoiled-witness").outcome_ref));
+    for (const std::string key : {"spoiled-witness", "spoiled-other"})
+        EXPECT_EQ(orders.place(key).outcome, Outcome::outcome_unknown);
 }
 
 /// The process of `start_doomed`. Its arguments are the configuration, the branch's port, the key and the failpoint.

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.seata;
+
+import io.nebis.jni.Certainty;
+import io.nebis.jni.Ending;
+import io.nebis.jni.NativeException;
+import io.nebis.jni.Result;
+import io.nebis.spring.OutcomeUnknownException;
+import io.nebis.spring.core.Execution;
+import java.sql.SQLException;
+import java.time.Duration;
+import org.apache.seata.core.context.RootContext;
+
+/**
+ * One attempt inside a global transaction that the caller decides. The caller gets the method's value at once. The
+ * record stays PROCESSING until the decision, so nothing is replayed before it.
+ */
+final class JoinedTransaction {
+    /** After this time the record becomes UNKNOWN, and the next duplicate asks again. */
+    private static final Duration LONGEST_WAIT = Duration.ofMinutes(2);
+
+    private final GlobalAttempt attempt;
+    private final Execution execution;
+    private long waitingSince;
+    private Throwable failure;
+    private Result classified;
+
+    JoinedTransaction(GlobalAttempt attempt) {
+        this.attempt = attempt;
+        this.execution = attempt.execution();
+    }
+
+    Object run(WitnessTables tables, SeataRecovery recovery) throws Throwable {
+        try {
+            attempt.announce();
+            attempt.join(Witness.joined(RootContext.getXID(), tables.chooseForCaller()));
+        } catch (RuntimeException e) {
+            attempt.end(Ending.ROLLED_BACK, e, execution.failure(e));
+            throw e;
+        }
+        Object value = null;
+        try {
+            value = execution.proceed();
+            complete(value);
+        } catch (Throwable e) {
+            failure = e;
+            classified = execution.failure(e);
+            if (!attempt.isPrepared() && (classified.certainty() == Certainty.NOT_EXECUTED || execution.isRetryable(e))) {
+                attempt.end(Ending.ROLLED_BACK, e, classified);
+                throw e;
+            }
+        }
+        Throwable thrown = failure;
+        execution.detach();
+        waitingSince = System.nanoTime();
+        if (!attempt.hasRecord() || !recovery.watch(this)) {
+            end(Ending.UNDECIDED);
+        }
+        if (thrown != null) {
+            throw thrown;
+        }
+        return value;
+    }
+
+    /** Ends the call if the outcome is known or the wait is over, and returns whether it did. */
+    boolean poll(Outcomes outcomes) {
+        Outcomes.Verdict verdict = outcomes.decide(attempt.witness(), false);
+        if (verdict == Outcomes.Verdict.PENDING && System.nanoTime() - waitingSince < LONGEST_WAIT.toNanos()) {
+            return false;
+        }
+        boolean refused = classified != null && classified.certainty() == Certainty.REJECTED;
+        end(switch (verdict) {
+            case COMMITTED -> Ending.COMMITTED;
+            case ROLLED_BACK -> Ending.ROLLED_BACK;
+            case INCOMPLETE -> refused ? Ending.ROLLED_BACK : Ending.UNDECIDED;
+            case PENDING -> Ending.UNDECIDED;
+        });
+        return true;
+    }
+
+    void end(Ending ending) {
+        try {
+            attempt.end(ending, failure, classified);
+        } finally {
+            execution.call().close();
+        }
+    }
+
+    private void complete(Object value) {
+        try {
+            attempt.prepare(execution.success(value));
+            attempt.insert(attempt.witness().completionKey());
+        } catch (SQLException | NativeException e) {
+            throw new OutcomeUnknownException(execution.method().name() + " has run, but its result cannot be "
+                    + "recorded. Roll the global transaction " + attempt.witness().xid() + " back.", e);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.seata;
+
+import io.nebis.spring.boot.NebisSettings;
+import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.core.TransactionPlan;
+import io.nebis.spring.core.TransactionStrategy;
+import java.lang.reflect.Method;
+import java.util.List;
+import org.springframework.context.ApplicationContext;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Nebis cannot follow the transactions of Seata's clients up to 2.0, so it refuses to run inside them. */
+final class OldClientGuard implements TransactionStrategy {
+    static final String ROOT_CONTEXT = "io.seata.core.context.RootContext";
+    private static final String REMEDY = "Use Seata's client from the group org.apache.seata instead of io.seata.";
+
+    private final ApplicationContext context;
+    private final Method currentXid;
+
+    OldClientGuard(ApplicationContext context) {
+        this.context = context;
+        this.currentXid = ClassUtils.getMethod(ClassUtils.resolveClassName(ROOT_CONTEXT, context.getClassLoader()),
+                "getXID");
+    }
+
+    @Override
+    public TransactionPlan plan(IdempotentMethod method) {
+        String mode = GlobalTransactions.chosenMode(method, context.getBean(NebisSettings.class));
+        if (GlobalTransactions.isGlobal(method) && !List.of("execute", "mark").contains(mode)) {
+            throw new IllegalStateException("the record cannot follow @GlobalTransactional with this client. " + REMEDY);
+        }
+        return null;
+    }
+
+    @Override
+    public void beforeCall(IdempotentMethod method) {
+        if (ReflectionUtils.invokeMethod(currentXid, null) != null) {
+            GlobalTransactions.refuseEarlyRecord(method, context.getBean(NebisSettings.class), REMEDY);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.seata;
+
+import java.sql.SQLException;
+import org.apache.seata.core.exception.TransactionException;
+import org.apache.seata.core.model.GlobalStatus;
+import org.apache.seata.core.model.TransactionManager;
+import org.apache.seata.tm.TransactionManagerHolder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out how an attempt's global transaction ended. Seata forgets a transaction within a second and then reports
+ * {@code Finished} for every outcome, so the witness decides in that case.
+ */
+final class Outcomes {
+    private static final Logger LOG = LoggerFactory.getLogger(Outcomes.class);
+
+    /** What is known about an attempt. */
+    enum Verdict {
+        COMMITTED,
+        ROLLED_BACK,
+        /** Somebody else's transaction has committed, but the method had not returned. */
+        INCOMPLETE,
+        /** The transaction has not ended, its rollback has failed, or a server is unavailable. */
+        PENDING
+    }
+
+    private final WitnessTables tables;
+
+    Outcomes(WitnessTables tables) {
+        this.tables = tables;
+    }
+
+    /**
+     * Rolls the attempt's own transaction back if it is still open.
+     *
+     * @param justCommitted Seata's client has just accepted the commit, so a remaining undo log awaits its deletion
+     */
+    Verdict decide(Witness witness, boolean justCommitted) {
+        try {
+            TransactionManager seata = TransactionManagerHolder.get();
+            GlobalStatus status = seata.getStatus(witness.xid());
+            if (status == GlobalStatus.Begin && !witness.isJoined()) {
+                status = seata.rollback(witness.xid());
+            }
+            return switch (status) {
+                case Committing, CommitRetrying, AsyncCommitting, Committed ->
+                        witness.isJoined() ? readWitness(witness) : Verdict.COMMITTED;
+                case Rollbacked, TimeoutRollbacked -> Verdict.ROLLED_BACK;
+                // A failed rollback leaves its undo log, and may leave the witness.
+                case Finished ->
+                        !justCommitted && tables.hasUndoLog(witness.xid()) ? Verdict.PENDING : readWitness(witness);
+                default -> Verdict.PENDING;
+            };
+        } catch (TransactionException | SQLException | RuntimeException e) {
+            LOG.warn("The outcome of the global transaction {} cannot be determined yet: {}", witness.xid(),
+                    e.toString());
+            return Verdict.PENDING;
+        }
+    }
+
+    private Verdict readWitness(Witness witness) throws SQLException {
+        if (tables.contains(witness, witness.completionKey())) {
+            return Verdict.COMMITTED;
+        }
+        return witness.isJoined() && tables.contains(witness, witness.text()) ? Verdict.INCOMPLETE : Verdict.ROLLED_BACK;
+    }
+}

@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.seata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.boot.NebisEngineAutoConfiguration;
+import io.nebis.spring.core.IdempotentConfiguration;
+import io.nebis.spring.jdbc.LocalTransactionConfiguration;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
+import javax.sql.DataSource;
+import org.apache.seata.core.context.RootContext;
+import org.apache.seata.core.exception.TransactionException;
+import org.apache.seata.rm.datasource.DataSourceProxy;
+import org.apache.seata.spring.annotation.GlobalTransactionScanner;
+import org.apache.seata.spring.annotation.GlobalTransactional;
+import org.apache.seata.tm.api.GlobalTransaction;
+import org.apache.seata.tm.api.GlobalTransactionContext;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.PayloadApplicationEvent;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Seata's server and AT client on PostgreSQL. The scene "seata" of examples/spring has the crashes, on MariaDB. */
+@Tag("seata")
+class GlobalTransactionTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Runnable NOTHING = () -> { };
+    private static final List<Object> EVENTS = new CopyOnWriteArrayList<>();
+    private static final DataSource DATABASE = new DriverManagerDataSource(
+            "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres", "app", "");
+    private static final JdbcTemplate PLAIN = new JdbcTemplate(DATABASE);
+    private static ConfigurableApplicationContext context;
+    private static Orders orders;
+
+    /** Runs after a method's effect. It is not an argument, because arguments are part of the request hash. */
+    private static volatile Runnable afterEffect = NOTHING;
+
+    static class Orders {
+        private final JdbcTemplate jdbc;
+
+        Orders(DataSource dataSource) {
+            jdbc = new JdbcTemplate(dataSource);
+        }
+
+        @GlobalTransactional(timeoutMills = 600_000)
+        @Idempotent(bizType = "place", keyExpression = "#name")
+        public String place(String name) {
+            return insert(name);
+        }
+
+        @GlobalTransactional(timeoutMills = 600_000)
+        @Idempotent(bizType = "placeLocally", keyExpression = "#name")
+        @Transactional
+        public String placeLocally(String name) {
+            return insert(name);
+        }
+
+        @GlobalTransactional(timeoutMills = 600_000, noRollbackFor = IOException.class)
+        @Idempotent(bizType = "placeAndThrow", keyExpression = "#name")
+        public void placeAndThrow(String name) throws IOException {
+            throw new IOException(insert(name));
+        }
+
+        @Idempotent(bizType = "atomic", keyExpression = "#name", mode = "atomic")
+        @Transactional
+        public String atomic(String name) {
+            return insert(name);
+        }
+
+        @Idempotent(bizType = "plain", keyExpression = "#name")
+        public String plain(String name) {
+            return insert(name);
+        }
+
+        @Idempotent(bizType = "notice", keyExpression = "#name", mode = "execute")
+        public String notice(String name) {
+            return name;
+        }
+
+        private String insert(String name) {
+            String xid = RootContext.getXID();
+            jdbc.update("INSERT INTO seata_orders (id, name) VALUES (?, ?)", xid + name, name);
+            afterEffect.run();
+            return xid;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableTransactionManagement
+    @ImportAutoConfiguration({AopAutoConfiguration.class, NebisEngineAutoConfiguration.class,
+        IdempotentConfiguration.class, SeataConfiguration.class, LocalTransactionConfiguration.class})
+    static class Application {
+        @Bean
+        static GlobalTransactionScanner scanner() {
+            return new GlobalTransactionScanner("test", "default_tx_group");
+        }
+
+        @Bean
+        DataSource dataSource() {
+            return new DataSourceProxy(DATABASE);
+        }
+
+        @Bean
+        DataSourceTransactionManager transactionManager(DataSource dataSource) {
+            return new DataSourceTransactionManager(dataSource);
+        }
+
+        @Bean
+        Orders orders(DataSource dataSource) {
+            return new Orders(dataSource);
+        }
+    }
+
+    @BeforeAll
+    static void start() {
+        System.setProperty("config.type", "file");
+        System.setProperty("config.file.name", "file.conf");
+        System.setProperty("registry.type", "file");
+        System.setProperty("service.vgroupMapping.default_tx_group", "default");
+        System.setProperty("service.default.grouplist", System.getenv("NEBIS_TEST_SEATA"));
+        PLAIN.execute("""
+                CREATE TABLE seata_orders (id VARCHAR(128) PRIMARY KEY, name VARCHAR(64));
+                CREATE TABLE nebis_witness (xid VARCHAR(128) PRIMARY KEY);
+                CREATE TABLE undo_log (id SERIAL, branch_id BIGINT, xid VARCHAR(128), context VARCHAR(128),
+                    rollback_info BYTEA, log_status INT, log_created TIMESTAMP, log_modified TIMESTAMP,
+                    UNIQUE (xid, branch_id))""");
+        context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
+                .listeners(event -> {
+                    if (event instanceof PayloadApplicationEvent<?> published) {
+                        EVENTS.add(published.getPayload());
+                    }
+                })
+                .properties("spring.datasource.url=jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres",
+                        "spring.datasource.username=app", "nebis.idempotent.lock.driver=none",
+                        "nebis.idempotent.datasources.primary.create-schema=true", "nebis.seata.witness-delay=0",
+                        "nebis.idempotent.scope=public", "logging.level.org.apache.seata=warn")
+                .run();
+        orders = context.getBean(Orders.class);
+    }
+
+    @AfterAll
+    static void stop() {
+        context.close();
+    }
+
+    @AfterEach
+    void reset() {
+        afterEffect = NOTHING;
+        RootContext.unbind();
+        EVENTS.clear();
+    }
+
+    @Test
+    void replaysOnlyAfterTheCommitAndThenDeletesTheWitness() {
+        afterEffect = () -> {
+            assertThat(witnesses(RootContext.getXID())).isOne();
+            assertThat(EVENTS).singleElement().isInstanceOf(IdempotentBeforeTransaction.class);
+            assertThatThrownBy(() -> elsewhere(() -> orders.place("own"))).hasCauseInstanceOf(RepeatSubmitException.class);
+        };
+        String xid = orders.place("own");
+        assertThat(orders.place("own")).isEqualTo(xid);
+        assertThat(rows("own")).isOne();
+        assertThat(EVENTS).hasSize(2).last().isInstanceOfSatisfying(IdempotentCommit.class,
+                commit -> assertThat(commit.xid()).isEqualTo(xid));
+        await().atMost(PATIENCE).until(() -> witnesses(xid) == 0);
+    }
+
+    @Test
+    void aRollbackLetsTheRequestRunAgain() {
+        RuntimeException failure = failAfterEffect();
+        assertThatThrownBy(() -> orders.place("failed")).isSameAs(failure);
+        assertThat(rows("failed")).isZero();
+        assertThat(EVENTS).last().isInstanceOfSatisfying(IdempotentRollback.class,
+                rollback -> assertThat(rollback.cause()).isSameAs(failure));
+        afterEffect = NOTHING;
+        orders.place("failed");
+        assertThat(rows("failed")).isOne();
+    }
+
+    @Test
+    void aTransactionThatEndedBehindTheMethodsBackIsNoSuccess() {
+        afterEffect = () -> {
+            try {
+                GlobalTransactionContext.reload(RootContext.getXID()).rollback();
+            } catch (TransactionException e) {
+                throw new IllegalStateException(e);
+            }
+        };
+        assertThatThrownBy(() -> orders.place("undone")).isInstanceOf(IdempotentException.class);
+        assertThat(rows("undone")).isZero();
+        afterEffect = NOTHING;
+        eventually(() -> orders.place("undone"));
+        assertThat(rows("undone")).isOne();
+    }
+
+    @Test
+    void aSilentLocalRollbackReturnsTheValueAndIsNotReplayed() {
+        afterEffect = () -> TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+        String first = orders.placeLocally("silent");
+        assertThat(rows("silent")).isZero();
+        afterEffect = NOTHING;
+        assertThat(orders.placeLocally("silent")).isNotEqualTo(first);
+        assertThat(rows("silent")).isOne();
+    }
+
+    @Test
+    void anExceptionThatCommitsIsReplayed() {
+        for (int i = 0; i < 2; i++) {
+            assertThatThrownBy(() -> orders.placeAndThrow("kept")).isInstanceOf(IOException.class);
+        }
+        assertThat(rows("kept")).isOne();
+    }
+
+    @Test
+    void aJoinedMethodIsReplayedOnlyAfterTheCallersCommit() throws TransactionException {
+        GlobalTransaction caller = begin();
+        String xid = new TransactionTemplate(context.getBean(DataSourceTransactionManager.class))
+                .execute(status -> orders.placeLocally("joined"));
+        assertThatThrownBy(() -> orders.placeLocally("joined")).isInstanceOf(RepeatSubmitException.class);
+        assertThat(witnesses(xid)).isEqualTo(2);
+        caller.commit();
+        assertThat(eventually(() -> orders.placeLocally("joined"))).isEqualTo(xid);
+        assertThat(rows("joined")).isOne();
+        await().atMost(PATIENCE).until(() -> witnesses(xid) == 0);
+    }
+
+    @Test
+    void aJoinedMethodRunsAgainAfterTheCallersRollback() throws TransactionException {
+        GlobalTransaction caller = begin();
+        String xid = orders.place("again");
+        caller.rollback();
+        assertThat(eventually(() -> orders.place("again"))).isNotEqualTo(xid);
+        assertThat(rows("again")).isOne();
+    }
+
+    @Test
+    void aJoinedMethodThatFailedStaysUnknownIfTheCallerCommits() throws TransactionException {
+        GlobalTransaction caller = begin();
+        RuntimeException failure = failAfterEffect();
+        assertThatThrownBy(() -> orders.place("partial")).isSameAs(failure);
+        caller.commit();
+        afterEffect = NOTHING;
+        await().atMost(PATIENCE).untilAsserted(() -> assertThatThrownBy(() -> orders.place("partial"))
+                .isInstanceOfSatisfying(IdempotentException.class,
+                        refusal -> assertThat(refusal.getProblem()).isEqualTo("outcome-unknown")));
+        assertThat(rows("partial")).isOne();
+    }
+
+    @Test
+    void modesThatWouldReplayBeforeTheDecisionAreRefusedUnlessChosen() throws TransactionException {
+        GlobalTransaction caller = begin();
+        assertThatThrownBy(() -> orders.atomic("early")).hasMessageContainingAll("atomic", "Add @GlobalTransactional");
+        assertThatThrownBy(() -> orders.plain("early")).hasMessageContainingAll("execute", "Add @GlobalTransactional");
+        assertThat(orders.notice("early")).isEqualTo("early");
+        caller.rollback();
+        orders.atomic("early");
+        assertThat(rows("early")).isOne();
+    }
+
+    @Test
+    void aMissingWitnessTableIsNamedWithItsDefinition() {
+        PLAIN.execute("ALTER TABLE nebis_witness RENAME TO hidden");
+        try {
+            assertThatThrownBy(new WitnessTables()::choose).hasMessageContaining("CREATE TABLE nebis_witness");
+            assertThatThrownBy(() -> orders.place("no table")).hasMessageContaining("nebis_witness");
+            assertThat(rows("no table")).isZero();
+        } finally {
+            PLAIN.execute("ALTER TABLE hidden RENAME TO nebis_witness");
+        }
+        orders.place("no table");
+        assertThat(rows("no table")).isOne();
+    }
+
+    private static GlobalTransaction begin() throws TransactionException {
+        GlobalTransaction transaction = GlobalTransactionContext.createNew();
+        transaction.begin(600_000, "caller");
+        return transaction;
+    }
+
+    private static RuntimeException failAfterEffect() {
+        RuntimeException failure = new IllegalStateException("out of stock");
+        afterEffect = () -> {
+            throw failure;
+        };
+        return failure;
+    }
+
+    private static String elsewhere(Supplier<String> call) {
+        return CompletableFuture.supplyAsync(call, task -> new Thread(task).start()).join();
+    }
+
+    private static String eventually(Callable<String> call) {
+        return await().atMost(PATIENCE).ignoreException(RepeatSubmitException.class).until(call, xid -> true);
+    }
+
+    private static int rows(String name) {
+        return PLAIN.queryForObject("SELECT count(*) FROM seata_orders WHERE name = ?", Integer.class, name);
+    }
+
+    private static int witnesses(String xid) {
+        return PLAIN.queryForObject("SELECT count(*) FROM nebis_witness WHERE xid LIKE ?", Integer.class, xid + "|%");
+    }
+}

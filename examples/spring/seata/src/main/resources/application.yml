@@ -1,0 +1,29 @@
+server:
+  address: 127.0.0.1
+
+spring:
+  application:
+    name: checkout
+  datasource:
+    url: jdbc:mariadb://127.0.0.1:3306/app
+    username: app
+    password: ${DB_PASSWORD:app-secret}
+
+stock:
+  url: jdbc:mariadb://127.0.0.1:3306/stock
+
+seata:
+  service:
+    grouplist:
+      default: 127.0.0.1:8091
+
+# The records are stored in spring.datasource, outside the global transaction.
+nebis:
+  idempotent:
+    datasources:
+      primary:
+        create-schema: true
+
+logging:
+  level:
+    org.apache.seata: warn
