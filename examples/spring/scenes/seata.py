@@ -136,7 +136,7 @@ def kills_under_load(checkout: Checkout) -> str:
 
     checkout.first.start()
     checkout.first.await_ready()
-    with Customers(customer) as customers:
+    with Customers(customer, threads=4) as customers:
         for instance in checkout.instances:
             customers.kill_and_restart(instance)
         customers.await_more(20)

@@ -14,6 +14,8 @@ stock:
 
 seata:
   service:
+    vgroup-mapping:
+      default_tx_group: default
     grouplist:
       default: 127.0.0.1:8091
 
