@@ -63,7 +63,6 @@ std::vector<OwnedKey> coordinator_keys() {
          text("branch-authorization",
               "dtm only: the `Authorization` header of every call to a branch. dtm stores it with the transaction.",
               Kind::secret)},
-        {"seata", text("address", "Seata only: the server's `host:port`.")},
         {"seata", text("address",
                        "Seata only: the server's `host:port`. Separate the nodes of one cluster with commas; Nebis "
                        "uses the first that answers.")},

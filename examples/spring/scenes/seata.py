@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The checkout service: Seata's AT mode over two databases, with instances and the coordinator killed."""
 import contextlib
+import itertools
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -128,22 +129,29 @@ def frozen_instance(checkout: Checkout) -> str:
 
 
 def kills_under_load(checkout: Checkout) -> str:
-    def customer(number: int) -> None:
+    numbers = itertools.count(1)
+
+    def customer(_: int) -> None:
+        number = next(numbers)
         request = cart(f"customer {number}", 1 + number % PRODUCTS)
         second_click = checkout.background.submit(request.until_done, checkout.instances)
         checkout.confirm(request, request.until_done(checkout.instances))
         checkout.confirm(request, second_click.result())
 
-    checkout.first.start()
-    checkout.first.await_ready()
-    with Customers(customer, threads=4) as customers:
-        for instance in checkout.instances:
-            customers.kill_and_restart(instance)
-        customers.await_more(20)
+    # An instance restarts between the rounds, because it takes many times as long under load.
+    for stopped, victim in itertools.pairwise([*checkout.instances, checkout.first]):
+        stopped.start()
+        stopped.await_ready()
+        with Customers(customer) as customers:
+            customers.await_more(50)
+            victim.kill()
+            customers.await_more(50)
+    with Customers(customer) as customers:
+        customers.await_more(50)
         checkout.servers.command("kill", "seata")
         checkout.servers.command("start", "seata")
-        customers.await_more(20)
-    return f"{customers.served} customers clicked twice; each instance and the coordinator were killed"
+        customers.await_more(50)
+    return f"{next(numbers) - 1} customers clicked twice; each instance and the coordinator were killed"
 
 
 SHORT_SCENES = {"global commit": global_commit, "global rollback": global_rollback, "killed instance": killed_instance}

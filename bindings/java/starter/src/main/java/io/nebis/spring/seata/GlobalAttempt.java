@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
+import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
 import io.nebis.jni.Outcome;
 import io.nebis.jni.Result;
@@ -73,6 +74,12 @@ final class GlobalAttempt {
     /** False in observe mode, and while the engine runs methods unprotected. */
     boolean hasRecord() {
         return execution.call().attempt().fencingToken() != 0;
+    }
+
+    /** Ends the call of a method that has not started. The caller's answer lacks the reason, so it is logged. */
+    void refuse(Throwable reason) {
+        LOG.error("{} did not run: {}", execution.method().name(), String.valueOf(reason));
+        end(Ending.ROLLED_BACK, reason, Result.failed(Certainty.NOT_EXECUTED, "the method was not called"));
     }
 
     /** Ends the call. {@code failure} and its classification {@code result} are null if the method returned. */

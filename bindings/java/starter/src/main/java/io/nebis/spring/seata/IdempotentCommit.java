@@ -2,7 +2,7 @@
 package io.nebis.spring.seata;
 
 /**
- * An application event: the global transaction of an attempt has committed. An outcome that recovery finds has no event.
+ * An application event: an attempt's global transaction has committed. An outcome that recovery finds has no event.
  *
  * @param operation the method's {@code bizType}
  * @param traceId the record's primary key

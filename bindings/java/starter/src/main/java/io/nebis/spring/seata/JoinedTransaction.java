@@ -9,6 +9,7 @@ import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.core.Execution;
 import java.sql.SQLException;
 import java.time.Duration;
+import org.aopalliance.intercept.MethodInvocation;
 import org.apache.seata.core.context.RootContext;
 
 /**
@@ -21,6 +22,7 @@ final class JoinedTransaction {
 
     private final GlobalAttempt attempt;
     private final Execution execution;
+    private final LocalRollback localRollback = new LocalRollback();
     private long waitingSince;
     private Throwable failure;
     private Result classified;
@@ -35,17 +37,20 @@ final class JoinedTransaction {
             attempt.announce();
             attempt.join(Witness.joined(RootContext.getXID(), tables.chooseForCaller()));
         } catch (RuntimeException e) {
-            attempt.end(Ending.ROLLED_BACK, e, execution.failure(e));
+            attempt.refuse(e);
             throw e;
         }
         Object value = null;
         try {
             value = execution.proceed();
-            complete(value);
+            if (!localRollback.isCertain()) {
+                complete(value);
+            }
         } catch (Throwable e) {
             failure = e;
             classified = execution.failure(e);
-            if (!attempt.isPrepared() && (classified.certainty() == Certainty.NOT_EXECUTED || execution.isRetryable(e))) {
+            boolean noEffect = classified.certainty() == Certainty.NOT_EXECUTED || execution.isRetryable(e);
+            if (noEffect && !attempt.isPrepared()) {
                 attempt.end(Ending.ROLLED_BACK, e, classified);
                 throw e;
             }
@@ -59,6 +64,12 @@ final class JoinedTransaction {
         if (thrown != null) {
             throw thrown;
         }
+        return value;
+    }
+
+    Object runInside(MethodInvocation invocation) throws Throwable {
+        Object value = invocation.proceed();
+        localRollback.watch();
         return value;
     }
 

@@ -29,7 +29,7 @@ final class OldClientGuard implements TransactionStrategy {
     public TransactionPlan plan(IdempotentMethod method) {
         String mode = GlobalTransactions.chosenMode(method, context.getBean(NebisSettings.class));
         if (GlobalTransactions.isGlobal(method) && !List.of("execute", "mark").contains(mode)) {
-            throw new IllegalStateException("the record cannot follow @GlobalTransactional with this client. " + REMEDY);
+            throw new IllegalStateException("this client of Seata is too old for @Idempotent. " + REMEDY);
         }
         return null;
     }

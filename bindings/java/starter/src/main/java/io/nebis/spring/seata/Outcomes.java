@@ -64,6 +64,7 @@ final class Outcomes {
         if (tables.contains(witness, witness.completionKey())) {
             return Verdict.COMMITTED;
         }
-        return witness.isJoined() && tables.contains(witness, witness.text()) ? Verdict.INCOMPLETE : Verdict.ROLLED_BACK;
+        boolean started = witness.isJoined() && tables.contains(witness, witness.text());
+        return started ? Verdict.INCOMPLETE : Verdict.ROLLED_BACK;
     }
 }

@@ -11,10 +11,6 @@ import org.apache.seata.core.context.RootContext;
 import org.apache.seata.core.exception.TransactionException;
 import org.apache.seata.tm.api.transaction.TransactionHookAdapter;
 import org.apache.seata.tm.api.transaction.TransactionHookManager;
-import org.springframework.transaction.NoTransactionException;
-import org.springframework.transaction.interceptor.TransactionAspectSupport;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * One attempt of a method whose {@code @GlobalTransactional} begins and ends the transaction.
@@ -27,11 +23,10 @@ final class OwnTransaction extends TransactionHookAdapter {
     private final WitnessTables tables;
     private final Outcomes outcomes;
     private final Predicate<Throwable> rollsBackOn;
+    private final LocalRollback localRollback = new LocalRollback();
     private boolean mayJoin = true;
     private RuntimeException joinFailure;
     private boolean started;
-    private boolean rollbackOnly;
-    private boolean rolledBackLocally;
     private Object value;
     private Throwable thrown;
 
@@ -59,14 +54,18 @@ final class OwnTransaction extends TransactionHookAdapter {
                 TransactionHookManager.clear();
             }
         }
+        if (!started && failure != null) {
+            attempt.refuse(failure);
+            throw failure;
+        }
         Ending ending = ending(failure);
         attempt.end(ending, failure, failure == null ? null : execution.failure(failure));
         if (failure == null) {
             return returned;
         }
         // The method has returned. Either only the reply to the commit was lost, or the method asked for the rollback.
-        if (started && thrown == null && isSeatasOwn(failure)
-                && ending == (rollbackOnly ? Ending.ROLLED_BACK : Ending.COMMITTED)) {
+        if (thrown == null && isSeatasOwn(failure)
+                && ending == (localRollback.isRequested() ? Ending.ROLLED_BACK : Ending.COMMITTED)) {
             return value;
         }
         throw failure;
@@ -88,8 +87,7 @@ final class OwnTransaction extends TransactionHookAdapter {
     /** A result whose local transaction was rolled back must not become SUCCESS, so the whole attempt is undone. */
     @Override
     public void beforeCommit() {
-        if (rolledBackLocally && attempt.hasRecord()) {
-            rolledBackLocally = false;
+        if (localRollback.isCertain() && attempt.hasRecord()) {
             outcomes.decide(attempt.witness(), false);
         }
     }
@@ -98,8 +96,8 @@ final class OwnTransaction extends TransactionHookAdapter {
     Object runInside(MethodInvocation invocation) throws Throwable {
         if (!RootContext.inGlobalTransaction()) {
             throw new NotExecutedException(attempt.execution().method().name() + " was called without a global "
-                    + "transaction. Check that @GlobalTransactional is on the bean's method, that its propagation "
-                    + "begins one, and that Seata is neither disabled nor degraded.");
+                    + "transaction. Check that its propagation begins one, that Seata is neither disabled nor "
+                    + "degraded, and that the bean is a @Component: Seata ignores beans from @Bean methods.");
         }
         afterBegin();
         if (joinFailure != null) {
@@ -115,28 +113,11 @@ final class OwnTransaction extends TransactionHookAdapter {
             }
             throw e;
         }
-        watchLocalTransaction();
-        if (!rollbackOnly) {
+        localRollback.watch();
+        if (!localRollback.isRequested()) {
             attempt.prepare(attempt.execution().success(value));
         }
         return value;
-    }
-
-    private void watchLocalTransaction() {
-        if (!TransactionSynchronizationManager.isSynchronizationActive()) {
-            return;
-        }
-        try {
-            rollbackOnly = TransactionAspectSupport.currentTransactionStatus().isRollbackOnly();
-        } catch (NoTransactionException e) {
-            return; // the transaction is the caller's
-        }
-        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-            @Override
-            public void afterCompletion(int status) {
-                rolledBackLocally = status != STATUS_COMMITTED;
-            }
-        });
     }
 
     /** Seata's client also returns normally from some commits that failed, so the coordinator is always asked. */

@@ -147,7 +147,9 @@ final class SeataStrategy implements TransactionStrategy, SmartLifecycle, Applic
         public Object run(Execution execution) throws Throwable {
             GlobalAttempt attempt = new GlobalAttempt(execution, tables, context);
             if (RootContext.inGlobalTransaction() && !alwaysNew) {
-                return new JoinedTransaction(attempt).run(tables, recovery);
+                JoinedTransaction joined = new JoinedTransaction(attempt);
+                execution.attach(joined);
+                return joined.run(tables, recovery);
             }
             OwnTransaction own = new OwnTransaction(attempt, tables, outcomes, rules::rollbackOn);
             execution.attach(own);
@@ -157,7 +159,7 @@ final class SeataStrategy implements TransactionStrategy, SmartLifecycle, Applic
         @Override
         public Object runInside(Execution execution, MethodInvocation invocation) throws Throwable {
             return execution.attachment() instanceof OwnTransaction own ? own.runInside(invocation)
-                    : invocation.proceed();
+                    : ((JoinedTransaction) execution.attachment()).runInside(invocation);
         }
     }
 }

@@ -36,7 +36,8 @@ final class WitnessTables {
         SortedMap<String, DataSourceProxy> databases = databases();
         if (databases.isEmpty()) {
             throw new NotExecutedException("No DataSource is proxied for Seata's AT mode, so Nebis cannot store a "
-                    + "witness. Add a DataSource, and set seata.data-source-proxy-mode to AT.");
+                    + "witness. Add a DataSource with seata.data-source-proxy-mode: AT. Or set mode = \"execute\", "
+                    + "with which a crash leaves the record UNKNOWN.");
         }
         try {
             for (var database : databases.entrySet()) {
@@ -58,7 +59,8 @@ final class WitnessTables {
         String fallback = choose();
         try {
             for (var database : databases().entrySet()) {
-                if (callersConnection(database.getValue()) != null && hasTable(database.getKey(), database.getValue())) {
+                if (callersConnection(database.getValue()) != null
+                        && hasTable(database.getKey(), database.getValue())) {
                     return database.getKey();
                 }
             }

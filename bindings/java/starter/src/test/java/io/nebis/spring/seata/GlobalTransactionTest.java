@@ -26,6 +26,7 @@ import org.apache.seata.spring.annotation.GlobalTransactionScanner;
 import org.apache.seata.spring.annotation.GlobalTransactional;
 import org.apache.seata.tm.api.GlobalTransaction;
 import org.apache.seata.tm.api.GlobalTransactionContext;
+import org.apache.seata.tm.api.transaction.Propagation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -39,6 +40,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.PayloadApplicationEvent;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -53,8 +55,8 @@ class GlobalTransactionTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Runnable NOTHING = () -> { };
     private static final List<Object> EVENTS = new CopyOnWriteArrayList<>();
-    private static final DataSource DATABASE = new DriverManagerDataSource(
-            "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres", "app", "");
+    private static final String URL = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres";
+    private static final DataSource DATABASE = new DriverManagerDataSource(URL, "app", "");
     private static final JdbcTemplate PLAIN = new JdbcTemplate(DATABASE);
     private static ConfigurableApplicationContext context;
     private static Orders orders;
@@ -88,6 +90,18 @@ class GlobalTransactionTest {
             throw new IOException(insert(name));
         }
 
+        @GlobalTransactional(timeoutMills = 600_000, propagation = Propagation.REQUIRES_NEW)
+        @Idempotent(bizType = "placeApart", keyExpression = "#name")
+        public String placeApart(String name) {
+            return insert(name);
+        }
+
+        @GlobalTransactional(timeoutMills = 600_000)
+        @Idempotent(bizType = "off", keyExpression = "#name", settings = "enforcement=off")
+        public String off(String name) {
+            return insert(name);
+        }
+
         @Idempotent(bizType = "atomic", keyExpression = "#name", mode = "atomic")
         @Transactional
         public String atomic(String name) {
@@ -114,6 +128,7 @@ class GlobalTransactionTest {
 
     @Configuration(proxyBeanMethods = false)
     @EnableTransactionManagement
+    @Import(Orders.class)
     @ImportAutoConfiguration({AopAutoConfiguration.class, NebisEngineAutoConfiguration.class,
         IdempotentConfiguration.class, SeataConfiguration.class, LocalTransactionConfiguration.class})
     static class Application {
@@ -130,11 +145,6 @@ class GlobalTransactionTest {
         @Bean
         DataSourceTransactionManager transactionManager(DataSource dataSource) {
             return new DataSourceTransactionManager(dataSource);
-        }
-
-        @Bean
-        Orders orders(DataSource dataSource) {
-            return new Orders(dataSource);
         }
     }
 
@@ -157,7 +167,7 @@ class GlobalTransactionTest {
                         EVENTS.add(published.getPayload());
                     }
                 })
-                .properties("spring.datasource.url=jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres",
+                .properties("spring.datasource.url=" + URL, "nebis.idempotent.mode=execute",
                         "spring.datasource.username=app", "nebis.idempotent.lock.driver=none",
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.seata.witness-delay=0",
                         "nebis.idempotent.scope=public", "logging.level.org.apache.seata=warn")
@@ -182,7 +192,8 @@ class GlobalTransactionTest {
         afterEffect = () -> {
             assertThat(witnesses(RootContext.getXID())).isOne();
             assertThat(EVENTS).singleElement().isInstanceOf(IdempotentBeforeTransaction.class);
-            assertThatThrownBy(() -> elsewhere(() -> orders.place("own"))).hasCauseInstanceOf(RepeatSubmitException.class);
+            assertThatThrownBy(() -> elsewhere(() -> orders.place("own")))
+                    .hasCauseInstanceOf(RepeatSubmitException.class);
         };
         String xid = orders.place("own");
         assertThat(orders.place("own")).isEqualTo(xid);
@@ -274,6 +285,25 @@ class GlobalTransactionTest {
     }
 
     @Test
+    void aNewTransactionDoesNotFollowTheCallers() throws TransactionException {
+        GlobalTransaction caller = begin();
+        String xid = orders.placeApart("apart");
+        assertThat(xid).isNotEqualTo(caller.getXid());
+        caller.rollback();
+        assertThat(orders.placeApart("apart")).isEqualTo(xid);
+        assertThat(rows("apart")).isOne();
+    }
+
+    @Test
+    void aMethodWithoutEnforcementRunsEachTimeAndLeavesNoWitness() throws TransactionException {
+        assertThat(witnesses(orders.off("off"))).isZero();
+        GlobalTransaction caller = begin();
+        assertThat(witnesses(orders.off("off"))).isZero();
+        caller.commit();
+        assertThat(rows("off")).isEqualTo(2);
+    }
+
+    @Test
     void modesThatWouldReplayBeforeTheDecisionAreRefusedUnlessChosen() throws TransactionException {
         GlobalTransaction caller = begin();
         assertThatThrownBy(() -> orders.atomic("early")).hasMessageContainingAll("atomic", "Add @GlobalTransactional");
@@ -289,7 +319,7 @@ class GlobalTransactionTest {
         PLAIN.execute("ALTER TABLE nebis_witness RENAME TO hidden");
         try {
             assertThatThrownBy(new WitnessTables()::choose).hasMessageContaining("CREATE TABLE nebis_witness");
-            assertThatThrownBy(() -> orders.place("no table")).hasMessageContaining("nebis_witness");
+            assertThatThrownBy(() -> orders.place("no table")).cause().hasMessageContaining("nebis_witness");
             assertThat(rows("no table")).isZero();
         } finally {
             PLAIN.execute("ALTER TABLE hidden RENAME TO nebis_witness");
