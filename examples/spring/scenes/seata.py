@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The checkout service: Seata's AT mode over two databases, with instances and the coordinator killed."""
 import contextlib
-import itertools
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -49,7 +48,8 @@ class Checkout:
 
     def await_phase_two(self) -> None:
         """Waits until Seata has deleted the undo logs of its commits, by which time it has forgotten them."""
-        pending = " + ".join(f"(SELECT count(*) FROM {name}.undo_log WHERE log_status = 0)" for name in ("app", "stock"))
+        pending = " + ".join(f"(SELECT count(*) FROM {name}.undo_log WHERE log_status = 0)"
+                             for name in ("app", "stock"))
         wait_for("Seata's second phase", lambda: self.database.number(f"SELECT {pending}") == 0)
 
     def await_second_branch(self) -> None:
@@ -129,29 +129,22 @@ def frozen_instance(checkout: Checkout) -> str:
 
 
 def kills_under_load(checkout: Checkout) -> str:
-    numbers = itertools.count(1)
-
-    def customer(_: int) -> None:
-        number = next(numbers)
+    def customer(number: int) -> None:
         request = cart(f"customer {number}", 1 + number % PRODUCTS)
         second_click = checkout.background.submit(request.until_done, checkout.instances)
         checkout.confirm(request, request.until_done(checkout.instances))
         checkout.confirm(request, second_click.result())
 
-    # An instance restarts between the rounds, because it takes many times as long under load.
-    for stopped, victim in itertools.pairwise([*checkout.instances, checkout.first]):
-        stopped.start()
-        stopped.await_ready()
-        with Customers(customer) as customers:
-            customers.await_more(50)
-            victim.kill()
-            customers.await_more(50)
+    checkout.first.start()
+    checkout.first.await_ready()
     with Customers(customer) as customers:
-        customers.await_more(50)
+        for instance in checkout.instances:
+            customers.kill_and_restart(instance)
+        customers.await_more(40)
         checkout.servers.command("kill", "seata")
         checkout.servers.command("start", "seata")
-        customers.await_more(50)
-    return f"{next(numbers) - 1} customers clicked twice; each instance and the coordinator were killed"
+        customers.await_more(40)
+    return f"{customers.served} customers clicked twice; each instance and the coordinator were killed"
 
 
 SHORT_SCENES = {"global commit": global_commit, "global rollback": global_rollback, "killed instance": killed_instance}
@@ -161,7 +154,7 @@ SCENES = SHORT_SCENES | {"frozen past its lease": frozen_instance, "kills under 
 def play(options: Options) -> None:
     with contextlib.ExitStack() as stack:
         checkout = Checkout(stack, options)
-        print(f"{len(checkout.instances)} instances of the checkout service run on Seata and two databases.", flush=True)
+        print(f"{len(checkout.instances)} checkout instances run on Seata and two databases.", flush=True)
         for name, scene in (SHORT_SCENES if options.short else SCENES).items():
             print(f"  {name:24}", end="", flush=True)
             print(scene(checkout), flush=True)
