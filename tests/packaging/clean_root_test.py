@@ -119,6 +119,16 @@ class CleanRoot(unittest.TestCase):
             self.assert_serves(gateway.admin + "/healthz", "")
             self.stop(gateway)
 
+    def test_the_jar_needs_only_a_java_runtime(self):
+        jar = package("*.jar")
+        run("jlink", "--add-modules", "java.base", "--output", self.root / "java")
+        run("javac", "-Xlint:all,-classfile", "-Werror", "-cp", jar, "-d", self.root / "classes",
+            HERE / "OpenEngine.java")
+        postgres = f"url=postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres"
+        for sets in "", f"datasources.primary.{postgres} datasources.primary.create-schema=true":
+            output = self.shell(f"/java/bin/java -cp /classes:/packages/{jar.name} OpenEngine {sets}")
+            self.assertIn('"ready":true', output)
+
     def test_the_program_installs_runs_upgrades_and_purges(self):
         self.shell("apt-get update; apt-get install -y --no-install-recommends /packages/nebis_*.deb systemd")
         self.assertEqual(self.shell("systemd-analyze verify --man=no nebis-gateway.service"), "")
