@@ -19,7 +19,14 @@ Result<std::shared_ptr<Extensions>> open_plugin(const Configuration& configurati
 
     Host host(settings, nullptr);
     void* state = nullptr;
-    if (table.open && table.open(&host, &state) != NEBIS_OK)
+    nebis_status status = NEBIS_OK;
+    try {
+        if (table.open) status = table.open(&host, &state);
+    } catch (const std::exception& thrown) {  // from a plug-in written in C++
+        status = NEBIS_INTERNAL;
+        host.error = thrown.what();
+    }
+    if (status != NEBIS_OK)
         return configuration.error_at(section,
                                       "the plug-in failed to open" + (host.error.empty() ? "" : ": " + host.error),
                                       "check " + section + ".settings");

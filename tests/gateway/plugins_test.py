@@ -159,6 +159,15 @@ class Plugins(GatewayTest):
             with self.subTest(path):
                 self.assert_refused({"path": path}, "plugins.mine.path", words)
 
+    def test_an_exception_from_open_is_a_configuration_error(self):
+        source = "#include <stdexcept>\n" + ENTRY % """
+            static nebis_plugin p{1, [](nebis_host*, void**) -> nebis_status { throw std::runtime_error("no file"); }};
+            p.generate_key = [](void*, nebis_host*, const nebis_request*) { return NEBIS_OK; };
+            return &p;"""
+        subprocess.run(["c++", "-shared", "-fPIC", f"-I{ROOT}/bindings/c/include", "-xc++", "-", "-o", "plugin.so"],
+                       input=source, text=True, cwd=self.folder, check=True)
+        self.assert_refused({"path": "plugin.so"}, "plugins.mine: the plug-in failed to open: no file")
+
     def test_wrong_settings_are_refused_at_start_up(self):
         self.build((EXAMPLE / "biz_seq_no.c").read_text())
         plugin = {"path": "plugin.so"}
