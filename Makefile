@@ -84,11 +84,14 @@ sanitize: deps  ## unit, race and kill tests under ThreadSanitizer, then Address
 	$(call BUILD,asan)
 	$(FIXED) tools/run-ctest asan -j$(TESTS)
 
-sanitize-quick: deps  ## what CI runs of that: race tests under ThreadSanitizer, parsers and codecs under the other two
-	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
+sanitize-quick: sanitize-quick-build  ## what CI runs of that: race tests under ThreadSanitizer, parsers and codecs under the other two
 	$(FIXED) tools/run-ctest tsan-race -j$(TESTS)
-	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)
 	$(FIXED) tools/run-ctest asan-parser -j$(TESTS)
+
+.PHONY: sanitize-quick-build
+sanitize-quick-build: deps
+	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
+	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)
 
 explore: deps  ## every interleaving of the protocol's machines; a violation prints its shortest trace
 	$(call BUILD,release) --target nebis-explore

@@ -105,8 +105,11 @@ TEST(CCall, a_failure_decides_what_the_retry_gets) {
     must(nebis_health(program.get(), &health));
     EXPECT_THAT(taken(health), AllOf(HasSubstr(R"("ready":true)"), HasSubstr("TimeoutException' does not show")));
     char* line = nullptr;
-    must(nebis_next_log(program.get(), 60'000, &line));
-    EXPECT_THAT(taken(line), HasSubstr(R"("level":)"));
+    std::string logged;
+    while (logged.find("the handler threw") == std::string::npos || logged.find("shop.") == std::string::npos) {
+        ASSERT_EQ(nebis_next_log(program.get(), 60'000, &line), NEBIS_OK) << "no line names the exception's type";
+        logged = taken(line);
+    }
 }
 
 TEST(CCall, a_freed_call_is_unknown_and_a_value_that_was_not_encoded_is_done) {

@@ -5,6 +5,7 @@
 #include "base/credential_headers.hpp"
 #include "base/digest.hpp"
 #include "base/exception_info.hpp"
+#include "runtime/attempt/foreign_exception.hpp"
 
 #include <cctype>
 #include <unordered_map>
@@ -53,6 +54,19 @@ void hide_body_parts(std::string& text, std::string_view body) {
     text = std::move(hidden);
 }
 
+/// Names an exception of another language by its own type.
+base::Thrown describe_any(const std::exception_ptr& failure) {
+    base::Thrown thrown = base::describe(failure);
+    try {
+        std::rethrow_exception(failure);
+    } catch (const ForeignException& foreign) {
+        thrown.type = foreign.types.empty() ? std::string() : foreign.types.front();
+        return thrown;
+    } catch (...) {
+        return thrown;
+    }
+}
+
 /// Writes lines about one call, with the fields that identify its record and its request.
 class RequestLines {
 public:
@@ -67,7 +81,7 @@ public:
                                .outcome = to_string(result.thrown_as())};
         if (result.thrown_as() == RecordStatus::rejected) event.level = telemetry::Level::info;
         if (!(unknown ? ctx_.operation->unknown_exception_lines : ctx_.operation->exception_lines).admit(event)) return;
-        base::Thrown thrown = base::describe(failure);
+        base::Thrown thrown = describe_any(failure);
         event.error_kind = thrown.type;
         if (ctx_.engine->settings.log.exception_text) {
             hide_secrets(ctx_, thrown.text);
