@@ -33,8 +33,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.validation.ValidationAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.dao.DataAccessException;
@@ -80,6 +83,11 @@ class FailuresTest {
 
         @Idempotent(keyExpression = "#key")
         public String validated(String key, @Positive int amount) throws Exception {
+            return work();
+        }
+
+        @Idempotent
+        public String logged(String key) throws Exception {
             return work();
         }
 
@@ -163,6 +171,16 @@ class FailuresTest {
             assertProblem("outcome-unknown", () -> service.listed(key));
         }
         assertThat(RUNS).hasValue(4);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void theLogNamesTheJavaException(CapturedOutput log) {
+        WORK.set(() -> {
+            throw new ArithmeticException();
+        });
+        assertThatThrownBy(() -> service.logged("key")).isInstanceOf(ArithmeticException.class);
+        await().atMost(Duration.ofSeconds(60)).until(() -> log.getAll().contains("java.lang.ArithmeticException"));
     }
 
     @Test

@@ -164,10 +164,15 @@ class StartupChecksTest {
 
     @Test
     void aUselessAnnotationStopsTheStart() {
-        Map.of(Download.class, "cannot be stored", RawRequest.class, "set keyFromHeader", TwoKeys.class,
-                "more than one source", UnknownVariable.class, "the parameters are [order]", NoHash.class,
-                "without '#'", Constant.class, "same for all requests", UnknownBean.class, "absent",
-                Misspelled.class, "did you mean 'compare'", NoArguments.class, "no argument").forEach(StartupChecksTest::assertRefused);
+        assertRefused(Download.class, "cannot be stored");
+        assertRefused(RawRequest.class, "set keyFromHeader");
+        assertRefused(NoArguments.class, "no argument");
+        assertRefused(TwoKeys.class, "more than one source");
+        assertRefused(UnknownVariable.class, "the parameters are [order]");
+        assertRefused(NoHash.class, "without '#'");
+        assertRefused(Constant.class, "same for all requests");
+        assertRefused(UnknownBean.class, "absent");
+        assertRefused(Misspelled.class, "did you mean 'compare'");
     }
 
     @Test
