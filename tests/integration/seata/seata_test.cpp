@@ -233,6 +233,7 @@ TEST_F(Seata, a_coordinator_killed_at_each_step_leaves_one_order_and_a_failed_ro
     const std::shared_future<void> after_kill = killed.get_future();
     std::atomic<std::size_t> waiting = 0;
     std::vector<std::future<void>> requests;
+    requests.reserve(points.size());
     for (const std::string& point : points)
         requests.push_back(std::async(std::launch::async, [&] {
             at_failpoint = [&](std::string_view reached) {
