@@ -49,7 +49,9 @@ public class Benchmark {
                 database.schema().forEach(jdbc::execute);
                 Contest contest = new Contest(context.getBean(Orders.class), jdbc);
                 Duration turn = Duration.ofMillis(options.quick() ? 200 : 1200);
-                report.add(database, contest.run(options.quick() ? 1 : 6, options.rounds(), turn));
+                // The second database finds most of the code compiled.
+                int warmUps = database == options.databases().get(0) ? 9 : 3;
+                report.add(database, contest.run(options.quick() ? 1 : warmUps, options.rounds(), turn));
             }
         }
         if (options.json() != null) {

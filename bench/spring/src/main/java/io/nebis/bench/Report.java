@@ -17,9 +17,9 @@ final class Report {
     }
 
     private static final List<Ratio> RATIOS = List.of(
-            new Ratio("fresh", "fresh-by-hand", 1, 1.5),
-            new Ratio("duplicates", "duplicates-by-hand", 3, 3),
-            new Ratio("duplicates-uncached", "duplicates-by-hand", 0.5, 3));
+            new Ratio("fresh", "fresh-by-hand", 0.8, 1.5),
+            new Ratio("duplicates", "duplicates-by-hand", 6, 3),
+            new Ratio("duplicates-uncached", "duplicates-by-hand", 0.6, 3));
 
     private final List<Map<String, Object>> bounds = new ArrayList<>();
     private final List<Map<String, Object>> medians = new ArrayList<>();
@@ -35,7 +35,7 @@ final class Report {
         }
         turns.forEach((name, all) -> {
             addMedian(prefix + name, "/s", all.stream().map(Load.Turn::perSecond).toList());
-            addMedian(prefix + name + "-cpu", "us", all.stream().map(Load.Turn::cpuMicrosPerRequest).toList());
+            printMedian(prefix + name + "-cpu", "µs", all.stream().map(Load.Turn::cpuMicrosPerRequest).toList());
         });
     }
 
@@ -62,9 +62,12 @@ final class Report {
     }
 
     private void addMedian(String name, String unit, List<Double> rounds) {
-        double value = median(rounds);
-        System.out.printf(Locale.ROOT, "median %s %.1f %s%n", name, value, unit);
-        medians.add(Map.of("name", name, "value", value, "rounds", rounds, "unit", unit));
+        printMedian(name, unit, rounds);
+        medians.add(Map.of("name", name, "value", median(rounds), "rounds", rounds, "unit", unit));
+    }
+
+    private static void printMedian(String name, String unit, List<Double> rounds) {
+        System.out.printf(Locale.ROOT, "median %s %.1f %s%n", name, median(rounds), unit);
     }
 
     private static double median(List<Double> values) {

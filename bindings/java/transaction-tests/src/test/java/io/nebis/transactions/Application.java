@@ -19,7 +19,8 @@ import org.springframework.context.annotation.Configuration;
 @EnableAutoConfiguration
 public class Application {
     enum Server {
-        MARIADB("jdbc:mariadb://%s/app"),
+        /** With NEBIS_MYSQLD, tools/servers starts MySQL in its place. */
+        MARIADB(System.getenv("NEBIS_MYSQLD") == null ? "jdbc:mariadb://%s/app" : "jdbc:mysql://%s/app"),
         POSTGRES("jdbc:postgresql://%s/postgres");
 
         private final String pattern;
@@ -78,7 +79,7 @@ public class Application {
         pool.setUsername("app");
         pool.setPassword("app-secret");
         pool.setMaximumPoolSize(4);
-        if (url.startsWith("jdbc:mariadb:") && System.getenv("NEBIS_MYSQLD") == null) {
+        if (url.startsWith("jdbc:mariadb:")) {
             pool.setConnectionInitSql("SET innodb_snapshot_isolation = ON"); // the default from MariaDB 11.6 on
         }
         return new FaultyDataSource(pool);

@@ -8,9 +8,18 @@ import static org.awaitility.Awaitility.await;
 import io.nebis.spring.Idempotent;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** With JDBC's own transaction manager: savepoints, a second instance, and refusals at start-up. */
 abstract class JdbcCases extends CallersTransactionCases {
@@ -31,6 +40,22 @@ abstract class JdbcCases extends CallersTransactionCases {
         @Idempotent(bizType = "misplaced", mode = "atomic")
         @Transactional
         public void run(String key) {
+        }
+    }
+
+    /** Its transactions go to the database of the records today, but may go elsewhere for the next call. */
+    public static class Routed {
+        @Bean
+        JdbcTransactionManager transactionManager(DataSource target) {
+            AbstractRoutingDataSource routing = new AbstractRoutingDataSource() {
+                @Override
+                protected Object determineCurrentLookupKey() {
+                    return "only";
+                }
+            };
+            routing.setTargetDataSources(Map.of("only", target));
+            routing.afterPropertiesSet();
+            return new JdbcTransactionManager(new LazyConnectionDataSourceProxy(routing));
         }
     }
 
@@ -79,6 +104,25 @@ abstract class JdbcCases extends CallersTransactionCases {
         assertThat(instance.waitFor()).as(output).isEqualTo(137);
         assertThat(payments.required(key)).isEqualTo("receipt of the dead instance");
         assertStored(1, Status.SUCCESS);
+    }
+
+    @Test
+    void aRoutingDataSourceGetsNoStatement() throws Exception {
+        try (var routed = Application.on(server, false, folder).sources(Routed.class, Payments.class).run()) {
+            List<Status> afterCommit = new ArrayList<>();
+            routed.getBean(Payments.class).onNextRun(() -> {
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCommit() {
+                        afterCommit.add(status());
+                    }
+                });
+                return null;
+            });
+            routed.getBean(Payments.class).required(key);
+            assertThat(afterCommit).containsExactly(Status.PROCESSING);
+            assertThat(status()).isEqualTo(Status.SUCCESS);
+        }
     }
 
     @Test
