@@ -192,17 +192,17 @@ def kills_under_load(shop: Shop) -> str:
         shop.pay(shop.confirm(order, second_click.result()))
 
     victims = shop.instances[1:] if shop.options.short else shop.instances * 2
+    servers = ["redis"] if shop.options.short else ["redis", "mariadb"]
     with Customers(customer) as customers:
         for instance in victims:
             customers.kill_and_restart(instance)
-        for server in ["redis"] if shop.options.short else ["redis", "mariadb"]:
+        for server in servers:
             shop.servers.command("kill", server)
             if server == "redis":
                 customers.await_more(20)
             shop.servers.command("start", server)
             customers.await_more(20)
-    return (f"{customers.served} customers clicked twice; killed were instances ({len(victims)} times), Redis"
-            + ("" if shop.options.short else " and MariaDB"))
+    return f"{customers.served} customers clicked twice during {len(victims) + len(servers)} kills"
 
 
 SCENES = {
