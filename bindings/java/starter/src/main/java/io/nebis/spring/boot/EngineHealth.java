@@ -61,7 +61,8 @@ final class EngineHealth implements ImportBeanDefinitionRegistrar {
     }
 
     private Object health(Class<?> healthType) throws ReflectiveOperationException {
-        Map<String, Object> details = JsonParserFactory.getJsonParser().parseMap(engine.health());
+        Map<String, Object> details = JsonParserFactory.getJsonParser()
+                .parseMap(StartupErrors.withPropertyNames(engine.health()));
         boolean ready = Boolean.TRUE.equals(details.remove("ready"));
         String status = Boolean.TRUE.equals(details.remove("draining")) ? "OUT_OF_SERVICE" : ready ? "UP" : "DOWN";
         Object builder = healthType.getMethod("status", String.class).invoke(null, status);

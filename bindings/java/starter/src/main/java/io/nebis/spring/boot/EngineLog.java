@@ -53,6 +53,9 @@ final class EngineLog implements AutoCloseable {
             default -> Level.WARN;
         };
         fields.remove("ts");
+        if ("configuration".equals(fields.get("msg"))) {
+            fields.computeIfPresent("detail", (name, detail) -> StartupErrors.withPropertyNames(detail.toString()));
+        }
         StringBuilder text = new StringBuilder(String.valueOf(fields.remove("msg")));
         fields.forEach((name, value) -> text.append(' ').append(name).append('=').append(quoted(value.toString())));
         LOG.atLevel(level).log("{}", text);

@@ -27,6 +27,11 @@ final class StartupErrors {
         return new NebisStartupException("Nebis cannot start: " + problem, remedy(failure, settings));
     }
 
+    /** Names properties in a warning about the configuration. */
+    static String withPropertyNames(String warning) {
+        return warning.replace("--set ", PREFIX);
+    }
+
     private static String remedy(NativeException failure, NebisSettings settings) {
         Matcher url = URL_KEY.matcher(failure.getMessage());
         if (url.find() && !settings.origin(url.group(1) + ".url").contains(".idempotent.")) {

@@ -109,9 +109,23 @@ class OperationTest {
     @Test
     @ExtendWith(OutputCaptureExtension.class)
     void theEnginesLogGoesToSlf4j(CapturedOutput output) {
-        Applications.start(Applications.MEMORY).close();
+        Applications.start(Applications.MEMORY, "nebis.idempotent.operations.payOrdr.mode=mark").close();
+        assertThat(output.getOut()).containsPattern("WARN.*nebis.idempotent.operations.payOrdr.*did you mean");
         assertThat(output.getOut()).containsPattern("INFO.*io.nebis.engine.*data source opened store=primary");
         assertThat(output.getErr()).doesNotContain("data source opened");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aRefusedRedisLoginIsLogged(CapturedOutput output) {
+        try (var context = Applications.start(Applications.MEMORY,
+                "spring.data.redis.url=redis://nebis-lock:hunter2@" + Applications.server("REDIS"))) {
+            await().atMost(PATIENCE).untilAsserted(() -> {
+                context.getBean(Applications.Payments.class).pay(UUID.randomUUID().toString());
+                assertThat(output.getOut()).containsPattern("io.nebis.engine.*store=lock.*password");
+            });
+            assertThat(output.getOut()).doesNotContain("hunter2");
+        }
     }
 
     @Test
