@@ -31,6 +31,7 @@ final class EngineMetrics implements MeterBinder, ApplicationListener<Applicatio
     private static final long MAX_AGE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long DISCOVERY_SECONDS = 5;
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"((?:[^\"\\\\]++|\\\\.)*+)\"");
+    private static final Pattern BOUND = Pattern.compile("(?<=[{,]le=\")[^\"]+");
     private static final String COUNT = "_count";
     private static final String BUCKET = "_bucket";
 
@@ -73,15 +74,22 @@ final class EngineMetrics implements MeterBinder, ApplicationListener<Applicatio
     }
 
     private void discover() {
-        published.forEach((registry, known) -> read(0).forEach((series, sample) -> {
+        Map<String, Sample> current = published.isEmpty() ? Map.of() : read(0);
+        published.forEach((registry, known) -> current.forEach((series, sample) -> {
             try {
-                if (known.add(series)) {
+                if (!known.contains(series) && !isUnusedBucket(series, current) && known.add(series)) {
                     publish(registry, series, sample.family());
                 }
             } catch (IllegalArgumentException e) {
                 LOG.warn("The meter registry refuses {}", series, e);
             }
         }));
+    }
+
+    /** Most histograms stay empty, and their buckets would be most of all series. */
+    private static boolean isUnusedBucket(String series, Map<String, Sample> current) {
+        Sample all = series.contains(BUCKET + "{") ? current.get(BOUND.matcher(series).replaceFirst("+Inf")) : null;
+        return all != null && all.value() == 0;
     }
 
     private void publish(MeterRegistry registry, String series, Family family) {

@@ -21,11 +21,13 @@ import org.springframework.amqp.core.Message;
 import org.springframework.amqp.rabbit.config.AbstractRabbitListenerContainerFactory;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
 import org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry;
+import org.springframework.amqp.rabbit.support.ListenerExecutionFailedException;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Keeps RabbitMQ messages that Nebis cannot answer yet. A container with retries, or one that does not requeue, would
@@ -68,7 +70,7 @@ final class RabbitRedelivery implements BeanPostProcessor, ApplicationListener<C
             if ((skipped.get() || failure != null) && isManual(messages(delivery).get(0))) {
                 settle(delivery, failure == null);
             } else if (failure != null) {
-                throw new ImmediateRequeueAmqpException("Nebis has no outcome for this message yet", failure);
+                throw requeue(failure, messages(delivery));
             }
             return result;
         } finally {
@@ -94,6 +96,16 @@ final class RabbitRedelivery implements BeanPostProcessor, ApplicationListener<C
                 }
             }
         }
+    }
+
+    /** Any other exception type would restart the consumer. It is logged every second, so it has no stack trace. */
+    private static ListenerExecutionFailedException requeue(Throwable failure, List<Message> messages) {
+        var reason = new ImmediateRequeueAmqpException(NestedExceptionUtils.getMostSpecificCause(failure).getMessage());
+        var requeue = new ListenerExecutionFailedException("Nebis requeues a message that has no outcome yet", reason,
+                messages.toArray(Message[]::new));
+        reason.setStackTrace(new StackTraceElement[0]);
+        requeue.setStackTrace(new StackTraceElement[0]);
+        return requeue;
     }
 
     private static Channel channel(MethodInvocation delivery) {

@@ -79,6 +79,7 @@ class OperationTest {
                     "nebis_lease_seconds{operation=\"payOrder\"} 10.0", "nebis_build_info{")
                     .containsPattern("nebis_handler_duration_seconds_count\\{operation=\"payOrder\".*} 1\n")
                     .containsPattern("nebis_handler_duration_histogram\\{le=\"\\+Inf\",operation=\"payOrder\".*} 1.0"));
+            assertThat(registry.scrape()).doesNotContain("nebis_lease_margin_histogram");
         }
         assertThat(registry.scrape()).as("after the engine is closed").contains("nebis_requests_total");
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import static org.awaitility.Awaitility.await;
+
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
@@ -126,6 +128,17 @@ class RabbitListenerTest extends BrokerCases {
     void duplicatesAreAcknowledgedInManualMode() {
         assertDuplicatesAreAcknowledged(with(ManualListener.class), "replayed",
                 "spring.rabbitmq.listener.simple.prefetch=1");
+    }
+
+    @Test
+    void aMessageWithAnUnknownOutcomeLetsOthersPass() {
+        try (var context = start(application())) {
+            leaveUnknown(context, "a");
+            send("a", "b");
+            awaitDone("b");
+            awaitAnswers(context, "outcome_unknown", 2);
+        }
+        await().atMost(PATIENCE).until(() -> remaining() == 1);
     }
 
     @Test
