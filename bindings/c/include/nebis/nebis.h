@@ -76,7 +76,7 @@ typedef struct nebis_options {
 
 /// Opens an engine with the standard drivers, and checks its store.
 nebis_status nebis_open(const nebis_options* options, nebis_engine** engine);
-/// Answers new calls with NEBIS_OUTCOME_UNAVAILABLE and waits for the running ones. Returns NEBIS_TIMEOUT if some remain.
+/// Answers new calls as unavailable and waits for the running ones. Returns NEBIS_TIMEOUT if some remain.
 nebis_status nebis_drain(nebis_engine* engine, int64_t timeout_millis);
 /// Drains the engine and frees it with its operations. No other thread may be using these handles. Calls that have not
 /// been freed stay valid.
@@ -194,7 +194,8 @@ nebis_status nebis_begin(nebis_operation* operation, const nebis_request* reques
 const nebis_answer* nebis_get_answer(const nebis_call* call);
 /// Null if your handler was not asked to run. Valid until the call is freed.
 const nebis_attempt* nebis_get_attempt(const nebis_call* call);
-/// Nonzero while the lease, which the engine renews, is certainly held. Check it before an effect that cannot be undone.
+/// Nonzero while the lease, which the engine renews, is certainly held. Check it before an effect that cannot be
+/// undone.
 int nebis_holds_lease(const nebis_call* call);
 /// Records your handler's result and ends the call. Not for the two modes of the next section.
 nebis_status nebis_finish(nebis_call* call, const nebis_result* result);
@@ -246,13 +247,13 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
 /// Reports how the transaction ended, and ends the call. `failure` is the reason for a rollback, or null.
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure);
 
-/// With "own-transaction=true", recovery needs to know how transactions ended. Loop on one thread: take a transaction id
-/// (or NEBIS_TIMEOUT), find out, and reply within 5 seconds. Without a reply, the record stays UNKNOWN.
+/// With "own-transaction=true", recovery needs to know how transactions ended. Loop on one thread: take a transaction
+/// id (or NEBIS_TIMEOUT), find out, and reply within 5 seconds. Without a reply, the record stays UNKNOWN.
 nebis_status nebis_next_question(nebis_engine* engine, int64_t timeout_millis, char** transaction_id);
 /// `ending` is NEBIS_COMMITTED, NEBIS_ROLLED_BACK, or NEBIS_UNDECIDED if you are not certain.
 nebis_status nebis_reply(nebis_engine* engine, const char* transaction_id, nebis_ending ending);
-/// Takes the id of a transaction whose record is stored as SUCCESS, or returns NEBIS_TIMEOUT at once. Recovery no longer
-/// needs your evidence of that commit. Only the latest 16,384 ids wait.
+/// Takes the id of a transaction whose record is stored as SUCCESS, or returns NEBIS_TIMEOUT at once. Recovery no
+/// longer needs your evidence of that commit. Only the latest 16,384 ids wait.
 nebis_status nebis_next_recorded(nebis_engine* engine, char** transaction_id);
 
 // NOLINTEND(modernize-*)

@@ -126,6 +126,15 @@ class GlobalTransactionTest {
         }
     }
 
+    static class Atomically {
+        @GlobalTransactional
+        @Idempotent(bizType = "atomically", keyExpression = "#name", mode = "atomic")
+        @Transactional
+        public String place(String name) {
+            return name;
+        }
+    }
+
     @Configuration(proxyBeanMethods = false)
     @EnableTransactionManagement
     @Import(Orders.class)
@@ -312,6 +321,12 @@ class GlobalTransactionTest {
         caller.rollback();
         orders.atomic("early");
         assertThat(rows("early")).isOne();
+    }
+
+    @Test
+    void aBeanWithAtomicAndGlobalTransactionalIsRefused() {
+        assertThatThrownBy(() -> context.getAutowireCapableBeanFactory().createBean(Atomically.class))
+                .hasStackTraceContaining("mode atomic cannot be used with @GlobalTransactional");
     }
 
     @Test
