@@ -14,13 +14,16 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.springframework.core.CollectionFactory;
+import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Makes what a refused duplicate returns under "duplicate-handler: return". */
 final class DuplicateValues {
     private static final List<String> FACTORIES = List.of("failed", "fail", "failure", "error");
+    private static final String RESPONSE_STATUS = "org.springframework.web.bind.annotation.ResponseStatus";
 
     private final Class<?> type;
     private final MethodKind kind;
@@ -47,6 +50,10 @@ final class DuplicateValues {
             return HttpValues.join(problem.status(), problem.headers().stream()
                     .filter(header -> !"Content-Type".equals(header.name())).toList(), null);
         }
+        if (kind == MethodKind.CONTROLLER ? hasFixedStatus(invocation.method())
+                : "outcome-unknown".equals(duplicate.getProblem())) {
+            throw duplicate; // the caller would take an empty value for a success
+        }
         if (kind == MethodKind.CONTROLLER) {
             // An empty value with the status 200 would look like a success.
             CurrentRequest.setStatus(problem.status());
@@ -54,6 +61,12 @@ final class DuplicateValues {
                     .ifPresent(seconds -> CurrentRequest.setHeader("Retry-After", seconds));
         }
         return empty();
+    }
+
+    /** Spring MVC applies {@code @ResponseStatus} after the method has returned, whatever status was set before. */
+    private static boolean hasFixedStatus(Method method) {
+        return Stream.of(method, method.getDeclaringClass()).anyMatch(element -> MergedAnnotations
+                .from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(RESPONSE_STATUS));
     }
 
     private Object empty() {

@@ -2,6 +2,7 @@
 package io.nebis.spring.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.nebis.spring.Idempotent;
@@ -10,6 +11,7 @@ import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.IdempotentTokenService;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.RejectedException;
+import io.nebis.spring.RepeatSubmitException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpSession;
 import jakarta.validation.constraints.NotNull;
@@ -43,6 +45,7 @@ import org.springframework.boot.autoconfigure.web.servlet.ServletWebServerFactor
 import org.springframework.boot.autoconfigure.web.servlet.WebMvcAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.validation.BindingResult;
 import org.springframework.validation.annotation.Validated;
@@ -53,6 +56,7 @@ import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.bind.annotation.RequestParam;
+import org.springframework.web.bind.annotation.ResponseStatus;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.multipart.MultipartFile;
 
@@ -180,6 +184,13 @@ class ControllerTest {
         @Idempotent(duplicateHandler = "return")
         public OrderVO slowPlain() {
             return slowOrder().getData();
+        }
+
+        @PostMapping("/slow/created")
+        @ResponseStatus(HttpStatus.CREATED)
+        @Idempotent(duplicateHandler = "return")
+        public void slowCreated() {
+            slowOrder();
         }
 
         @ExceptionHandler
@@ -328,6 +339,19 @@ class ControllerTest {
     @Test
     void anEmptyDefaultIsNotASuccess() throws InterruptedException {
         assertThat(duplicateOfRunning("/slow/plain").statusCode()).isEqualTo(409);
+    }
+
+    @Test
+    void aFixedStatusDoesNotTurnAnEmptyDefaultIntoASuccess() throws InterruptedException {
+        assertThat(duplicateOfRunning("/slow/created").statusCode()).isEqualTo(409);
+    }
+
+    @Test
+    void aServiceDoesNotReturnAnEmptyDefaultForAnUnknownOutcome() {
+        var values = new DuplicateValues(void.class, MethodKind.SERVICE, null);
+        var unknown = new RepeatSubmitException("outcome-unknown", "unknown", 0, null, null);
+        assertThatThrownBy(() -> values.produce(null, unknown)).isSameAs(unknown);
+        assertThat(values.produce(null, new RepeatSubmitException("in-progress", "running", 0, null, null))).isNull();
     }
 
     private static HttpResponse<String> duplicateOfRunning(String path) throws InterruptedException {
