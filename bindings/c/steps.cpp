@@ -39,23 +39,29 @@ Steps::Stage Steps::finish(Response response, const std::exception_ptr& failure)
 Steps::Stage Steps::join(std::string transaction) {
     std::unique_lock lock(mutex_);
     transaction_ = std::move(transaction);
-    changed_.notify_all();
+    wake_engine(lock);
     return leave(Stage::wants_transaction, lock);
 }
 
 Steps::Stage Steps::prepare(Response response) {
     std::unique_lock lock(mutex_);
     response_ = std::move(response);
-    changed_.notify_all();
+    wake_engine(lock);
     return leave(Stage::running, lock);
 }
 
 Steps::Stage Steps::end(End end) {
     std::unique_lock lock(mutex_);
     end_ = std::move(end);
-    changed_.notify_all();
+    wake_engine(lock);
     changed_.wait(lock, [this] { return stage_ == Stage::done; });
     return await_release(lock);
+}
+
+/// A thread that is woken while the mutex is held would only go back to sleep on it.
+void Steps::wake_engine(std::unique_lock<std::mutex>& lock) {
+    enter(stage_, lock);
+    lock.lock();
 }
 
 /// The engine frees the lock after it has answered. A program that retries a failure at once must not find it held.

@@ -58,6 +58,7 @@ private:
     void begin_plain(Execution execution, Completion completion);
     void answered(Answer answer);
     void released();
+    void wake_engine(std::unique_lock<std::mutex>& lock);
     Stage await_release(std::unique_lock<std::mutex>& lock);
     void enter(Stage stage, std::unique_lock<std::mutex>& lock);
     /// Runs the engine's tasks until the stage is no longer `from`.

@@ -93,7 +93,8 @@ HandlerPool::~HandlerPool() {
 }
 
 void HandlerPool::post(std::function<void()> task) {
-    std::lock_guard lock(state_->mutex);
+    const std::shared_ptr<State> state = state_;  // the task may destroy the pool as soon as the lock is released
+    std::unique_lock lock(state_->mutex);
     state_->tasks.push_back(std::move(task));
     // More work than sleepers: as long as one more thread may be made, nothing waits behind a handler that blocks.
     if (state_->tasks.size() > state_->idle && state_->threads.size() < state_->max_threads) {
@@ -108,7 +109,8 @@ void HandlerPool::post(std::function<void()> task) {
             }
         }
     }
-    state_->work.notify_one();
+    lock.unlock();
+    state->work.notify_one();
 }
 
 bool HandlerPool::idle_within(std::chrono::milliseconds time) const {

@@ -21,9 +21,9 @@ void adopt_foreign_exceptions(std::string_view key, Value& value, const Location
     for (const std::string& type : value.items) {
         if (key == "retryable-exceptions" && leaves_outcome_open(type))
             warnings.push_back({at,
-                                "retryable-exceptions: '" + type.substr(0, 200) +
+                                "'" + type.substr(0, 200) +
                                     "' does not show whether the effect happened, so it leaves the record UNKNOWN",
-                                "remove it from the list; on-unknown: retry runs such requests again"});
+                                "remove it from retryable-exceptions; on-unknown: retry runs such requests again"});
         else
             kept.push_back(cpp_spelling(type));
     }
