@@ -9,7 +9,8 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 PRESETS = """{"version": 6, "configurePresets": [{"name": "dev", "generator": "Ninja", "binaryDir": "build/dev",
-    "cacheVariables": {"CMAKE_UNITY_BUILD": "ON", "CMAKE_EXPORT_COMPILE_COMMANDS": "ON"}}]}"""
+    "cacheVariables": {"CMAKE_UNITY_BUILD": "ON", "CMAKE_EXPORT_COMPILE_COMMANDS": "ON"}}],
+    "buildPresets": [{"name": "dev", "configurePreset": "dev"}]}"""
 
 
 def faulty_cpp(name):
@@ -40,6 +41,7 @@ class Lint(unittest.TestCase):
         self.repository({
             "CMakePresets.json": PRESETS,
             "CMakeLists.txt": "cmake_minimum_required(VERSION 3.25)\nproject(Small CXX)\n"
+                              "add_custom_target(generated_sources)\n"
                               "add_library(small tests/old_test.cpp tests/new_test.cpp tests/good_test.cpp)\n",
             "tests/old.hpp": "#pragma once\n" + faulty_cpp("a"),
             "tests/old_test.cpp": '#include "new.hpp"\n' + faulty_cpp("b"),

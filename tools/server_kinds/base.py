@@ -43,17 +43,18 @@ def free_port():
     Redis Cluster's bus port (+10000) is too. The abstract socket reserves it among us until this process ends."""
     for _ in range(500):
         port = random.randrange(10240, 22768)
-        mark = socket.socket(socket.AF_UNIX)
+        marks = {number: socket.socket(socket.AF_UNIX) for number in (port, port + 10000)}
         try:
-            mark.bind(f"\0nebis-servers-{port}")
-            for number in (port, port + 10000):
+            for number, mark in marks.items():
+                mark.bind(f"\0nebis-servers-{number}")
                 with socket.socket() as probe:
                     probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
                     probe.bind((HOST, number))
         except OSError:
-            mark.close()
+            for mark in marks.values():
+                mark.close()
             continue
-        _reserved.append(mark)
+        _reserved.extend(marks.values())
         return port
     raise Failure("no free port found")
 

@@ -325,7 +325,9 @@ class GlobalTransactionTest {
 
     @Test
     void aBeanWithAtomicAndGlobalTransactionalIsRefused() {
-        assertThatThrownBy(() -> context.getAutowireCapableBeanFactory().createBean(Atomically.class))
+        // A bean that is created after start-up is checked at its first call.
+        Atomically bean = context.getAutowireCapableBeanFactory().createBean(Atomically.class);
+        assertThatThrownBy(() -> bean.place("refused"))
                 .hasStackTraceContaining("mode atomic cannot be used with @GlobalTransactional");
     }
 
