@@ -202,7 +202,7 @@ function(nebis_finish)
     endforeach()
     configure_package_config_file("${NEBIS_CMAKE_DIR}/NebisConfig.cmake.in" "${Nebis_BINARY_DIR}/NebisConfig.cmake"
                                   INSTALL_DESTINATION "${NEBIS_INSTALL_CMAKE_DIR}" NO_SET_AND_CHECK_MACRO)
-    write_basic_package_version_file("${Nebis_BINARY_DIR}/NebisConfigVersion.cmake" COMPATIBILITY SameMinorVersion)
+    write_basic_package_version_file("${Nebis_BINARY_DIR}/NebisConfigVersion.cmake" COMPATIBILITY AnyNewerVersion)
     install(FILES "${Nebis_BINARY_DIR}/NebisConfig.cmake" "${Nebis_BINARY_DIR}/NebisConfigVersion.cmake"
             DESTINATION "${NEBIS_INSTALL_CMAKE_DIR}" COMPONENT nebis)
     install(FILES "${Nebis_SOURCE_DIR}/LICENSE" DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT nebis)

@@ -47,7 +47,7 @@ spec:
           restartPolicy: Always
       containers:
         - name: nebis
-          image: example.com/nebis:0.1.0
+          image: example.com/nebis:0.2.0
           args: [gateway, --config, /etc/nebis/nebis.yaml]
           env:
             - name: DB_PASSWORD

@@ -50,7 +50,7 @@ typedef enum nebis_status {
 
 /// The library's NEBIS_API_VERSION. It serves programs that were compiled for this version or an earlier one.
 uint32_t nebis_api_version(void);
-/// The library's release, such as "0.1.0".
+/// The library's release, such as "0.2.0".
 const char* nebis_version(void);
 /// The message, with its remedy, of the last function that failed on this thread. Valid until the next one fails.
 const char* nebis_last_error(void);
