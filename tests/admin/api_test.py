@@ -143,7 +143,7 @@ class Read(AdminTest):
         self.assertEqual(sorted(entry["reason"] for entry in self.pages("audit?limit=2", "entries")), list("abcd"))
 
     def test_database_of_an_earlier_release_is_listed_and_can_be_migrated_while_it_is_served(self):
-        shutil.copyfile(ROOT / "tests/compat/data/sqlite.sqlite3", self.folder / "old.db")
+        shutil.copyfile(ROOT / "tests/compat/0.1.0/data/sqlite.sqlite3", self.folder / "old.db")
         self.configure({"datasources": {"primary": {"driver": "sqlite", "path": "old.db"}}})
         api = self.start_dashboard("--data", "old.db")
         record = api.read("records?status=success")["records"][0]

@@ -1,13 +1,25 @@
-nebis_program(compat_user SOURCES user.cpp LINK Nebis::starter Nebis::http)
-# The source is frozen, so a new warning in it cannot be fixed.
-target_compile_options(compat_user PRIVATE -w $<$<CONFIG:Debug>:-O0>)
+nebis_program(compat_user SOURCES 0.1.0/user.cpp LINK Nebis::starter Nebis::http)
+nebis_program(compat_user_0_2 SOURCES 0.2.0/user.cpp LINK Nebis::starter)
+foreach(program IN ITEMS compat_user compat_user_0_2)
+    # The source is frozen, so a new warning in it cannot be fixed.
+    target_compile_options(${program} PRIVATE -w $<$<CONFIG:Debug>:-O0>)
+endforeach()
+
+function(nebis_compat_test release part)
+    nebis_script_test(compat.${release}.${part}
+        COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" $<TARGET_FILE_DIR:nebis> ${release} ${part}
+        LABELS integration TIMEOUT 180 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+endfunction()
 
 if(NEBIS_BUILD_APPS)
     foreach(part IN ITEMS api sqlite postgres mariadb)
-        nebis_script_test(compat.${part}
-            COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" ${part} $<TARGET_FILE:nebis> $<TARGET_FILE:compat_user>
-            LABELS integration TIMEOUT 180 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+        nebis_compat_test(0.1.0 ${part})
     endforeach()
+    if(TARGET nebis_gateway AND TARGET nebis_c)
+        foreach(part IN ITEMS sqlite postgres mariadb)
+            nebis_compat_test(0.2.0 ${part})
+        endforeach()
+    endif()
 endif()
 
 add_subdirectory(upgrade)
