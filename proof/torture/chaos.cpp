@@ -111,13 +111,34 @@ void Chaos::start(int instance, const std::string& die_at) {
     if (const int again = services_.start(instance, claim_, die_at); again > 0) tally_["start again"] += again;
 }
 
+void Chaos::stop(int instance) {
+    auto& child = services_.instance(instance);
+    child.stop(30s);
+    if (const auto complaint = child.complaint(); !complaint.empty())
+        throw std::runtime_error("an instance that was asked to stop " + complaint);
+}
+
 void Chaos::stop_both() {
-    for (const int instance : {0, 1}) {
-        auto& child = services_.instance(instance);
-        child.stop(30s);
-        if (const auto complaint = child.complaint(); !complaint.empty())
-            throw std::runtime_error("an instance that was asked to stop " + complaint);
-    }
+    for (const int instance : {0, 1}) stop(instance);
+}
+
+void Chaos::deploy(int instance, const Release& release) {
+    if (std::exchange(services_.release(instance), release) == release || services_.instance(instance).pid() < 0)
+        return;
+    ++tally_["deploy"];
+    const proof::Micros from = now_micros();
+    stop(instance);
+    start(instance, {});
+    fault_since(from);
+}
+
+void Chaos::migrate(const std::string& log) {
+    ++tally_["migrate"];
+    std::vector<std::string> command = {shop::beside_me("nebis"), "migrate", "up", "--config", services_.config_file()};
+    for (const auto& setting : engines_.settings()) command.insert(command.end(), {"--set", setting});
+    shop::Child migration(command, log);
+    if (!migration.ended(2min) || !migration.complaint().empty())
+        throw std::runtime_error("nebis migrate up failed; see " + log);
 }
 
 void Chaos::restart_all(const std::string& claim) {

@@ -50,6 +50,10 @@ public:
     void restart_all(const std::string& claim);
     /// Both instances and the bank end, orderly. **Errors**: throws when an instance doesn't.
     void end();
+    /// Makes the instance run that release. If it runs another one, it is stopped gracefully and started again.
+    void deploy(int instance, const Release& release);
+    /// Runs `nebis migrate up` of this build. Throws if it fails.
+    void migrate(const std::string& log);
     /// One fault, chosen by the seed, and everybody up again after it.
     void cycle();
     /// What befalls the servers: each of their troubles once in ten cycles.
@@ -71,6 +75,7 @@ private:
 
     static std::vector<Blow> blows(const ChaosOptions& options);
     void start(int instance, const std::string& die_at);
+    void stop(int instance);
     void stop_both();
     void kill_at_random(int instance);
     void kill_at_point(int instance);

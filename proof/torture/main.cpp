@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <iostream>
 #include <random>
 #include <sstream>
@@ -19,8 +20,17 @@ constexpr int cycles_per_round = 10;
 struct Options {
     int cycles = 0;
     std::string claim = "both";
+    std::string upgrade_from;  ///< the nebis-torture-service of an earlier release
     TrialOptions trial;
 };
+
+/// What the two instances run in each round of an upgrade: up with the setting that allows a rollback, back, and up
+/// again without any setting.
+std::vector<std::array<Release, 2>> upgrade_stages(const std::string& program) {
+    if (program.empty()) return {};
+    const Release old{program}, careful{{}, {"--set", "request-hash-scheme=2"}}, plain;
+    return {{old, old}, {careful, old}, {careful, careful}, {old, careful}, {old, old}, {plain, old}, {plain, plain}};
+}
 
 class Torture {
 public:
@@ -68,14 +78,23 @@ private:
     /// Some cycles under load, then peace, then judgement.
     bool round(int from, int to) {
         Chaos& chaos = trial_.chaos();
+        if (from == 0) upgrade(0);
         trial_.restart(claim_of_round());
         trial_.load().start();
         for (int cycle = from; cycle < to; ++cycle) {
+            if (cycle == from + 2) upgrade(static_cast<std::size_t>(from / cycles_per_round));
             chaos.cycle();
             if (about() == About::all || about() == About::gateway) chaos.strike_engines(cycle);
             progress(cycle + 1);
         }
         return trial_.settle();
+    }
+
+    void upgrade(std::size_t stage) {
+        if (stage >= stages_.size()) return;
+        if (stage == 1) trial_.chaos().migrate(trial_.folder() / "migrate.log");
+        trial_.chaos().deploy(0, stages_[stage][0]);
+        trial_.chaos().deploy(1, stages_[stage][1]);
     }
 
     void progress(int cycle) {
@@ -96,6 +115,7 @@ private:
     About about() const noexcept { return options_.trial.chaos.about; }
 
     const Options options_;
+    const std::vector<std::array<Release, 2>> stages_ = upgrade_stages(options_.upgrade_from);
     Trial trial_;
     int rounds_ = 0;
 };
@@ -171,6 +191,10 @@ int main(int argc, char** argv) {
     other("--gateway", About::gateway,
           "two `nebis gateway` processes before an unprotected service are killed, stopped and reloaded; "
           "on sqlite or postgres, behind local or redis");
+    app.add_option("--upgrade-from", options.upgrade_from,
+                   "start with this nebis-torture-service of an earlier release; upgrade, roll back and upgrade again")
+        ->check(CLI::ExistingFile)
+        ->excludes("--cycles", "--short");
     app.add_flag("--straw-man", straw_man, "torture the article's algorithm, to prove that this torture bites");
     app.add_flag(
         "--unprotected", trial.convict,
@@ -188,6 +212,9 @@ int main(int argc, char** argv) {
     trial.chaos.services.gateway = gateway;
     if (trial.convict) trial.chaos.services.more = {"--set", "enforcement=off"};
     if (short_run) options.cycles = 30;
+    if (!options.upgrade_from.empty())
+        options.cycles = static_cast<int>(nebis::torture::upgrade_stages(options.upgrade_from).size()) *
+                         nebis::torture::cycles_per_round;
     if (options.cycles == 0) options.cycles = trial.store == "sqlite" && !gateway ? 500 : 200;
     if (trial.chaos.seed == 0) trial.chaos.seed = std::random_device{}();
     try {

@@ -61,7 +61,7 @@ Services::Services(ServicesOptions options, const Engines& engines, shop::Tempor
                           bank_.endpoint, folder_);
         return;
     }
-    std::ofstream(folder_ / "nebis.yaml") << configuration(options_, target.secrets().in_settings);
+    std::ofstream(config_file()) << configuration(options_, target.secrets().in_settings);
     if (options_.clocks)
         for (const int instance : {0, 1}) clock(instance, "+0");
     bank_ = shop::launch({shop::beside_me("nebis-flaky-bank"), "--port", "0", "--ledger", papers().ledger},
@@ -109,13 +109,14 @@ int Services::start(int instance, const std::string& claim, const std::string& d
     const std::string host = islands == nullptr ? "127.0.0.1" : Islands::address(instance);
     std::vector<std::string> command;
     if (options_.clocks) command = with_faketime(clock_of(instance));
-    const std::vector<std::string> service = {shop::beside_me("nebis-torture-service"),
+    const auto& [program, arguments] = release(instance);
+    const std::vector<std::string> service = {program.empty() ? shop::beside_me("nebis-torture-service") : program,
                                               "--listen",
                                               host + ":0",
                                               "--bank",
                                               "127.0.0.1:" + std::to_string(bank_.endpoint.port),
                                               "--config",
-                                              folder_ / "nebis.yaml",
+                                              config_file(),
                                               "--claim",
                                               claim,
                                               "--diary",
@@ -124,6 +125,7 @@ int Services::start(int instance, const std::string& claim, const std::string& d
     const auto& engines = engines_.arguments();
     command.insert(command.end(), engines.begin(), engines.end());
     command.insert(command.end(), options_.more.begin(), options_.more.end());
+    command.insert(command.end(), arguments.begin(), arguments.end());
     if (!die_at.empty()) command.insert(command.end(), {"--die-at", die_at});
     const std::string log = folder_ / ("instance" + std::to_string(instance) + ".log");
     auto& slot = instances_.at(static_cast<std::size_t>(instance));

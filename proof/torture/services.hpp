@@ -26,6 +26,13 @@ struct ServicesOptions {
     bool gateway = false;  ///< the instances are `nebis gateway`, and the bank is their upstream
 };
 
+/// A build of nebis-torture-service, and the arguments that only this build gets.
+struct Release {
+    std::string program = {};  ///< empty: this build
+    std::vector<std::string> arguments = {};
+    friend bool operator==(const Release&, const Release&) = default;
+};
+
 /// Two order services on one database, and the bank; each dies and comes back as it is told. **Errors**: all throw.
 /// **Threads**: one, that outlives it.
 class Services {
@@ -36,6 +43,8 @@ public:
     /// In the place of whatever was there. `claim`: before or inside; `die_at`: point:n or point:n:stop, see
     /// torture_service.cpp. Returns how often a locked database file made it try again.
     int start(int instance, const std::string& claim, const std::string& die_at = {});
+    /// What the instance runs from its next start on.
+    Release& release(int instance) { return releases_.at(static_cast<std::size_t>(instance)); }
     /// Reloads a gateway. Throws if it fails to, or if it has closed a connection without a response since its start.
     void reload(int instance);
     /// All of them and the bank. What they wrote is in the folder, in `*.log`.
@@ -45,6 +54,7 @@ public:
     void clock(int instance, const std::string& shown) const;
     /// So many seconds its answers are dated beside the true time.
     std::int64_t dated_beside(int instance) const;
+    std::string config_file() const { return folder_ / "nebis.yaml"; }
     Papers papers() const { return {folder_ / "ledger.txt", {diary_of(0), diary_of(1)}}; }
 
 private:
@@ -58,6 +68,7 @@ private:
     shop::Running bank_;
     std::optional<Gateways> gateways_;
     std::array<shop::Running, 2> instances_;
+    std::array<Release, 2> releases_;
 };
 
 }  // namespace nebis::torture
