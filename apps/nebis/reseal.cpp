@@ -36,8 +36,8 @@ ExitCode reseal(const ResealFlags& flags) {
     if (!done) return report(done.error());
     ExitCode code = ExitCode::done;
     for (const Resealed& one : *done) {
-        std::printf("%s: %zu records, %zu sealed anew, %zu in use, %zu don't open, %zu unreadable\n", one.table.c_str(),
-                    one.looked_at, one.sealed, one.in_use, one.unopened, one.unreadable);
+        std::printf("%s: %zu records, %zu resealed, %zu in use, %zu cannot be opened, %zu unreadable\n",
+                    one.table.c_str(), one.looked_at, one.sealed, one.in_use, one.unopened, one.unreadable);
         if (one.unopened + one.unreadable > 0)
             code = ExitCode::refused;
         else if (one.in_use > 0 && code == ExitCode::done)

@@ -49,7 +49,7 @@ public:
     }
     void outage_began(const Error* cause) noexcept {
         telemetry::Event event{
-            .level = telemetry::Level::error, .message = "store or lock service is away", .store = name_};
+            .level = telemetry::Level::error, .message = "store or lock service is unavailable", .store = name_};
         if (cause)
             event.error_kind = to_string(cause->kind()), event.detail = cause->detail(), event.hint = cause->hint();
         telemetry_->log->write(event);
@@ -67,7 +67,7 @@ public:
     }
     void outage_ended() noexcept {
         telemetry_->log->write(
-            {.level = telemetry::Level::warn, .message = "store or lock service is back", .store = name_});
+            {.level = telemetry::Level::warn, .message = "store or lock service is available again", .store = name_});
     }
 
 private:

@@ -166,7 +166,7 @@ TEST_P(OrderServiceSecrets, C56_stand_in_no_log_metric_answer_or_cache_whatever_
     service.child.stop(20s);
     heard.hear("the service's log", text_of(folder / "service.log"));
     heard.hear("Redis' log", text_of(redis.folder() + "/log"));
-    for (const char* told : {"is damaged", "is away", "nebis_requests_total"})
+    for (const char* told : {"is damaged", "service is unavailable", "nebis_requests_total"})
         EXPECT_THAT(heard.all(), HasSubstr(told));
     EXPECT_EQ(heard.leaks(), "");
 }
