@@ -71,8 +71,7 @@ test-mysql: build  ## MariaDB's tests on a real MySQL (MYSQLD=/path/to/mysqld, 8
 test-servers: build  ## conformance and set-up tests on current server versions, which it installs (ARGS=postgres: one family)
 	TESTS=$(TESTS) tools/test-servers build/$(PRESET) $(ARGS)
 
-test-newest:  ## build the library with the newest g++ and Boost of conda-forge
-	@tools/deps install
+test-newest: deps  ## the libraries, the program and the unit tests with conda-forge's newest g++, clang and Boost (ARGS=clang++: one)
 	JOBS=$(JOBS) tools/test-newest $(ARGS)
 
 crowded: build  ## each test as several copies at once, to find those that pass by luck (ARGS='-L race --rounds 10')
@@ -107,6 +106,10 @@ sim: deps  ## fleets of the real engine in simulated time, 20 000 seeds; a viola
 torture: deps  ## the order service under load, killed and stopped at random, then audited (STORE=… GATE=…; ARGS=--gateway: two gateways)
 	$(call BUILD,release) --target nebis-torture $(if $(filter --gateway,$(ARGS)),nebis)
 	build/release/bin/nebis-torture $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
+
+torture-upgrade: deps  ## the same on PostgreSQL, while the services are upgraded from release 0.1.0 and rolled back
+	$(call BUILD,release) --target nebis-torture nebis
+	JOBS=$(JOBS) tests/compat/mixed-fleet build/release 9053da9 $(ARGS)
 
 torture-matrix: deps  ## a few faults of each kind on every store behind every gate; takes long (ARGS='--cycles 1 --store mysql')
 	$(call BUILD,release) --target nebis-torture
