@@ -1,4 +1,4 @@
--- make the shared tables
+-- create the shared tables
 CREATE TABLE IF NOT EXISTS idempotent_key_rule ( operation text NOT NULL PRIMARY KEY, digest bytea NOT NULL, update_time bigint NOT NULL );
 CREATE TABLE IF NOT EXISTS idempotent_meta ( name text NOT NULL PRIMARY KEY, value bigint NOT NULL );
 
@@ -19,7 +19,7 @@ ALTER TABLE "idempotent_record"
     ADD COLUMN "nebis_request_body" bytea,
     ADD COLUMN "nebis_response_body" bytea;
 
--- fill them for what others write meanwhile
+-- add a trigger that fills the new columns on concurrent writes
 CREATE OR REPLACE FUNCTION "idempotent_record_fill"() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog AS $nebis$
 BEGIN
     NEW."nebis_trace_id" := CASE WHEN octet_length('||' || NEW."biz_type"::text || '|' || NEW."trace_id"::text) <= 128 AND NEW."biz_type"::text !~ '[^ -~]|^ | $' COLLATE "C" AND NEW."trace_id"::text !~ '[^ -~]|^ | $' COLLATE "C" AND strpos(NEW."biz_type"::text, '|') = 0 AND NOT starts_with(NEW."trace_id"::text, 'sha256:') THEN convert_to('||' || NEW."biz_type"::text || '|' || NEW."trace_id"::text, 'UTF8') ELSE convert_to('sha256:' || encode(sha256(int8send(0) || int8send(0) || int8send(octet_length(convert_to(NEW."biz_type"::text, 'UTF8'))) || convert_to(NEW."biz_type"::text, 'UTF8') || int8send(octet_length(convert_to(NEW."trace_id"::text, 'UTF8'))) || convert_to(NEW."trace_id"::text, 'UTF8')), 'hex'), 'UTF8') END;
@@ -38,21 +38,21 @@ END $nebis$;
 CREATE OR REPLACE TRIGGER nebis_fill BEFORE INSERT OR UPDATE ON "idempotent_record"
     FOR EACH ROW EXECUTE FUNCTION "idempotent_record_fill"();
 
--- fill them for the rows that are there; once for each run of pages
+-- fill the new columns of existing rows, in batches
 UPDATE "idempotent_record" SET "nebis_trace_id" = NULL
     WHERE ctid >= '($from,0)' AND ctid < '($to,0)'
     AND ("nebis_trace_id" IS NULL OR "nebis_version" IS NULL OR "nebis_owner" IS NULL OR "nebis_attempts" IS NULL OR "nebis_request_hash" IS NULL OR "nebis_lease_expire_time" IS NULL OR "nebis_expire_time" IS NULL OR "nebis_create_time" IS NULL OR "nebis_update_time" IS NULL OR ("nebis_request_body" IS NULL AND "request_body" IS NOT NULL) OR ("nebis_response_body" IS NULL AND "response_body" IS NOT NULL));
 
--- demand values of new rows
+-- add a NOT NULL check for new rows
 ALTER TABLE "idempotent_record"
     DROP CONSTRAINT IF EXISTS nebis_whole,
     ADD CONSTRAINT nebis_whole CHECK ("nebis_trace_id" IS NOT NULL AND "nebis_version" IS NOT NULL AND "nebis_owner" IS NOT NULL AND "nebis_attempts" IS NOT NULL AND "nebis_request_hash" IS NOT NULL AND "nebis_lease_expire_time" IS NOT NULL AND "nebis_expire_time" IS NOT NULL AND "nebis_create_time" IS NOT NULL AND "nebis_update_time" IS NOT NULL) NOT VALID;
 
--- check the rows that are there
+-- validate existing rows
 ALTER TABLE "idempotent_record"
     VALIDATE CONSTRAINT nebis_whole;
 
--- demand values
+-- set the columns NOT NULL
 ALTER TABLE "idempotent_record"
     ALTER COLUMN "nebis_trace_id" SET NOT NULL,
     ALTER COLUMN "nebis_version" SET NOT NULL,
@@ -68,16 +68,16 @@ ALTER TABLE "idempotent_record"
 ALTER TABLE "idempotent_record"
     DROP CONSTRAINT IF EXISTS nebis_whole;
 
--- make the index idempotent_record_trace
+-- create the index idempotent_record_trace
 CREATE UNIQUE INDEX CONCURRENTLY "idempotent_record_trace" ON "idempotent_record" ("nebis_trace_id");
 
--- make the index idempotent_record_lease
+-- create the index idempotent_record_lease
 CREATE INDEX CONCURRENTLY "idempotent_record_lease" ON "idempotent_record" ("nebis_lease_expire_time", "status") WHERE "status" = 0 OR "status" = 4;
 
--- make the index idempotent_record_expire
+-- create the index idempotent_record_expire
 CREATE INDEX CONCURRENTLY "idempotent_record_expire" ON "idempotent_record" ("nebis_expire_time") WHERE "status" <> 0 AND "status" <> 4;
 
--- let the new columns take the names
+-- swap the old and new columns
 DROP TRIGGER nebis_fill ON "idempotent_record";
 DROP FUNCTION "idempotent_record_fill"();
 ALTER TABLE "idempotent_record" ALTER COLUMN "trace_id" DROP NOT NULL, ALTER COLUMN "trace_id" DROP DEFAULT;
@@ -108,17 +108,17 @@ ALTER TABLE "idempotent_record" RENAME COLUMN "nebis_response_body" TO "response
 INSERT INTO idempotent_meta (name, value) VALUES ('schema', 1), ('idempotent_record/schema', 1), ('idempotent_record/schema/1', 6112182486700846634) ON CONFLICT (name) DO NOTHING;
 UPDATE idempotent_meta SET value = 1 WHERE name IN ('schema', 'idempotent_record/schema') AND value < 1;
 
--- make the table idempotent_search
+-- create the table idempotent_search
 CREATE TABLE IF NOT EXISTS idempotent_search ( id bigint GENERATED ALWAYS AS IDENTITY, id_tag bigint, key_tag bigint, request_tag bigint, expire_time bigint NOT NULL, trace_id bytea NOT NULL, PRIMARY KEY (expire_time, id) );
 CREATE INDEX IF NOT EXISTS idempotent_search_id ON idempotent_search (id_tag) WHERE id_tag IS NOT NULL;
 CREATE INDEX IF NOT EXISTS idempotent_search_key ON idempotent_search (key_tag) WHERE key_tag IS NOT NULL;
 CREATE INDEX IF NOT EXISTS idempotent_search_request ON idempotent_search (request_tag) WHERE request_tag IS NOT NULL;
 
--- make the table idempotent_note
+-- create the table idempotent_note
 CREATE TABLE IF NOT EXISTS idempotent_note ( topic text COLLATE "C" NOT NULL, name text COLLATE "C" NOT NULL, expire_time bigint NOT NULL, body text NOT NULL, PRIMARY KEY (topic, name) );
 CREATE INDEX IF NOT EXISTS idempotent_note_expire ON idempotent_note (expire_time);
 
--- make the table idempotent_audit
+-- create the table idempotent_audit
 CREATE TABLE IF NOT EXISTS idempotent_audit ( id text COLLATE "C" NOT NULL PRIMARY KEY, create_time bigint NOT NULL, actor text NOT NULL, source text NOT NULL, action text NOT NULL, operation text NOT NULL, record_id text COLLATE "C" NOT NULL, version bigint NOT NULL, reason text NOT NULL, result text NOT NULL, detail text NOT NULL );
 CREATE INDEX IF NOT EXISTS idempotent_audit_record ON idempotent_audit (record_id, id);
 

@@ -7,7 +7,7 @@ DROP INDEX IF EXISTS idempotent_record_expire;
 DROP INDEX IF EXISTS idempotent_record_listing;
 ALTER TABLE idempotent_record RENAME TO idempotent_record_before;
 
--- make what is missing
+-- create what is missing
 -- SPDX-License-Identifier: Apache-2.0
 -- The golden truth of the SQLite schema, version 1. `nebis::sqlite` makes exactly this; the name idempotent_record is the setting `table`.
 -- All times are milliseconds since 1970 UTC.
@@ -78,18 +78,18 @@ FROM idempotent_record_before;
 -- record the version
 UPDATE idempotent_meta SET value = 1 WHERE name IN ('schema', 'idempotent_record/schema') AND value < 1;
 
--- make the table idempotent_search
+-- create the table idempotent_search
 CREATE TABLE IF NOT EXISTS idempotent_search ( trace_id BLOB NOT NULL, id_tag INTEGER, key_tag INTEGER, request_tag INTEGER, expire_time INTEGER NOT NULL ) STRICT;
 CREATE INDEX IF NOT EXISTS idempotent_search_id ON idempotent_search (id_tag) WHERE id_tag IS NOT NULL;
 CREATE INDEX IF NOT EXISTS idempotent_search_key ON idempotent_search (key_tag) WHERE key_tag IS NOT NULL;
 CREATE INDEX IF NOT EXISTS idempotent_search_request ON idempotent_search (request_tag) WHERE request_tag IS NOT NULL;
 CREATE INDEX IF NOT EXISTS idempotent_search_expire ON idempotent_search (expire_time);
 
--- make the table idempotent_note
+-- create the table idempotent_note
 CREATE TABLE IF NOT EXISTS idempotent_note ( topic TEXT NOT NULL, name TEXT NOT NULL, expire_time INTEGER NOT NULL, body TEXT NOT NULL, PRIMARY KEY (topic, name) ) STRICT;
 CREATE INDEX IF NOT EXISTS idempotent_note_expire ON idempotent_note (expire_time);
 
--- make the table idempotent_audit
+-- create the table idempotent_audit
 CREATE TABLE IF NOT EXISTS idempotent_audit ( id TEXT NOT NULL PRIMARY KEY, create_time INTEGER NOT NULL, actor TEXT NOT NULL, source TEXT NOT NULL, action TEXT NOT NULL, operation TEXT NOT NULL, record_id TEXT NOT NULL, version INTEGER NOT NULL, reason TEXT NOT NULL, result TEXT NOT NULL, detail TEXT NOT NULL ) STRICT;
 CREATE INDEX IF NOT EXISTS idempotent_audit_record ON idempotent_audit (record_id, id);
 

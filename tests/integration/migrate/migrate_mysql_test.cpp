@@ -401,7 +401,7 @@ TEST_F(MysqlMigrate, two_at_once_do_it_once_and_the_wait_is_bounded) {
         const Ended first = one.wait(), second = other.wait();
         EXPECT_EQ(first.code, 0) << first.err;
         EXPECT_EQ(second.code, 0) << second.err;
-        constexpr const char* step = "done: let it take the name";
+        constexpr const char* step = "done: swap the new table with the old one";
         EXPECT_NE(first.err.find(step) == std::string::npos, second.err.find(step) == std::string::npos);
     }
     sql("DO GET_LOCK(CONCAT('nebis schema ', LEFT(SHA2(DATABASE(),256),32)), 5)");

@@ -42,7 +42,7 @@ std::vector<PlannedStep> admin_table_steps(const AdminFacts& facts, std::string_
         steps.push_back({{std::move(about), sql}, PlannedStep::Kind::quick, statements_in(sql)});
     };
     for (const std::string_view table : admin_table_names)
-        if (!facts.tables.contains(table)) add("make the table " + std::string(table), table);
+        if (!facts.tables.contains(table)) add("create the table " + std::string(table), table);
     if (!facts.recorded) add("record the admin tables", "idempotent_meta");
     return steps;
 }

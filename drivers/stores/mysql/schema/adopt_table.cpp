@@ -190,7 +190,7 @@ std::vector<PlannedStep> TableAdoption::steps() const {
                 add("ADD KEY " + name + (lease ? " (status, lease_expire_time)" : " (status, expire_time)"));
             }
         if (!changes.empty())
-            steps.push_back(step_of("make the missing indexes",
+            steps.push_back(step_of("create the missing indexes",
                                     {"ALTER TABLE " + table + changes + "\n    ALGORITHM=INPLACE, LOCK=NONE"},
                                     StepKind::long_));
         return steps;
@@ -198,7 +198,7 @@ std::vector<PlannedStep> TableAdoption::steps() const {
     std::vector<std::string> made;
     for (const auto& statement : schema_statements(copy_of(table_)))
         if (statement.starts_with("CREATE TABLE IF NOT EXISTS `")) made.push_back(statement);
-    steps.push_back(step_of("make a table as it must be, beside the old one", std::move(made)));
+    steps.push_back(step_of("create the new table beside the old one", std::move(made)));
     std::vector<std::string> triggers;
     for (const auto& [letter, event] : events) {
         std::string follow;
@@ -212,11 +212,11 @@ std::vector<PlannedStep> TableAdoption::steps() const {
         triggers.push_back("CREATE TRIGGER " + trigger(letter) + " AFTER " + event + " ON " + table +
                            " FOR EACH ROW\n" + follow);
     }
-    steps.push_back(step_of("fill it with what others write meanwhile", std::move(triggers)));
+    steps.push_back(step_of("create triggers that copy concurrent writes", std::move(triggers)));
     // The first statement locks the range, so that no row changes while it is copied. It does not wait: a writer of the
     // old table already holds locks there, and the two would deadlock. The second statement locks nothing in the old
     // table, because a row inserted since then may be uncommitted; its trigger copies it.
-    steps.push_back(step_of("fill it with the rows that are there; once for each run of ids, in one transaction",
+    steps.push_back(step_of("copy the existing rows, in one transaction for each range of ids",
                             {"SELECT COUNT(*) FROM " + table +
                                  " AS was FORCE INDEX (PRIMARY) WHERE was.id>=$from AND was.id<=$to FOR UPDATE NOWAIT",
                              "INSERT INTO " + copy + " (" + names() + ")\nSELECT\n" + values("was.") + "\nFROM " +
@@ -224,9 +224,9 @@ std::vector<PlannedStep> TableAdoption::steps() const {
                                  " AS made ON made.id=was.id\nWHERE was.id>=$from AND "
                                  "was.id<=$to AND made.id IS NULL"},
                             StepKind::batches));
-    steps.push_back(step_of("let it take the name", {"RENAME TABLE " + table + " TO " + quoted(before_of(table_)) +
+    steps.push_back(step_of("swap the new table with the old one", {"RENAME TABLE " + table + " TO " + quoted(before_of(table_)) +
                                                      ", " + copy + " TO " + table}));
-    steps.push_back(step_of("drop the triggers of the old one", std::move(drop_triggers)));
+    steps.push_back(step_of("drop the old table's triggers", std::move(drop_triggers)));
     return steps;
 }
 

@@ -79,13 +79,13 @@ public:
         }
         if (!catalogue->there()) {
             plan.note_missing_table(table_);
-            plan.steps = {step_of("make the tables", schema_statements(table_))};
+            plan.steps = {step_of("create the tables", schema_statements(table_))};
         } else if (auto planned = plan_adoption(*catalogue, plan); !planned) {
             return std::move(planned).error();
         }
         if (options_.archive.enabled && !catalogue->archive) {
             plan.note_missing_table(driver::archive_of(table_));
-            plan.steps.push_back(step_of("make the table " + driver::archive_of(table_), archive_statements(table_)));
+            plan.steps.push_back(step_of("create the table " + driver::archive_of(table_), archive_statements(table_)));
         }
         const bool rebuilt = !catalogue->there() || TableAdoption(*catalogue, table_, {}).rebuilds();
         auto admin = plan_admin_schema(plan, *connection_, *catalogue, admin_tables_of(table_, options_.archive),
@@ -155,7 +155,7 @@ private:
         plan.note_missing_shared_tables(catalogue);
         if (!plan.status.missing.empty())
             plan.steps.push_back(
-                step_of("make the shared tables", statements_starting("CREATE TABLE IF NOT EXISTS idempotent_")));
+                step_of("create the shared tables", statements_starting("CREATE TABLE IF NOT EXISTS idempotent_")));
         auto obstacles = adoption.obstacles(*connection_, deadline_);
         if (!obstacles) return with_privilege_hint(surely_not_applied(std::move(obstacles).error()));
         plan.status.obstacles = *std::move(obstacles);

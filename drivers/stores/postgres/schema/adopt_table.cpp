@@ -190,13 +190,13 @@ void TableAdoption::fill_columns(std::vector<PlannedStep>& steps) const {
     }
     const std::string function = "\"" + table_ + "_fill\"";
     steps.push_back(
-        {{"fill them for what others write meanwhile",
+        {{"add a trigger that fills the new columns on concurrent writes",
           "CREATE OR REPLACE FUNCTION " + function +
               "() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog AS $nebis$\nBEGIN\n" + body +
               "    RETURN NEW;\nEND $nebis$;\nCREATE OR REPLACE TRIGGER nebis_fill BEFORE INSERT OR UPDATE ON " +
               quoted() + "\n    FOR EACH ROW EXECUTE FUNCTION " + function + "();"},
          StepKind::quick});
-    steps.push_back({{"fill them for the rows that are there; once for each run of pages",
+    steps.push_back({{"fill the new columns of existing rows, in batches",
                       "UPDATE " + quoted() + " SET " + first +
                           " = NULL\n    WHERE ctid >= '($from,0)' AND ctid < '($to,0)'\n    AND (" + unfilled + ");"},
                      StepKind::batches});
@@ -215,14 +215,14 @@ void TableAdoption::require_values(std::vector<PlannedStep>& steps) const {
     const std::string alter = "ALTER TABLE " + quoted() + "\n    ";
     if (!check.empty()) {
         // With a validated check, SET NOT NULL skips its table scan, which would block writers.
-        steps.push_back({{"demand values of new rows", alter +
+        steps.push_back({{"add a NOT NULL check for new rows", alter +
                                                            "DROP CONSTRAINT IF EXISTS nebis_whole,\n    ADD CONSTRAINT "
                                                            "nebis_whole CHECK (" +
                                                            check + ") NOT VALID;"},
                          StepKind::quick});
         steps.push_back(
-            {{"check the rows that are there", alter + "VALIDATE CONSTRAINT nebis_whole;"}, StepKind::long_});
-        steps.push_back({{"demand values", alter + change + ";"}, StepKind::quick});
+            {{"validate existing rows", alter + "VALIDATE CONSTRAINT nebis_whole;"}, StepKind::long_});
+        steps.push_back({{"set the columns NOT NULL", alter + change + ";"}, StepKind::quick});
     }
     if (!check.empty() || catalogue_.checking)
         steps.push_back({{"drop the check", alter + "DROP CONSTRAINT IF EXISTS nebis_whole;"}, StepKind::quick});
@@ -243,7 +243,7 @@ void TableAdoption::make_indexes(std::vector<PlannedStep>& steps) const {
                                  StepKind::concurrent});
         }
         steps.push_back(
-            {{"make the index " + name, std::string("CREATE ") + (unique ? "UNIQUE " : "") + "INDEX CONCURRENTLY " +
+            {{"create the index " + name, std::string("CREATE ") + (unique ? "UNIQUE " : "") + "INDEX CONCURRENTLY " +
                                             quoted_name + " ON " + quoted() + " (\"" + on + "\"" + rest + ";"},
              StepKind::concurrent});
     };
@@ -269,7 +269,7 @@ void TableAdoption::change_names(std::vector<PlannedStep>& steps) const {
         sql += alter + "RENAME COLUMN \"" + shadow(column.rule->name) + "\" TO " + name + ";\n";
     }
     sql.pop_back();
-    steps.push_back({{"let the new columns take the names", sql}, StepKind::quick});
+    steps.push_back({{"swap the old and new columns", sql}, StepKind::quick});
 }
 
 std::vector<PlannedStep> TableAdoption::steps() const {

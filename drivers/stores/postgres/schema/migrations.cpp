@@ -74,13 +74,13 @@ public:
             plan.note_missing_table(table_);
             const bool first = !catalogue->key_rule && !catalogue->meta;
             plan.steps.push_back(
-                {{"make the tables", first ? schema_sql(table_) : missing_schema(*catalogue, table_)}});
+                {{"create the tables", first ? schema_sql(table_) : missing_schema(*catalogue, table_)}});
         } else if (auto planned = plan_adoption(*catalogue, plan); !planned) {
             return std::move(planned).error();
         }
         if (options_.archive.enabled && !catalogue->archive) {
             plan.note_missing_table(driver::archive_of(table_));
-            plan.steps.push_back({{"make the table " + driver::archive_of(table_), archive_sql(table_)}});
+            plan.steps.push_back({{"create the table " + driver::archive_of(table_), archive_sql(table_)}});
         }
         if (plan.status.missing.empty()) plan.steps.clear();
         auto admin =
@@ -148,7 +148,7 @@ private:
         plan.note_missing_shared_tables(catalogue);
         if (std::string shared = missing_shared_tables(catalogue); !shared.empty()) {
             shared.pop_back();  // the last line break
-            plan.steps.push_back({{"make the shared tables", std::move(shared)}});
+            plan.steps.push_back({{"create the shared tables", std::move(shared)}});
         }
         auto obstacles = adoption.obstacles(*connection_, deadline_);
         if (!obstacles) return with_privilege_hint(surely_not_applied(std::move(obstacles).error()));

@@ -114,7 +114,7 @@ private:
     Result<SchemaPlan> plan_for_new_table() const {
         SchemaPlan plan;
         plan.note_missing_table(table_);
-        plan.steps.push_back({{"make the tables", schema_sql(table_)}});
+        plan.steps.push_back({{"create the tables", schema_sql(table_)}});
         if (auto admin = plan_admin_schema(plan, connection_.get(), table_, true); !admin)
             return std::move(admin).error();
         return plan;
@@ -180,7 +180,7 @@ private:
 
     void plan_repair(const TableAdoption& table, SchemaPlan& plan) const {
         if (table.needs_copy()) plan.steps.push_back({table.set_aside()});
-        plan.steps.push_back({{"make what is missing", schema_sql(table_)}});
+        plan.steps.push_back({{"create what is missing", schema_sql(table_)}});
         if (table.needs_copy()) plan.steps.push_back({table.copy()});
         // The insert in schema.sql does not overwrite an earlier version.
         const std::string newest = std::to_string(newest_schema);
