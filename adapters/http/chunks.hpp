@@ -18,7 +18,7 @@ class ChunkScanner {
 public:
     static constexpr std::size_t max_chunk_line = 4096;
 
-    /// The trailer has the limits of a head.
+    /// The limits of a request head also apply to the trailer.
     explicit ChunkScanner(const HeadLimits& limits) : limits_(limits) {}
 
     /// `bytes` follow those of the previous call. Returns how many of them belong to the body. The chunks' contents are
@@ -39,7 +39,7 @@ private:
     State state_ = State::size;
     bool after_cr_ = false;
     std::size_t line_bytes_ = 0;
-    std::uint64_t remaining_ = 0;  ///< of the chunk's data
+    std::uint64_t remaining_ = 0;  ///< Bytes left in the current chunk.
     std::uint64_t data_bytes_ = 0;
     std::uint64_t extension_bytes_ = 0;
     std::size_t trailer_bytes_ = 0;

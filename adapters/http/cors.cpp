@@ -68,7 +68,7 @@ Response Cors::preflight(const Request& request, std::string_view key_header) co
     if (!allows(origin)) return response;
     std::string headers = allowed_headers_;
     append_to_list(headers, key_header);
-    // A literal "*" does not count with credentials, so the requested names are repeated.
+    // Browsers do not treat "*" as a wildcard in requests with credentials, so the requested names are echoed.
     const Header* requested = find_header(request.headers, "Access-Control-Request-Headers");
     if (any_header_ && requested && valid_header(*requested)) headers += ", " + requested->value;
     response.headers.push_back({"Access-Control-Allow-Methods", std::string(preflight_method(request))});

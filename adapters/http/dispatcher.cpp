@@ -34,8 +34,8 @@ std::string duplicates_get(OnDuplicate what, const Presentation& presentation) {
     return {};
 }
 
-/// The answer that `make` makes, or a bare 503 when there is no memory for it: a client who is told nothing waits for
-/// ever, since nobody else bounds that time.
+/// Returns `make()`, or an empty 503 if it runs out of memory. The wait for a response has no timeout, so the client
+/// must always get one.
 template <class Make>
 Response made(const Make& make) {
     try {
@@ -92,7 +92,7 @@ std::optional<Response> Dispatcher::admit(Incoming& incoming) {
     if (const auto* id = find_header(request.headers, "X-Request-Id")) request.request_id = sane_request_id(id->value);
     if (request.path == "*") return Response{204, {{"X-Request-Id", request_id_of(request)}}, {}, false};  // OPTIONS *
     if (const auto method = cors_.preflight_method(request); !method.empty()) {
-        // Without a route it is allowed too, so that the page can read the 404 or 405 of the request itself.
+        // A preflight request succeeds without a route too, so that the page can read the actual request's 404 or 405.
         const Route* route = router_.find(method, request.path).route;
         incoming.preflight = true;
         auto response = cors_.preflight(request, route && route->operation ? route->operation.key_header() : "");
@@ -113,7 +113,7 @@ std::optional<Response> Dispatcher::admit(Incoming& incoming) {
         return response;
     }
     const auto& route = *found.route;
-    // A proxy behind which the method is another one would let a write slip past its protection.
+    // If a proxy or service honored a method override, a write could bypass its protection.
     for (const std::string_view name : {"X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"})
         if (find_header(request.headers, name) != nullptr)
             return refused("bad-request",
@@ -164,8 +164,8 @@ void Dispatcher::serve(Incoming incoming, Answered answered) {
     if (!route.operation) return serve_unprotected(std::move(incoming), std::move(answered));
     Exchange exchange(presentation_);
     auto handler = exchange.wrap(route.handler);
-    // The engine answers what it knows at once, on this thread; a handler runs in the pool; a duplicate that waits
-    // holds no thread.
+    // The engine returns known results at once, on this thread. Handlers run in the pool. A waiting duplicate does not
+    // occupy a thread.
     AsyncOptions options{.answers = &inline_executor(), .caller_gone = std::move(incoming.gone)};
     engine_.run_async(route.operation, std::move(incoming.request), std::move(handler), pool_, std::move(options),
                       [self = shared_from_this(), exchange, answered = std::move(answered)](Answer answer) {
@@ -210,7 +210,7 @@ Response Dispatcher::passed(const Route& route, const Request& request) const {
     return response;
 }
 
-/// The draft asks a resource to publish its rules: which keys, for how long, and what happens to duplicates.
+/// The Idempotency-Key draft asks a server to publish its rules: key format, retention and handling of duplicates.
 Reply Dispatcher::documentation() const {
     std::string table =
         "<h2>Operations</h2>\n<table><tr><th>Request<th>Operation<th>Key from<th>Retention<th>Response to a duplicate "

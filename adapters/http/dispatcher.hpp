@@ -13,8 +13,8 @@
 
 namespace nebis::http {
 
-/// The meaning of requests: routes, callers, the engine, the handlers' threads. **Threads**: routes are added before
-/// the first request.
+/// Routes each request, identifies its caller and runs it through the engine or the handler pool.
+/// **Threads**: routes must be added before the first request.
 class Dispatcher : public RequestSink, public std::enable_shared_from_this<Dispatcher> {
 public:
     Dispatcher(Engine engine, ServerOptions options, std::shared_ptr<const Presentation> presentation);
@@ -23,7 +23,7 @@ public:
     const Engine& engine() const noexcept { return engine_; }
     const ServerOptions& options() const noexcept { return options_; }
     base::HandlerPool& pool() noexcept { return pool_; }
-    /// From now on `health` says that no more should come.
+    /// While this is set, the health route returns 503 "stopping".
     void stopping(bool yes) noexcept { stopping_.store(yes, std::memory_order_relaxed); }
     bool stopping() const noexcept { return stopping_.load(std::memory_order_relaxed); }
     /// The page at `documentation_path`.
@@ -54,7 +54,7 @@ private:
     std::atomic<bool> stopping_ = false;
 };
 
-/// The presentation that the configuration asks for.
+/// Returns `options.presentation` if it is set, and otherwise builds one from the configuration.
 Presentation presentation_from(const Engine& engine, const ServerOptions& options);
 
 }  // namespace nebis::http

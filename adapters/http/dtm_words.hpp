@@ -6,7 +6,7 @@
 
 namespace nebis::http {
 
-/// dtm takes FAILURE or ONGOING anywhere in a response for the branch's verdict. Returns the same JSON with one letter
+/// dtm treats FAILURE or ONGOING anywhere in a response as the branch's result. Returns equivalent JSON with one letter
 /// of each such word escaped.
 inline std::string without_dtm_words(std::string json) {
     const auto replace = [&json](std::string_view word, std::string_view escaped) {

@@ -11,9 +11,8 @@ namespace nebis::http {
 
 struct Exchange::State {
     std::shared_ptr<const Presentation> presentation;
-    std::vector<Header> headers;  ///< of the handler's reply, those included that only the first caller may see
-    std::optional<Response>
-        unkept;  ///< a reply that says "didn't happen" or "nobody knows": given to its caller, never recorded
+    std::vector<Header> headers;     ///< All headers of the handler's reply, including those that are not stored.
+    std::optional<Response> unkept;  ///< A "not executed" or "unknown" reply. It is sent, but never stored.
     bool replied = false;
 
     Response keep(Response reply);
@@ -49,7 +48,7 @@ std::string_view word_for(const Error& error) {
     return "internal";
 }
 
-/// What a handler threw, for its own caller. Only texts that were written for callers are shown.
+/// Maps a handler's exception to a problem for its caller. Only messages that are meant for callers are shown.
 Problem problem_for(const std::exception_ptr& failure) {
     try {
         std::rethrow_exception(failure);
@@ -74,8 +73,7 @@ Problem problem_for(const Answer& answer, const Presentation& presentation) {
     Problem problem;
     switch (answer.outcome) {
         case Outcome::fresh:
-            // With an error, the exception came from a protected call inside the handler and says nothing about this
-            // one.
+            // If `error` is set, the exception came from a nested protected call and does not describe this request.
             problem = answer.error ? Problem{.word = "outcome-unknown"} : problem_for(answer.failure);
             break;
         case Outcome::replayed:
@@ -93,7 +91,7 @@ Problem problem_for(const Answer& answer, const Presentation& presentation) {
         case Outcome::outcome_unknown:
             problem = {.word = "outcome-unknown", .detail = answer.message};
             if (answer.retry_after.count() > 0)
-                problem.retry_after = seconds(answer.retry_after, presentation);  // somebody is asking
+                problem.retry_after = seconds(answer.retry_after, presentation);  // it is being resolved
             break;
         case Outcome::duplicate: problem = {.word = "duplicate", .detail = answer.message}; break;
         case Outcome::fenced_off:
@@ -106,7 +104,7 @@ Problem problem_for(const Answer& answer, const Presentation& presentation) {
             problem.word = answer.error ? word_for(*answer.error)
                                         : (answer.outcome == Outcome::refused ? "bad-request" : "unavailable");
             if (answer.error) problem.detail = answer.error->message();
-            // Trying again helps, or did no harm: a store that can't be used is never a fault of the request.
+            // An unavailable store is never the client's fault, so it must not become a 4xx status.
             if (answer.outcome == Outcome::unavailable && problem_type(problem.word).status < 500)
                 problem.word = "unavailable";
             if (retryable(problem.word)) problem.retry_after = seconds(answer.retry_after, presentation);
@@ -116,7 +114,7 @@ Problem problem_for(const Answer& answer, const Presentation& presentation) {
     return problem;
 }
 
-/// The same bytes for the first caller and for each duplicate: no request id, no time.
+/// Has no request id or time, so that the first caller and every duplicate get the same bytes.
 Response refusal(const Answer& answer, const Presentation& presentation) {
     return problem_response({.word = "rejected", .detail = answer.response.body, .status = answer.response.status},
                             presentation);
@@ -131,7 +129,7 @@ bool has_value(const Answer& answer) {
 
 Certainty certainty_of(const Reply& reply) noexcept {
     switch (reply.status) {
-        case 401:  // a challenge is no answer to the request, and it can't be replayed
+        case 401:  // an authentication challenge is not a result and cannot be replayed
         case 407:
         case 408:
         case 425:
@@ -144,8 +142,8 @@ Certainty certainty_of(const Reply& reply) noexcept {
     }
 }
 
-/// Called with what the handler returned. Throws when it says that it isn't an answer to keep; the record then ends as
-/// FAIL or UNKNOWN.
+/// Returns the part of the handler's reply that is stored. Throws if the reply means "not executed" or "unknown", so
+/// that the record ends as FAIL or UNKNOWN.
 Response Exchange::State::keep(Response reply) {
     if (reply.status < 200 || reply.status > 599)
         throw std::logic_error("the handler returned the invalid status " + std::to_string(reply.status));
@@ -203,11 +201,11 @@ Response Exchange::respond(Answer answer) const {
         response = refusal(answer, presentation);
     } else if (has_value(answer) && (own || !answer.response.tombstone)) {
         response = std::move(answer.response);
-        // What others stored is looked at again: a record may come from an older version, or from a hand.
+        // Stored headers are filtered again, because an older version or a manual edit may have written the record.
         response.headers = own ? state_->headers : kept_headers(response.headers, presentation.replay_headers);
         if (!own) remove_reserved_headers(response.headers, presentation.replayed_header);
         if (response.status < 200 || response.status > 599)
-            response.status = 200;  // of a ResponseProducer that knows no HTTP
+            response.status = 200;  // a ResponseProducer need not set an HTTP status
     } else {
         response = problem_response(problem_for(answer, presentation), presentation);
     }

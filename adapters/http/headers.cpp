@@ -12,7 +12,7 @@ namespace nebis::http {
 
 namespace {
 
-// Without the first ten nobody can read the bytes, or check them; the others say of what they are, and where it is.
+// The first ten are needed to read or verify the body. The others identify the resource and its location.
 constexpr std::array<std::string_view, 15> always_kept = {
     "Content-Type", "Content-Encoding", "Content-Language", "Content-Range", "Content-Disposition",
     "Vary",         "Content-Digest",   "Repr-Digest",      "Digest",        "Content-MD5",
@@ -22,7 +22,7 @@ constexpr std::array<std::string_view, 11> of_the_hop = {
     "Connection",        "Content-Length", "Date",    "Keep-Alive",     "Proxy-Connection", "TE",
     "Transfer-Encoding", "Trailer",        "Upgrade", "HTTP2-Settings", "Alt-Svc"};
 
-// Credentials and challenges belong to one caller and one moment; the others are made anew for each answer.
+// Credentials and challenges are valid for one caller at one time. The others are generated for each response.
 constexpr std::array<std::string_view, 13> never_kept = {"Set-Cookie",
                                                          "Set-Cookie2",
                                                          "Cookie",
@@ -118,7 +118,7 @@ bool keeps_header(std::string_view name, const std::vector<std::string>& further
 }
 
 std::vector<Header> kept_headers(const std::vector<Header>& headers, const std::vector<std::string>& further) {
-    constexpr std::size_t ours = 3;  // what an answer gets besides
+    constexpr std::size_t ours = 3;  // room for the headers that Nebis adds
     std::vector<Header> kept;
     kept.reserve(headers.size() + ours);
     for (const auto& header : headers)

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-/// Which headers of an answer travel, and which are kept for duplicates.
+/// Decides which response headers are sent, and which are stored for duplicates.
 namespace nebis::http {
 
 bool same_name(std::string_view left, std::string_view right) noexcept;
@@ -25,23 +25,22 @@ bool is_cors_header(std::string_view name) noexcept;
 /// Removes the headers that only Nebis may set: `Idempotency-Replayed`, its configured name and `Idempotency-Status`.
 void remove_reserved_headers(std::vector<Header>& headers, std::string_view replayed_header);
 
-/// A token, and a value without control characters: what can be written on the wire without splitting the answer.
+/// True if the name is a token and the value has no control character but tab. This prevents response splitting.
 bool valid_header(const Header& header) noexcept;
 
-/// Headers that the transport itself writes, hop-by-hop ones, and those that `Connection` names: never passed on from a
-/// handler.
+/// Removes the headers that a handler may not send: invalid ones, those that the transport writes, hop-by-hop ones and
+/// those that `Connection` names.
 std::vector<Header> end_to_end(std::vector<Header> headers);
 
-/// What a duplicate needs to read the kept bytes as the first caller did, and to find what was made. README.md
-/// names them for users.
+/// The headers that a duplicate needs to interpret the stored body and to locate the created resource.
 std::span<const std::string_view> always_kept_headers() noexcept;
 
-/// The headers that are stored with an answer: those above and `further`. Over both stands a list of what is never
-/// kept, which no setting can switch off.
+/// True if the header is stored with a response: it is in `always_kept_headers` or in `further`. Credentials,
+/// per-response headers and hop-by-hop headers are never stored, even if `further` names them.
 bool keeps_header(std::string_view name, const std::vector<std::string>& further) noexcept;
 std::vector<Header> kept_headers(const std::vector<Header>& headers, const std::vector<std::string>& further);
 
-/// A request id that may be echoed: 1 to 128 of [A-Za-z0-9._:/+=@-]; empty otherwise.
+/// Returns `text` if it is safe to echo as a request id (1 to 128 of [A-Za-z0-9._:/+=@-]), and otherwise an empty view.
 std::string_view sane_request_id(std::string_view text) noexcept;
 /// 128 random bits in hex.
 std::string random_request_id();

@@ -13,13 +13,12 @@ bool alphanumeric(char c) noexcept { return base::is_alpha(c) || base::is_digit(
 bool unreserved(char c) noexcept { return alphanumeric(c) || c == '-' || c == '.' || c == '_' || c == '~'; }
 bool in(std::string_view set, char c) noexcept { return set.find(c) != std::string_view::npos; }
 bool path_character(char c) noexcept { return unreserved(c) || in("!$&'()*+,=:@", c); }  // pchar (RFC 3986) without ';'
-bool query_character(char c) noexcept {
-    return path_character(c) || in(";/?%[]|{}^`\"<>", c);
-}  // what browsers leave unescaped, too
+/// Also allows the characters that browsers leave unescaped.
+bool query_character(char c) noexcept { return path_character(c) || in(";/?%[]|{}^`\"<>", c); }
 
 Error refused(std::string why) { return Error(ErrorKind::rejected_input, std::move(why)).with_code("bad-request"); }
 
-/// The byte that "%XX" at the beginning of `text` stands for; -1 when it isn't such.
+/// Decodes the "%XX" at the start of `text`. Returns -1 if it is malformed.
 int escaped_byte(std::string_view text) noexcept {
     if (text.size() < 3 || base::hex_value(text[1]) < 0 || base::hex_value(text[2]) < 0) return -1;
     return base::hex_value(text[1]) * 16 + base::hex_value(text[2]);
@@ -53,7 +52,7 @@ Result<std::string> normalised_segment(std::string_view segment) {
     return out;
 }
 
-/// Most paths are written as they should be.
+/// The fast path: true if the path certainly needs no normalization.
 bool plain(std::string_view path) noexcept {
     for (std::size_t i = 0; i < path.size(); ++i) {
         if (path[i] == '/') {
@@ -88,7 +87,7 @@ Result<std::string> normalised_path(std::string_view path) {
 Result<Target> parse_target(std::string_view target) {
     Target parsed;
     if (target.empty() || target.front() != '/') {
-        // absolute-form, which every server must take (RFC 9112, 3.2.2)
+        // Every server must accept the absolute form (RFC 9112, 3.2.2).
         const auto colon = target.find("://");
         if (colon == std::string_view::npos) return refused("the request target is neither a path nor an absolute URL");
         const auto scheme = target.substr(0, colon);

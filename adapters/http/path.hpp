@@ -8,23 +8,24 @@
 
 namespace nebis::http {
 
-/// What a request target asks for, in the one spelling that this server knows of it.
+/// A request target in normalized form.
 struct Target {
-    std::string
-        path;  ///< begins with '/'; unreserved characters unescaped, others in %XX; no empty, "." or last empty segment
-    std::string query;      ///< as it came, without '?'
-    std::string authority;  ///< of an absolute target ("http://host:80/x"); empty otherwise
+    /// Begins with '/'. Unreserved characters are unescaped, and other escapes are in upper case. Has no empty or "."
+    /// segment and no trailing slash.
+    std::string path;
+    std::string query;      ///< As received, without '?'.
+    std::string authority;  ///< Empty unless the target is absolute ("http://host:80/x").
 };
 
-/// Several spellings of a path must never be several operations: `//`, `/./`, `%70`, a last `/` become one;
-/// what other servers read in different ways (`..`, `;x=1`, `%2F`, `%5C`, `\`, control characters) is refused.
+/// Normalizes `//`, `/./`, `%70` and a trailing `/`, so that spellings of one path cannot become different operations.
+/// Refuses what servers interpret in different ways: `..`, `;x=1`, `%2F`, `%5C`, `\` and control characters.
 /// **Errors**: `rejected_input` with the rule that was broken.
 Result<Target> parse_target(std::string_view target);
 
-/// `host[:port]` and nothing else.
+/// True if `text` is exactly `host[:port]`.
 bool valid_authority(std::string_view text) noexcept;
 
-/// `%XX` of one segment undone.
+/// Decodes the `%XX` escapes of one segment.
 std::string unescaped(std::string_view segment);
 
 }  // namespace nebis::http

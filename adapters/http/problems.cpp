@@ -10,7 +10,7 @@ namespace nebis::http {
 
 namespace {
 
-// In the order of the documentation: the key, its fate, the server, then what HTTP itself refuses.
+// In the order of the documentation: invalid keys, outcomes, server errors, then HTTP protocol errors.
 constexpr ProblemType table[] = {
     {"key-missing", 400, "Idempotency key missing",
      "This operation requires an idempotency key, and the request has none. Nothing was executed.",

@@ -7,41 +7,41 @@
 #include <string>
 #include <string_view>
 
-/// Problem types (RFC 9457): one table, from which answers, docs/reference/problems.md and the server's own page are
-/// made.
+/// Problem types (RFC 9457). Responses, docs/reference/problems.md and the server's documentation page are all
+/// generated from one table.
 namespace nebis::http {
 
 struct ProblemType {
-    std::string_view word;  ///< the end of `type`, and the anchor in the documentation
-    int status = 0;         ///< usual status
+    std::string_view word;  ///< The suffix of `type`, and the anchor in the documentation.
+    int status = 0;         ///< The default status.
     std::string_view title;
-    std::string_view meaning;  ///< what happened, and what didn't
-    std::string_view remedy;   ///< what a client does
+    std::string_view meaning;  ///< What happened.
+    std::string_view remedy;   ///< What the client should do.
 };
 
 std::span<const ProblemType> problem_types() noexcept;
 
-/// The type of that word; "internal" when there is none such.
+/// Returns the type named `word`, or "internal" if there is none.
 const ProblemType& problem_type(std::string_view word) noexcept;
 
-/// One occurrence.
+/// One occurrence of a problem type.
 struct Problem {
     std::string_view word;
-    std::string detail = {};      ///< empty: the type's meaning. Never a key, token, or any part of a stored request.
-    int status = 0;               ///< 0: the type's
-    std::string request_id = {};  ///< becomes `instance` and X-Request-Id; empty: neither
-    long long retry_after = 0;    ///< seconds; 0: no Retry-After
-    int original_status = 0;      ///< done-not-stored: what the first caller got
+    std::string detail = {};      ///< Empty: the type's meaning. Never a key, token or part of a stored request.
+    int status = 0;               ///< 0: the type's default.
+    std::string request_id = {};  ///< Sent as `instance` and X-Request-Id unless it is empty.
+    long long retry_after = 0;    ///< In seconds. 0: no Retry-After.
+    int original_status = 0;      ///< For done-not-stored: the status that the first caller got.
 };
 
-/// The response: application/problem+json with `type`, `title`, `status`, `detail`, `instance`; Link to the
-/// documentation.
+/// Builds an application/problem+json response with `type`, `title`, `status`, `detail` and `instance`, and a Link
+/// header that points to the documentation.
 Response problem_response(const Problem& problem, const Presentation& presentation);
 
-/// docs/reference/problems.md.
+/// Generates docs/reference/problems.md.
 std::string problems_markdown();
 
-/// The same as a page with one anchor for each word; `operations` is HTML that stands before it.
+/// Generates the list as an HTML page with an anchor for each word. `operations` is HTML to insert before the list.
 std::string problems_html(std::string_view operations);
 
 std::string html_escaped(std::string_view text);

@@ -25,7 +25,7 @@ std::vector<std::string> segments_of(std::string_view path) {
     return segments;
 }
 
-/// The next segment of `path`, which is cut off it.
+/// Removes the first segment from `path` and returns it.
 std::string_view next(std::string_view& path) noexcept {
     path.remove_prefix(1);
     const auto end = std::min(path.find('/'), path.size());
@@ -65,7 +65,7 @@ Error misconfigured(const Route& route, const std::string& why) {
 Result<void> Router::add(Route route) {
     if (route.pattern.empty() || route.pattern.front() != '/') return misconfigured(route, "must begin with '/'");
     route.segments = segments_of(route.pattern);
-    std::string sample;  // the pattern with its parameters filled must be its own normal form
+    std::string sample;  // with its parameters filled in, the pattern must be a normalized path
     for (auto segment = route.segments.begin(); segment != route.segments.end(); ++segment) {
         if (parameter(*segment) && std::find(route.segments.begin(), segment, *segment) != segment)
             return misconfigured(route, "has the parameter " + *segment + " twice");

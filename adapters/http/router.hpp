@@ -10,29 +10,30 @@
 
 namespace nebis::http {
 
-/// One route. Protected: `operation` and `handler`. Unprotected: `pass`.
+/// A protected route has `operation` and `handler`. An unprotected route has `pass`.
 struct Route {
     std::string method;
     std::string pattern;
-    std::vector<std::string> segments;  ///< "{id}" kept as it is written
+    std::vector<std::string> segments;  ///< Parameters keep their braces: "{id}".
     Operation operation;
     std::shared_ptr<const Handler> handler;
     std::function<Reply(const Request&)> pass;
-    bool at_once = false;  ///< `pass` never blocks: it runs on the I/O thread
+    bool at_once = false;  ///< `pass` never blocks, so it runs on the I/O thread.
     std::size_t body_limit = 0;
 };
 
-/// **Threads**: `find` from many once all routes are added. Literal segments win over parameters, from left to right.
+/// Literal segments take precedence over parameters, from left to right.
+/// **Threads**: `find` is thread-safe once all routes are added.
 class Router {
 public:
-    /// **Errors**: `misconfigured`: a pattern that isn't normalised, has a parameter twice, or is there already for
-    /// that method.
+    /// **Errors**: `misconfigured` if the pattern is not normalized, repeats a parameter, or is already registered for
+    /// the method.
     Result<void> add(Route route);
 
     struct Found {
-        const Route* route = nullptr;    ///< null: see `allowed`
-        std::vector<Header> parameters;  ///< decoded
-        std::string allowed;             ///< "GET, HEAD, POST": methods of the path; empty: no such path
+        const Route* route = nullptr;    ///< Null if no route matches; see `allowed`.
+        std::vector<Header> parameters;  ///< Percent-decoded.
+        std::string allowed;             ///< The path's methods, as in "GET, HEAD, POST". Empty: no such path.
     };
     Found find(std::string_view method, std::string_view path) const;
 

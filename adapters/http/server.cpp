@@ -20,7 +20,7 @@ std::chrono::milliseconds millis(const Engine& engine, std::string_view path, st
     return std::chrono::milliseconds(setting<long long>(engine, path, otherwise.count()));
 }
 
-/// What the program says wins over the configuration.
+/// Options that are set in code take precedence over the configuration.
 WireOptions wire_options(const Engine& engine, const ServerOptions& options) {
     WireOptions wire;
     wire.listen = options.listen;
@@ -59,7 +59,7 @@ public:
             throw IdempotentException(std::move(added).error());
     }
 
-    /// GET is answered on the I/O thread, however busy the handlers are.
+    /// Adds a GET route that runs on the I/O thread, so it responds even if all handler threads are busy.
     void say_at_once(std::string_view pattern, std::function<std::pair<int, std::string>()> say) {
         Route route;
         route.method = "GET";

@@ -26,10 +26,10 @@ using Clock = std::chrono::steady_clock;
 namespace {
 
 constexpr std::size_t read_size = 16 * 1024;
-constexpr std::size_t usual_fields = 16;        // of a request's head; more make its list grow
-constexpr std::size_t short_body = 4 * 1024;    // copied behind its head: cheaper than two parts for the system
-constexpr std::chrono::seconds linger_time{2};  // for the next bytes of a client that was refused
-constexpr std::chrono::milliseconds first_request_time{1'000};  // of who connected just before the server stops
+constexpr std::size_t usual_fields = 16;        // initial capacity of a request's header list
+constexpr std::size_t short_body = 4 * 1024;    // copying up to this size is cheaper than a gather write
+constexpr std::chrono::seconds linger_time{2};  // wait for more bytes from a refused client
+constexpr std::chrono::milliseconds first_request_time{1'000};  // wait for a first request during the drain
 constexpr std::string_view go_on_text = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr char tls_handshake = 0x16;
 
@@ -37,7 +37,7 @@ std::string_view text_of(const beast::flat_buffer& buffer) {
     return {static_cast<const char*>(buffer.data().data()), buffer.data().size()};
 }
 
-/// What the parser stumbled over, once the scanner has let the head pass.
+/// Maps a parser error to a fault. The scanner has already accepted the head.
 Fault fault_of(const error_code& code) {
     using Error = beast::http::error;
     if (code == Error::bad_version) return {"version-not-supported", {}};
@@ -45,15 +45,15 @@ Fault fault_of(const error_code& code) {
     return {"bad-request", "the request cannot be parsed: " + code.message()};
 }
 
-/// The scanners refuse a head, a chunk line or a trailer before it fills this, and a pipelined request is read only
-/// when its turn has come. Each line of a trailer adds a line break.
+/// The scanners refuse a head, a chunk line or a trailer before it reaches this size, and the socket is not read while
+/// a request is being served. Each trailer line adds a line break.
 std::size_t receive_buffer_limit(const HeadLimits& head) {
     constexpr std::size_t largest = std::numeric_limits<std::uint32_t>::max();
     return std::min(head.max_bytes, largest) + 2 * std::min(head.max_lines, largest) + ChunkScanner::max_chunk_line +
            2 * read_size;
 }
 
-/// A method is letters; what begins otherwise is no HTTP at all.
+/// An HTTP request begins with its method, and so with a letter.
 bool begins_a_request(char c) noexcept { return (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); }
 
 }  // namespace
@@ -80,20 +80,20 @@ Connection::Connection(std::shared_ptr<Worker> worker, std::shared_ptr<Common> c
       received_(receive_buffer_limit(options.head)),
       wake_(worker->io.get_executor()) {}
 
-/// Without memory a coroutine can end anywhere, `run` before its last lines, too: nobody may look at what is gone. When
-/// the worker goes, its list went before.
+/// Unregisters here because `run` can end at any point when memory runs out. If the worker is being destroyed, its
+/// connection list is already gone.
 Connection::~Connection() {
     common_->open.fetch_sub(1);
     if (!known_) return;
     if (const auto worker = worker_alive_.lock()) worker->connections.erase(this);
 }
 
-// ---- the life of a connection --------------------------------------------------------------------
+// ---- connection life cycle -----------------------------------------------------------------------
 
 Task<> Connection::run(std::shared_ptr<Connection> self, bool turned_away) {
     self->worker_.connections.insert(self.get());
     self->known_ = true;
-    if (self->common_->stopping) self->last_ = true;  // it came while the others were told
+    if (self->common_->stopping) self->last_ = true;  // it may have missed the call of `last_request`
     error_code ignored;
     self->socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
     self->socket_.non_blocking(true, ignored);
@@ -114,7 +114,7 @@ Task<> Connection::run(std::shared_ptr<Connection> self, bool turned_away) {
 void Connection::say(const std::exception& failure) const noexcept {
     try {
         site_->log(std::string("a connection ended with an exception: ") + failure.what());
-    } catch (const std::exception&) {  // no memory for words
+    } catch (const std::exception&) {  // no memory for the message
     }
 }
 
@@ -122,7 +122,7 @@ Task<> Connection::serve() {
     for (;;) {
         auto verdict = co_await read_head();
         if (verdict == Verdict::go_on) {
-            const auto progress = parse_body();  // most requests came in one piece
+            const auto progress = parse_body();  // most requests arrive in one piece
             if (progress == Progress::failed) verdict = Verdict::refuse;
             if (progress == Progress::more) verdict = co_await read_body();
         }
@@ -131,7 +131,7 @@ Task<> Connection::serve() {
             ask();
             if (!answered_) co_await await_answer();
         }
-        // Where the next request begins is known only when this one was read to its end.
+        // The start of the next request is known only if this one was read completely.
         const bool whole = parser_ && parser_->is_done();
         const bool keep = keep_alive_ && whole && !common_->stopping && !last_ && !gone_.stop_requested();
         auto progress = write(keep);
@@ -167,7 +167,7 @@ void Connection::wait(Waiting what) {
                 Clock::now() + (last_ ? std::min(first_request_time, options_.idle_timeout) : options_.idle_timeout);
             break;
         case Waiting::for_bytes: deadline_ = Clock::now() + options_.read_timeout; break;
-        case Waiting::for_answer: deadline_ = Clock::time_point::max(); break;  // the engine keeps that time
+        case Waiting::for_answer: deadline_ = Clock::time_point::max(); break;  // the engine enforces timeouts
         case Waiting::for_room: deadline_ = Clock::now() + options_.write_timeout; break;
         case Waiting::for_end: deadline_ = Clock::now() + linger_time; break;
     }
@@ -184,7 +184,7 @@ void Connection::look_at_clock(Clock::time_point now) {
 void Connection::last_request() {
     last_ = true;
     if (waiting_ != Waiting::for_request) return;
-    if (!served_) return wait(Waiting::for_request);  // its first request is on its way
+    if (!served_) return wait(Waiting::for_request);  // allow time for the first request
     error_code ignored;
     socket_.cancel(ignored);
 }
@@ -204,7 +204,7 @@ Task<Connection::Verdict> Connection::read_head() {
     bool began = false;
     wait(Waiting::for_request);
     for (;;) {
-        if (!began && text_of(received_).starts_with("\r\n")) received_.consume(2);  // left over by careless clients
+        if (!began && text_of(received_).starts_with("\r\n")) received_.consume(2);  // some clients send an extra CRLF
         const auto text = text_of(received_);
         if (!text.empty() && text != "\r") {
             if (!began) {
@@ -226,8 +226,7 @@ Task<Connection::Verdict> Connection::read_head() {
 }
 
 Connection::Verdict Connection::too_slow() {
-    return too_late_ ? refuse("request-timeout", {})
-                     : Verdict::end;  // what came is half a request, of a client that has gone
+    return too_late_ ? refuse("request-timeout", {}) : Verdict::end;  // the client disconnected in mid-request
 }
 
 Connection::Verdict Connection::refuse(std::string_view word, std::string_view detail) {
@@ -235,10 +234,10 @@ Connection::Verdict Connection::refuse(std::string_view word, std::string_view d
     return Verdict::refuse;
 }
 
-/// The head is whole: from bytes to a request that the site may admit.
+/// Parses and validates a complete head, and passes the request to `RequestSink::admit`.
 Connection::Verdict Connection::take_head(std::size_t size) {
     parser_.emplace();
-    parser_->header_limit(std::numeric_limits<std::uint32_t>::max());  // the scanner has counted
+    parser_->header_limit(std::numeric_limits<std::uint32_t>::max());  // the scanner has checked the size
     parser_->body_limit(boost::none);
     error_code code;
     received_.consume(parser_->put(asio::const_buffer(received_.data().data(), size), code));
@@ -290,7 +289,7 @@ Connection::Verdict Connection::take_head(std::size_t size) {
     return Verdict::go_on;
 }
 
-/// As far as the bytes reach that are here.
+/// Parses the body bytes that have been received so far.
 Connection::Progress Connection::parse_body() {
     std::size_t usable = received_.size();
     if (chunks_) {
@@ -337,7 +336,7 @@ Task<Connection::Verdict> Connection::read_body() {
 // ---- answering -----------------------------------------------------------------------------------
 
 void Connection::ask() {
-    // That of the last request is empty; nobody else knows it any more unless its answer came from another thread.
+    // The previous request's letterbox is empty, and can be reused unless another thread still holds it.
     if (!letterbox_ || letterbox_.use_count() > 1) letterbox_ = std::make_shared<Letterbox>();
     wait(Waiting::for_answer);
     answered_ = false;
@@ -346,7 +345,7 @@ void Connection::ask() {
     site_->serve(std::move(incoming_),
                  [alive = worker_alive_, self = weak_from_this(), letterbox = letterbox_](Response response) {
                      const auto worker = alive.lock();
-                     if (!worker) return;  // the server is gone, and the client with it
+                     if (!worker) return;  // the server has stopped and closed the connection
                      if (worker->io.get_executor().running_in_this_thread()) {
                          if (const auto connection = self.lock()) connection->answered(std::move(response));
                          return;
@@ -356,7 +355,7 @@ void Connection::ask() {
                          asio::post(worker->io, [self] {
                              if (const auto connection = self.lock()) connection->look_into_letterbox();
                          });
-                     } catch (const std::bad_alloc&) {  // then it is found there a little later
+                     } catch (const std::bad_alloc&) {  // `look_at_clock` picks the response up later
                      }
                  });
 }
@@ -379,11 +378,10 @@ Task<> Connection::await_answer() {
         co_await wake_.async_wait(step());
     }
     error_code ignored;
-    socket_.cancel(ignored);  // the watch
+    socket_.cancel(ignored);  // ends `watch_for_hang_up`
 }
 
-/// A client that hangs up cancels nothing that runs; but if its request waits as a duplicate, nobody waits any
-/// more.
+/// Detects a client disconnect. This ends the wait of a duplicate, but does not cancel a running handler.
 void Connection::watch_for_hang_up() {
     socket_.async_wait(Socket::wait_read, [weak = weak_from_this()](const error_code& failed) {
         const auto self = weak.lock();
@@ -393,13 +391,13 @@ void Connection::watch_for_hang_up() {
         const auto size = self->socket_.receive(asio::buffer(byte), Socket::message_peek, code);
         if (code == asio::error::would_block) return self->watch_for_hang_up();
         if (code || size == 0) self->gone_.request_stop();
-        // else it is the next request already: no more can be seen from here
+        // Otherwise the next request has arrived, and a disconnect behind it cannot be detected.
     });
 }
 
 // ---- writing -------------------------------------------------------------------------------------
 
-/// Most answers fit into the socket's buffer: written at once, without a turn through the event loop.
+/// Writes directly, without the event loop, because most responses fit into the socket's buffer.
 Connection::Progress Connection::write(bool keep_alive) {
     if (!incoming_.preflight) site_->add_cors_headers(origin_, outgoing_);
     head_ = response_head(outgoing_, keep_alive, version_, std::move(head_));
@@ -424,8 +422,8 @@ Task<bool> Connection::write_rest() {
     co_return !code;
 }
 
-/// Closing with unread bytes would reset the connection, and the answer could be lost on its way (RFC 9112, 9.6).
-/// Many clients read only after they have sent the whole body, so it is read and dropped while it keeps coming.
+/// Closing with unread bytes would reset the connection, and the response could be lost (RFC 9112, 9.6). Many clients
+/// read only after they have sent the whole body, so it is read and discarded while it keeps arriving.
 Task<> Connection::linger(std::chrono::milliseconds longest) {
     error_code ignored;
     socket_.shutdown(Socket::shutdown_send, ignored);

@@ -40,30 +40,30 @@ using Timer = boost::asio::basic_waitable_timer<std::chrono::steady_clock,
 
 class Connection;
 
-/// What the connections of a server share, whatever thread they live on.
+/// State that all connections of a server share across threads.
 struct Common {
-    std::atomic<std::size_t> open = 0;   ///< connections
-    std::atomic<bool> stopping = false;  ///< set before any connection is told: no answer invites another request
+    std::atomic<std::size_t> open = 0;   ///< Number of open connections.
+    std::atomic<bool> stopping = false;  ///< Disables keep-alive. Set before any call of `last_request`.
 };
 
-/// What a worker does besides its connections, for as long as it lives.
+/// A background coroutine of a worker, such as the accept loop. It is restarted if it ends early.
 struct Duty {
     enum class State { due, under_way, done };
     std::function<Task<>()> perform;
     State state = State::due;
 };
 
-/// One I/O thread with its connections; nothing on it is locked, since nobody else touches them.
+/// One I/O thread and its connections. No other thread uses the connections, so there is no lock.
 struct Worker {
     std::vector<Duty> duties;
-    std::atomic<bool> over = false;  ///< set before `io` is stopped for good
+    std::atomic<bool> over = false;  ///< Set before `io` is stopped for the last time.
     boost::asio::io_context io{1};
     std::set<Connection*> connections;
     std::thread thread;
 };
 
-/// An answer on its way from another thread to its connection. It waits here, so that it isn't lost when there is no
-/// memory to tell the worker: that one comes by to look, now and then.
+/// Passes a response from another thread to its connection. The worker also polls it, so the response is not lost if
+/// there is no memory to notify the worker.
 class Letterbox {
 public:
     void leave(Response response) {
@@ -80,8 +80,8 @@ private:
     std::optional<Response> response_;
 };
 
-/// One client. A coroutine reads a request, waits for its answer, writes it, and so on; all of it on the thread of its
-/// worker.
+/// One client connection. A coroutine on the worker's thread reads a request, waits for the response, writes it and
+/// repeats.
 class Connection : public std::enable_shared_from_this<Connection> {
 public:
     Connection(std::shared_ptr<Worker> worker, std::shared_ptr<Common> common, Socket socket,
@@ -90,22 +90,20 @@ public:
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
-    /// Until the client or the server has had enough. `turned_away`: tell the client that there are too many
-    /// connections, and close.
+    /// Serves requests until either side closes the connection. If `turned_away` is set, only reports that there are
+    /// too many connections.
     static Task<> run(std::shared_ptr<Connection> self, bool turned_away);
-    /// Called now and then by the worker: ends what took too long, and takes what was left. One look at each connection
-    /// is cheaper than a timer for each step.
+    /// Enforces the deadline and polls the letterbox. The worker calls this periodically, which is cheaper than a timer
+    /// for each step.
     void look_at_clock(std::chrono::steady_clock::time_point now);
-    /// No further request: an idle connection ends now, a busy one after its answer.
+    /// Accepts no further request. An idle connection closes now, a busy one after its response. A new connection gets
+    /// a short time to send its first request.
     void last_request();
 
 private:
     using Parser = boost::beast::http::request_parser<boost::beast::http::string_body>;
-    enum class Verdict {
-        go_on,
-        refuse,
-        end
-    };  ///< what follows reading: an answer, `outgoing_` as a refusal, or nothing
+    /// What to do after reading: serve the request, send the refusal in `outgoing_`, or close.
+    enum class Verdict { go_on, refuse, end };
     enum class Progress { done, more, failed };
     enum class Waiting { for_request, for_bytes, for_answer, for_room, for_end };
 
@@ -131,7 +129,7 @@ private:
     void wait(Waiting what);
     void say(const std::exception& failure) const noexcept;
 
-    Worker& worker_;  ///< owns the coroutine and so this; a strong reference would be a cycle
+    Worker& worker_;  ///< Owns this object through its coroutine, so a strong reference would be a cycle.
     std::weak_ptr<Worker> worker_alive_;
     std::shared_ptr<Common> common_;
     Socket socket_;
@@ -140,30 +138,30 @@ private:
 
     boost::beast::flat_buffer received_;
     std::optional<Parser> parser_;
-    std::optional<ChunkScanner> chunks_;  ///< of a chunked body
-    std::size_t scanned_ = 0;             ///< bytes at the front of `received_` that `chunks_` has passed
+    std::optional<ChunkScanner> chunks_;  ///< Set if the body is chunked.
+    std::size_t scanned_ = 0;             ///< Bytes at the front of `received_` that `chunks_` has checked.
     Incoming incoming_;
-    std::string origin_;  ///< the request's `Origin` header
+    std::string origin_;  ///< The request's `Origin` header.
     unsigned version_ = 11;
-    bool to_head_ = false;           ///< the request is a HEAD
-    bool expects_continue_ = false;  ///< and has not been told to go on
+    bool to_head_ = false;           ///< The request's method is HEAD.
+    bool expects_continue_ = false;  ///< The client expects "100 Continue" before it sends the body.
     bool keep_alive_ = false;
 
-    Timer wake_;  ///< cancelled when the answer is there
+    Timer wake_;  ///< Canceled when the response is ready.
     bool answered_ = false;
-    std::shared_ptr<Letterbox> letterbox_;  ///< of this request
+    std::shared_ptr<Letterbox> letterbox_;
     std::stop_source gone_;
 
     Response outgoing_;
-    std::string head_;         ///< of `outgoing_`, as written
-    std::size_t written_ = 0;  ///< bytes of head and body
+    std::string head_;         ///< The serialized head of `outgoing_`.
+    std::size_t written_ = 0;  ///< Bytes of head and body that the first write sent.
 
     Waiting waiting_ = Waiting::for_request;
     std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
     bool too_late_ = false;
     bool last_ = false;
-    bool served_ = false;  ///< it got an answer before
-    bool known_ = false;   ///< to its worker
+    bool served_ = false;  ///< At least one response was sent.
+    bool known_ = false;   ///< Registered in `Worker::connections`.
 };
 
 }  // namespace nebis::http

@@ -14,9 +14,9 @@
 
 namespace nebis::http {
 
-/// Asio needs memory for each step that a coroutine waits for. Where there is none it gives the coroutine up, needs
-/// memory for that too, and else ends the process. So both are put by before, for this thread of an io_context.
-/// **Errors**: std::bad_alloc, as from any other line of the coroutine.
+/// Asio allocates for each operation that a coroutine awaits. If that fails, it allocates again to abandon the
+/// coroutine, and a second failure ends the process. This puts both blocks into the io_context thread's cache first.
+/// **Errors**: std::bad_alloc, which the coroutine can handle like any other.
 inline void put_memory_by() {
     struct Room {
         alignas(16) unsigned char bytes[512];
@@ -34,13 +34,13 @@ inline void put_memory_by() {
     spares.deallocate(for_the_step, 1);
 }
 
-/// What a coroutine here waits with: `co_await timer.async_wait(step())`.
+/// The completion token for all coroutines here: `co_await timer.async_wait(step())`.
 inline auto step() {
     put_memory_by();
     return boost::asio::as_tuple(boost::asio::use_awaitable_t<Io>());
 }
 
-/// Begins the coroutine that `make` makes, on the thread of `io`. **Errors**: std::bad_alloc, and it isn't begun.
+/// Starts the coroutine that `make` returns, on the thread of `io`. **Errors**: std::bad_alloc, and nothing is started.
 template <class Make>
 void spawn(boost::asio::io_context& io, Make make) {
     boost::asio::post(io, [&io, make = std::move(make)]() mutable {

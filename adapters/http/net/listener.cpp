@@ -27,7 +27,7 @@ using boost::system::error_code;
 
 namespace {
 
-constexpr std::size_t turned_away_at_once = 64;  // beyond the bound; still more are closed without a word
+constexpr std::size_t turned_away_at_once = 64;  // connections over the limit that get a 503; more are just closed
 
 Result<tcp::endpoint> endpoint_of(const std::string& listen) {
     const auto wrong = [&] {
@@ -47,13 +47,13 @@ Result<tcp::endpoint> endpoint_of(const std::string& listen) {
     return tcp::endpoint(address, *port);
 }
 
-/// How long a client who has begun to connect may take to end that, once nobody else may begin.
+/// The time that handshakes in progress get to complete after new ones are blocked.
 constexpr std::chrono::milliseconds handshake_time{50};
 
-/// From here on nobody begins to connect. Between the last look for clients and the end of the port one could slip in
-/// else, who would be connected and never answered.
+/// Blocks new TCP handshakes. Otherwise a client could connect between the last accept and the closing of the socket,
+/// and would never get a response.
 void let_nobody_begin(int listening) noexcept {
-    // The byte of a TCP header that holds its flags; a packet with SYN is dropped, all others pass.
+    // Byte 13 of a TCP header holds the flags. Packets with SYN are dropped, and all others pass.
     std::array<sock_filter, 4> steps{{BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 13),
                                       BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 2, 0, 1), BPF_STMT(BPF_RET | BPF_K, 0),
                                       BPF_STMT(BPF_RET | BPF_K, 0xFFFFFFFF)}};
@@ -61,7 +61,7 @@ void let_nobody_begin(int listening) noexcept {
     (void)setsockopt(listening, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
 }
 
-/// However a duty's coroutine ends, its worker is told: Asio destroys one that can't wait, without a word.
+/// Notifies the worker however a duty's coroutine ends. Asio silently destroys a coroutine that it cannot suspend.
 struct Relief {
     asio::io_context* io;
     void operator()(Duty* duty) const noexcept {
@@ -76,7 +76,7 @@ Task<> perform(UnderWay duty) {
     duty->state = Duty::State::done;
 }
 
-/// Without memory a step can't be begun, and its connection ends; the others go on, and a duty is begun again.
+/// The event loop. If memory runs out, only the affected connection ends, and an affected duty is restarted.
 void run(Worker& worker) {
     for (;;) {
         worker.io.restart();
@@ -88,9 +88,9 @@ void run(Worker& worker) {
                     spawn(worker.io, [it = UnderWay(&duty, {&worker.io})]() mutable { return perform(std::move(it)); });
                 }
             worker.io.run();
-        } catch (const std::exception&) {  // the handlers that are left are run next
+        } catch (const std::exception&) {  // the remaining handlers run in the next round
         }
-        // Memory that is short comes back no sooner for being asked without a pause.
+        // Avoids spinning while memory is short.
         std::this_thread::sleep_for(std::chrono::milliseconds(1));
     }
 }
@@ -116,13 +116,13 @@ struct Listener::State {
     std::optional<Acceptor> acceptor;
     std::shared_ptr<Common> common = std::make_shared<Common>();
     std::atomic<std::uint16_t> port = 0;
-    asio::io_context control{1};  ///< of `wait`
+    asio::io_context control{1};  ///< Run by `wait`.
     std::mutex stopping;
 
     std::size_t turn = 0;
-    std::atomic<bool> closed = false;  ///< nobody will be accepted any more
+    std::atomic<bool> closed = false;  ///< The accept loop has ended.
 
-    /// Whose turn it is. Owning it in a coroutine would be a cycle: it owns that.
+    /// Round robin. Returns a reference because a coroutine that owned its worker would form a cycle.
     const std::shared_ptr<Worker>& next_worker() { return workers[turn++ % workers.size()]; }
     Task<> accept();
     void welcome(const std::shared_ptr<Worker>& worker, Socket socket);
@@ -142,7 +142,7 @@ Task<> Listener::State::accept() {
         }
         if (code && !failing) site->log("connections cannot be accepted: " + code.message());
         failing = static_cast<bool>(code);
-        if (code) {  // no descriptors left, say: they come back when connections end
+        if (code) {  // for example, no file descriptor is free until a connection ends
             pause.expires_after(std::chrono::milliseconds(50));
             co_await pause.async_wait(step());
         }
@@ -153,21 +153,21 @@ void Listener::State::welcome(const std::shared_ptr<Worker>& worker, Socket sock
     const auto count = common->open.fetch_add(1) + 1;
     if (count > options.max_connections + turned_away_at_once) {
         common->open.fetch_sub(1);
-        return;  // closed by its destructor
+        return;  // the socket's destructor closes it
     }
-    bool counts = false;  // it takes itself off the count, on the thread of its worker
+    bool counts = false;  // once constructed, the connection decrements `open` in its destructor
     try {
         auto connection = std::make_shared<Connection>(worker, common, std::move(socket), site, options);
         counts = true;
         spawn(worker->io, [connection = std::move(connection), last = count > options.max_connections]() mutable {
             return Connection::run(std::move(connection), last);
         });
-    } catch (const std::exception&) {  // no memory: one client less, who may come again
+    } catch (const std::exception&) {  // out of memory: drop this client, which can reconnect
         if (!counts) common->open.fetch_sub(1);
     }
 }
 
-/// Who is connected as far as he can tell is answered: the system would reset those whom nobody accepted yet.
+/// Accepts the backlog before closing. These clients are already connected, and the kernel would reset them.
 void Listener::State::close() {
     error_code code;
     acceptor->non_blocking(true, code);
@@ -239,7 +239,7 @@ void Listener::wait(const std::function<void()>& asked_to_stop, std::chrono::mil
 void Listener::stop(std::chrono::milliseconds drain) {
     auto& state = *state_;
     state.control.stop();
-    const std::lock_guard lock(state.stopping);  // two may want it; the second finds nothing left to do
+    const std::lock_guard lock(state.stopping);  // a concurrent second call finds nothing left to do
     if (state.workers.empty()) return;
     const auto until = std::chrono::steady_clock::now() + drain;
     state.common->stopping = true;

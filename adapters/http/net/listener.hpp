@@ -24,7 +24,7 @@ struct WireOptions {
     bool pseudo_headers = false;  ///< see ServerOptions
 };
 
-/// Sockets, I/O threads and the syntax of HTTP/1.1. Boost is behind this header, not in it.
+/// Handles sockets, I/O threads and HTTP/1.1 syntax. This header does not expose Boost.
 class Listener {
 public:
     Listener(std::shared_ptr<RequestSink> site, WireOptions options);
@@ -34,10 +34,10 @@ public:
 
     Result<void> start();
     std::uint16_t port() const noexcept;
-    /// Returns when `stop` was called; or, once the process got SIGINT or SIGTERM, and `asked_to_stop` was told, after
-    /// `notice` or a second one.
+    /// Blocks until `stop` is called or SIGINT or SIGTERM arrives. On a signal, calls `asked_to_stop` and then returns
+    /// after `notice` or on a second signal.
     void wait(const std::function<void()>& asked_to_stop, std::chrono::milliseconds notice);
-    /// No new connections; idle ones are closed, busy ones after their answer; after `drain` all of them.
+    /// Stops accepting. Closes idle connections at once, busy ones after their response, and the rest after `drain`.
     void stop(std::chrono::milliseconds drain);
 
 private:

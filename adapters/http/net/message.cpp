@@ -16,7 +16,7 @@ namespace nebis::http {
 
 namespace {
 
-/// IMF-fixdate, made once a second for each thread.
+/// The current time as an IMF-fixdate. Each thread formats it at most once a second.
 std::string_view date_now() {
     thread_local std::time_t made_at = 0;
     thread_local std::array<char, 32> text{};

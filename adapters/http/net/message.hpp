@@ -12,11 +12,11 @@
 #include <variant>
 #include <vector>
 
-/// What is strict about our HTTP/1.1, beyond what the parser refuses. Source: RFC 9112; the spellings that let proxies
-/// and servers disagree about where a request ends (request smuggling) are all refused.
+/// HTTP/1.1 checks (RFC 9112) that the parser does not make. They refuse all syntax that lets proxies and servers
+/// disagree about where a request ends (request smuggling).
 namespace nebis::http {
 
-/// Why the wire refuses: the word of a problem type and a sentence.
+/// Why a request is refused at the protocol level: the word of a problem type and a description.
 struct Fault {
     std::string_view word;
     std::string detail;
@@ -31,23 +31,23 @@ struct HeadLimits {
     std::size_t max_target = 8 * 1024;
 };
 
-/// Finds the end of a request head in bytes as they come, before any parser sees them, and refuses what parsers read in
-/// different ways: bare LF and CR, folded lines, a blank before the first header, NUL.
+/// Finds the end of a request head as bytes arrive, before the parser sees them. Refuses what parsers interpret in
+/// different ways: bare LF and CR, folded lines, whitespace before the first header, and NUL.
 class HeadScanner {
 public:
     explicit HeadScanner(const HeadLimits& limits) : limits_(limits) {}
 
     struct Incomplete {};
-    using Found =
-        std::variant<Incomplete, std::size_t, Fault>;  ///< the size_t: length of the head, its empty line included
-    /// `bytes`: all that has come since the head began; each call has the former bytes in front.
+    /// The size_t is the length of the head, including its empty line.
+    using Found = std::variant<Incomplete, std::size_t, Fault>;
+    /// `bytes` is everything received since the head began, including the bytes of earlier calls.
     Found scan(std::string_view bytes);
 
 private:
     HeadLimits limits_;
     std::size_t line_start_ = 0;
-    std::size_t seen_ = 0;   ///< no line end before this place
-    std::size_t lines_ = 0;  ///< complete ones
+    std::size_t seen_ = 0;   ///< Bytes already scanned.
+    std::size_t lines_ = 0;  ///< Number of complete lines.
 };
 
 /// A head as the parser read it.
@@ -66,11 +66,11 @@ struct HeadFacts {
     std::string content_type;
 };
 
-/// **Errors**: the fault to answer.
+/// Validates the head. Returns the fault to report if it is invalid.
 std::variant<HeadFacts, Fault> check_head(const Head& head);
 
 /// Status line and headers up to the empty line. `Date`, `Content-Length` and `Connection` are written here.
-/// `memory`: of the last one, to be used again.
+/// `memory` is a buffer to reuse.
 std::string response_head(const Response& response, bool keep_alive, unsigned version, std::string memory = {});
 
 /// The reason phrase of a status; empty if it has none. Defined in connection.cpp, which already compiles Beast.
