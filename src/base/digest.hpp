@@ -22,7 +22,7 @@ public:
     Sha256& operator=(const Sha256&) = delete;
 
     void update(std::string_view bytes) noexcept;
-    Digest finish() noexcept;  ///< once
+    Digest finish() noexcept;  ///< Call it only once.
 
 private:
     alignas(8) std::array<unsigned char, 112> state_;  ///< a SHA256_CTX

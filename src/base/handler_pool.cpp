@@ -44,17 +44,17 @@ struct HandlerPool::State : std::enable_shared_from_this<State> {
                 if (thread_is_ending()) lose_this_thread();
                 throw;
             }
-            task = nullptr;  // what it holds is let go of outside the lock, and before it counts as done
+            task = nullptr;  // destroy its captures outside the lock, before the task counts as done
             lock.lock();
             if (--running == 0 && tasks.empty()) quiet.notify_all();
         }
     }
 
-    /// A handler ends it. Its place is free for another one, at once if work waits.
+    /// Called when a handler ends its thread. Frees the slot, and starts a replacement if tasks are waiting.
     void lose_this_thread() {
         const std::lock_guard lock(mutex);
         const auto self = std::ranges::find(threads, std::this_thread::get_id(), &std::thread::get_id);
-        if (self != threads.end()) {  // else the destructor waits for it
+        if (self != threads.end()) {  // otherwise the destructor joins it
             self->detach();
             threads.erase(self);
             if (!tasks.empty()) replace_thread();
@@ -65,7 +65,7 @@ struct HandlerPool::State : std::enable_shared_from_this<State> {
     void replace_thread() noexcept {
         try {
             add_thread();
-        } catch (const std::exception&) {  // none can be made now: the next task tries again
+        } catch (const std::exception&) {  // the next `post` tries again
         }
     }
 
@@ -86,7 +86,7 @@ HandlerPool::~HandlerPool() {
     state_->work.notify_all();
     for (auto& thread : threads) {
         if (thread.get_id() == std::this_thread::get_id())
-            thread.detach();  // the last holder was a task; the state outlives it
+            thread.detach();  // a task is destroying the pool; the thread keeps the state alive
         else
             thread.join();
     }
@@ -96,13 +96,13 @@ void HandlerPool::post(std::function<void()> task) {
     const std::shared_ptr<State> state = state_;  // the task may destroy the pool as soon as the lock is released
     std::unique_lock lock(state_->mutex);
     state_->tasks.push_back(std::move(task));
-    // More work than sleepers: as long as one more thread may be made, nothing waits behind a handler that blocks.
+    // Add a thread if tasks outnumber idle threads, so that no task waits behind a handler that blocks.
     if (state_->tasks.size() > state_->idle && state_->threads.size() < state_->max_threads) {
         try {
             state_->add_thread();
         } catch (...) {
-            // None can be made: one of those that are there will come by. Without any, the task isn't taken; it must
-            // not stay then, since its owner is told that it will never run.
+            // An existing thread will run the task later. If there is none, remove the task, because the exception
+            // tells the caller that it will never run.
             if (state_->threads.empty()) {
                 state_->tasks.pop_back();
                 throw;

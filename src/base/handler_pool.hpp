@@ -10,11 +10,11 @@
 
 namespace nebis::base {
 
-/// The threads that handlers run on. They are made when there is work and none is idle, up to `max_threads`; beyond
-/// that tasks queue. The owner bounds the queue.
+/// The threads that run handlers. A thread is started when there is work and none is idle, up to `max_threads`. Beyond
+/// that, tasks are queued. The owner must limit the size of the queue.
 ///
-/// **Threads**: `post` from any. **Lifetime**: the destructor lets queued tasks run and joins; from a task of its own
-/// it doesn't wait.
+/// **Threads**: `post` is thread-safe. **Lifetime**: the destructor runs the queued tasks and joins the threads. If a
+/// task destroys the pool, that task's thread is detached instead.
 class HandlerPool : public Executor {
 public:
     explicit HandlerPool(std::size_t max_threads);
@@ -24,7 +24,7 @@ public:
 
     void post(std::function<void()> task) override;
 
-    /// True when nothing was queued or running within the time.
+    /// Waits up to `time` until no task is queued or running. Returns false on timeout.
     bool idle_within(std::chrono::milliseconds time) const;
 
 private:
