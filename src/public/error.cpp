@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The stable words for the enumerators of the public headers. They reach metrics, logs and problem types: never change
-// one.
+// The names of the public enumerators. They appear in metrics, logs and problem types, so they must never change.
 #include "nebis/error.hpp"
 
 #include "nebis/answer.hpp"

@@ -11,7 +11,7 @@
 namespace nebis {
 namespace {
 
-/// Locks taken by operators (step A), so that step C can drop them whichever session it comes through.
+/// The owners of the locks that `evict` has taken, so that a later `evict` can release them.
 struct Taken {
     std::mutex mutex;
     std::map<std::string, Owner, std::less<>> by_trace_id;
@@ -23,13 +23,13 @@ std::int64_t millis_until(Deadline deadline) {
     return std::max<std::int64_t>(rest, 0);
 }
 
-/// What a cache may take, so that one that hangs leaves the lock its time.
+/// The cache gets half of the remaining time, so that a cache that hangs leaves time for the lock.
 Deadline half_of(Deadline deadline) {
     const auto now = std::chrono::steady_clock::now();
     return deadline > now ? now + (deadline - now) / 2 : deadline;
 }
 
-/// Locks and caches are written by users; what they throw is their failure, not ours.
+/// Locks and caches are user code. Their exceptions are reported as `unavailable`.
 template <class Call>
 auto guarded(Call call) -> decltype(call()) {
     try {
@@ -68,8 +68,8 @@ public:
 
 private:
     Result<void> evict_one(std::string_view trace_id, const Owner* take, std::int64_t lease_millis, Deadline deadline) {
-        // A lock service that only its owner can open: step A waits for the holder to leave, so that no result is put
-        // behind its back.
+        // Only its owner can release a `Lock`, so this fails while an attempt holds it. Otherwise that attempt could
+        // cache its result after the eviction.
         if (take) {
             auto held = lock_->acquire(trace_id, *take, lease_millis, deadline);
             if (!held) return std::move(held).error();
@@ -88,7 +88,7 @@ private:
     Result<EnterOutcome> enter_one(const EnterRequest& request, Deadline deadline) {
         EnterOutcome out;
         if (cache_) {
-            // The cache is a hint twice over: its failure is a miss, and what it gives is checked.
+            // The cache is only a hint: a failure counts as a miss, and a hit is verified.
             auto hit = guarded([&] { return cache_->get(request.trace_id, half_of(deadline)); });
             if (hit && *hit && (*hit)->trace_id == request.trace_id && (*hit)->request_hash == request.request_hash) {
                 out.kind = EnterOutcome::Kind::finished;
@@ -107,11 +107,11 @@ private:
 
     Result<bool> leave_one(const LeaveRequest& request, Deadline deadline) {
         if (request.result && cache_) {
-            // Renewing is the only way a Lock can say "it is yours", and it keeps it ours until the result is in.
+            // Renewing is the only way to check that a `Lock` is still ours. It also holds the lock during the put.
             auto ours = lock_->renew(request.trace_id, request.owner, millis_until(deadline) + 1000, deadline);
             if (!ours) return ours;
             if (!*ours) return false;
-            // A result not kept costs a read, no more.
+            // A failed put only costs a later read from the store.
             (void)guarded([&] { return cache_->put(*request.result, request.result_ttl_millis, half_of(deadline)); });
         }
         return lock_->release(request.trace_id, request.owner, deadline);
@@ -145,7 +145,7 @@ public:
     GateTraits traits() const noexcept override {
         GateTraits traits;
         traits.in_process = lock_->in_process() && !cache_;
-        // One call a key: a batch only makes its keys wait for each other.
+        // `Lock` takes one call per key, so batching remote calls would only make keys wait for each other.
         traits.max_sessions = traits.in_process ? 1 : 8;
         traits.batch_max = traits.in_process ? 64 : 1;
         return traits;
@@ -157,7 +157,7 @@ public:
 private:
     std::shared_ptr<Lock> lock_;
     std::shared_ptr<ResultCache> cache_;
-    std::shared_ptr<Taken> taken_;  ///< steps A and C may come through different sessions
+    std::shared_ptr<Taken> taken_;  ///< Shared, because one session may take a lock and another release it.
 };
 
 }  // namespace

@@ -23,7 +23,7 @@ using ExceptionDestructor = void (*)(void*);
 
 struct FailureMark {
     ExceptionDestructor destructor = nullptr;
-    std::optional<std::size_t> operation;  ///< hash of the operation whose handler threw it; empty: Nebis made it
+    std::optional<std::size_t> operation;  ///< Hash of the operation whose handler threw it; empty if Nebis did.
     std::chrono::steady_clock::time_point ended;
 };
 

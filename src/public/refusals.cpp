@@ -67,7 +67,7 @@ std::exception_ptr runtime::replayed_refusal(const Response& refusal) {
         try {
             return (*factory)(stored);
         } catch (const std::exception&) {
-            return std::make_exception_ptr(stored);  // the request was refused, whatever the factory's trouble is
+            return std::make_exception_ptr(stored);  // the request is still refused if the factory fails
         }
     }
     return std::make_exception_ptr(stored);

@@ -7,7 +7,7 @@
 namespace nebis {
 
 bool Store::wait_for_change(Deadline deadline) {
-    // It can't tell, so it says "perhaps" at a pace that costs a poller nothing and a waiter little.
+    // The default cannot detect changes, so it reports a possible change every 20 ms, and the caller polls.
     constexpr std::chrono::milliseconds step{20};
     const auto now = std::chrono::steady_clock::now();
     std::this_thread::sleep_until(std::min(deadline, now + step));
