@@ -10,8 +10,8 @@
 #include <optional>
 #include <span>
 
-/// What is counted with: relaxed atomics that a scrape reads while requests go on. An update costs a few nanoseconds
-/// and never waits.
+/// Metric types built on relaxed atomics, which a scrape reads while requests run. An update takes a few nanoseconds
+/// and never blocks.
 namespace nebis::telemetry {
 
 namespace detail {
@@ -33,7 +33,7 @@ private:
     std::atomic<std::uint64_t> value_{0};
 };
 
-/// A counter for the hottest places: threads don't share its cache lines.
+/// A counter for hot paths. It is sharded by thread to avoid contention for a cache line.
 class WideCounter {
 public:
     void add(std::uint64_t n = 1) noexcept {
@@ -64,7 +64,8 @@ private:
     std::atomic<std::int64_t> value_{0};
 };
 
-/// What somebody looks up from time to time. Empty until then, and again when a look fails: no sample, not a false one.
+/// A periodically measured value. It is empty before the first measurement and after a failed one, so that a scrape
+/// omits it instead of reporting a wrong value.
 class Reading {
 public:
     void set(std::int64_t value) noexcept { value_.store(value, std::memory_order_relaxed); }
@@ -79,7 +80,7 @@ private:
     std::atomic<std::int64_t> value_{none};
 };
 
-/// Durations in the buckets that dashboards expect of HTTP (5 ms to 10 s), and three finer ones for stores.
+/// A histogram of durations, with the usual HTTP buckets (5 ms to 10 s) and three finer ones for stores.
 class Histogram {
 public:
     using Nanoseconds = std::chrono::nanoseconds;
@@ -96,7 +97,7 @@ public:
         if (value > 0) sum_.fetch_add(static_cast<std::uint64_t>(value), std::memory_order_relaxed);
     }
 
-    /// Not cumulative; the last one holds what is longer than every bound.
+    /// Not cumulative. The last bucket counts the durations above the highest bound.
     std::uint64_t bucket(std::size_t index) const noexcept { return buckets_[index].load(std::memory_order_relaxed); }
     Nanoseconds sum() const noexcept {
         return Nanoseconds{static_cast<std::int64_t>(sum_.load(std::memory_order_relaxed))};
@@ -114,7 +115,7 @@ public:
     static constexpr std::size_t size = static_cast<std::size_t>(E::count_);
     Instrument& operator[](E label) noexcept { return all_[static_cast<std::size_t>(label)]; }
     const Instrument& operator[](E label) const noexcept { return all_[static_cast<std::size_t>(label)]; }
-    operator std::span<const Instrument>() const noexcept { return all_; }  // NOLINT: all of them, as one looks for
+    operator std::span<const Instrument>() const noexcept { return all_; }  // NOLINT: implicit
 
 private:
     std::array<Instrument, size> all_{};

@@ -26,14 +26,14 @@ struct Sample {
     }
 };
 
-/// Numbers as Prometheus writes them.
+/// Parses a number in the Prometheus text format.
 std::optional<double> number(std::string_view text) {
     if (text == "+Inf") return HUGE_VAL;
     if (text.starts_with('+')) text.remove_prefix(1);
     return base::parse_number<double>(text);
 }
 
-/// Takes what stands before `mark` off the front, and `mark` itself.
+/// Returns the text before `mark`, and removes it and `mark` from `from`.
 std::optional<std::string_view> take_to(std::string_view& from, char mark) {
     const auto at = from.find(mark);
     if (at == std::string_view::npos) return std::nullopt;
@@ -46,7 +46,7 @@ void skip_blanks(std::string_view& text) {
     while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
 }
 
-/// A label's value after its opening quotation mark, up to and with the closing one.
+/// Reads a label value, from after its opening quote through the closing one.
 std::optional<std::string> quoted(std::string_view& from) {
     std::string value;
     for (std::size_t i = 0; i < from.size(); ++i) {
@@ -64,7 +64,7 @@ std::optional<std::string> quoted(std::string_view& from) {
     return std::nullopt;
 }
 
-/// The labels after their opening brace, up to and with the closing one.
+/// Reads the labels, from after the opening brace through the closing one.
 bool read_labels(std::string_view& line, Sample& into) {
     for (;;) {
         skip_blanks(line);
@@ -94,13 +94,13 @@ std::optional<Sample> read_sample(std::string_view line) {
         if (!read_labels(line, sample)) return std::nullopt;
     }
     skip_blanks(line);
-    const auto value = number(line.substr(0, line.find_first_of(" \t")));  // a time may follow
+    const auto value = number(line.substr(0, line.find_first_of(" \t")));  // a timestamp may follow
     if (!value) return std::nullopt;
     sample.value = *value;
     return sample;
 }
 
-/// What a scrape says of one operation.
+/// The scraped values of one operation.
 struct Measured {
     telemetry::Cumulative handlers;
     std::optional<milliseconds> lease;
@@ -141,7 +141,7 @@ Result<std::vector<LeaseAdvice>> lease_advice(std::string_view scrape) {
     }
     std::vector<LeaseAdvice> all;
     for (const auto& [operation, one] : measured) {
-        if (!one.lease) continue;  // metrics of another kind that happen to have such a label
+        if (!one.lease) continue;  // no verdict is possible without nebis_lease_seconds
         all.push_back(telemetry::advise_lease(one.handlers, *one.lease));
         all.back().operation = operation;
     }

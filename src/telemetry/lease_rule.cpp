@@ -11,9 +11,9 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr double times_p99 = 3;
-/// From so many attempts on there is one that was slower than the p99.
+/// The smallest sample in which one attempt is slower than the p99.
 constexpr std::uint64_t enough_attempts = 100;
-/// Processes stand still for seconds without being dead.
+/// A healthy process can pause for several seconds.
 constexpr auto shortest_advised = milliseconds(5'000);
 constexpr double infinity = std::numeric_limits<double>::infinity();
 

@@ -8,16 +8,16 @@
 #include <map>
 #include <span>
 
-/// The rule behind `LeaseAdvice`, on counts as they are kept and as they are scraped.
+/// Computes `LeaseAdvice` from live histograms or from scraped ones.
 namespace nebis::telemetry {
 
-/// How many took no longer than so many seconds. The last bound is infinity.
+/// Maps an upper bound in seconds to the number of durations within it. The last bound is infinity.
 using Cumulative = std::map<double, std::uint64_t>;
 
-/// Several histograms as one.
+/// Merges several histograms.
 Cumulative cumulative(std::span<const Histogram> histograms);
 
-/// All of an advice but its operation. Never fails: nothing measured is `too_few`.
+/// Fills in every field but `operation`. With fewer than 100 attempts the verdict is `too_few`.
 LeaseAdvice advise_lease(const Cumulative& handlers, std::chrono::milliseconds lease);
 
 }  // namespace nebis::telemetry

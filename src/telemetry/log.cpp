@@ -17,8 +17,8 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Writes a whole line or nothing, and never blocks for longer than until `deadline`: a pipe that polls writable takes
-// PIPE_BUF bytes at once, and a line is shorter than that. So lines of several processes on one pipe don't mix either.
+// Writes a whole line or nothing, and does not block past `deadline`. A pipe that polls as writable accepts PIPE_BUF
+// bytes atomically, and a line is shorter than that. Lines of several processes on one pipe therefore do not mix.
 bool write_line(int descriptor, const std::string& line, Clock::time_point deadline) {
     std::size_t done = 0;
     while (done < line.size()) {
@@ -63,7 +63,7 @@ public:
             }
             shared_->changed.notify_one();
         } catch (...) {
-            drop();  // out of memory: a log line is the least of it
+            drop();  // out of memory
         }
     }
 
@@ -72,7 +72,7 @@ private:
         std::mutex mutex;
         std::condition_variable changed;
         std::deque<std::string> lines;
-        std::deque<std::string> batch;  ///< of the thread; made before it, because even an empty one takes memory
+        std::deque<std::string> batch;  ///< Used by the thread. Created here because even an empty deque allocates.
         bool stopping = false;
         Clock::time_point give_up = Clock::time_point::max();
     };
@@ -82,7 +82,7 @@ private:
     }
 
     void run() {
-        // A reader that has gone away is a failed write, not the end of the process.
+        // A closed pipe must fail the write instead of ending the process.
         sigset_t broken_pipe;
         sigemptyset(&broken_pipe);
         sigaddset(&broken_pipe, SIGPIPE);
@@ -104,7 +104,7 @@ private:
         try {
             if (options_.sink) return options_.sink(line);
             line += '\n';
-            // A receiver that stands still for a tenth of a second loses lines, not the process its memory.
+            // Drop the line if the receiver stalls for 100 ms, so that lines do not pile up in memory.
             auto deadline = Clock::now() + std::chrono::milliseconds(100);
             {
                 const std::lock_guard lock(shared_->mutex);

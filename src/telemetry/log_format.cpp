@@ -90,8 +90,7 @@ std::string rfc3339(std::chrono::system_clock::time_point time) {
 }  // namespace
 
 std::string json_line(const Event& event, std::chrono::system_clock::time_point time, std::string_view instance) {
-    // The sum of the longest texts, even if every byte were escaped as \u00xx, is under longest_line for the short
-    // fields; the two long ones share what is left.
+    // The field limits keep the line within `longest_line`, unless many bytes must be escaped.
     constexpr std::size_t name = 64;
     Line line;
     line.text("ts", rfc3339(time), name);
@@ -116,7 +115,7 @@ std::string json_line(const Event& event, std::chrono::system_clock::time_point 
     line.text("hint", event.hint, 400);
     auto text = std::move(line).close();
     if (text.size() <= longest_line) return text;
-    // Only a text full of control bytes gets here: say less rather than break the line.
+    // Only text with many escaped bytes gets here. Drop fields instead of truncating the JSON.
     Event shorter = event;
     shorter.detail = {};
     shorter.hint = "details omitted: they contained too many control characters";

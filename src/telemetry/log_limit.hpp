@@ -17,7 +17,7 @@ public:
     static constexpr int burst = 100;
     static constexpr std::chrono::milliseconds interval{100};
 
-    /// Whether the event may be written. If so, it is told how many lines were left out before it.
+    /// Returns true if the event may be written, and sets `event.suppressed` if lines were dropped before it.
     bool admit(Event& event, Clock::time_point now = Clock::now()) noexcept {
         Clock::time_point used = used_until_.load(std::memory_order_relaxed);
         do {

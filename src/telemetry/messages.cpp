@@ -7,7 +7,7 @@
 namespace nebis::telemetry {
 namespace {
 
-// A mismatch never says what the first request was, and no text tells whether a key exists for somebody else.
+// No message may reveal the content of the first request, or whether another caller has used a key.
 constexpr std::array rows{
     MessageRow{Message::in_progress, "in-progress", "The same request is still being processed; try again shortly.",
                "相同的请求正在处理中，请稍后再试。"},
@@ -18,7 +18,7 @@ constexpr std::array rows{
                "该请求已经提交过，请勿再次提交。"},
     MessageRow{Message::mismatch, "mismatch", "This idempotency key was already used for a different request.",
                "该幂等键已用于另一个内容不同的请求。"},
-    // Said after `mismatch` to a client whose retry holds the same in other bytes.
+    // Appended to `mismatch` when a retry may have the same content in different bytes.
     MessageRow{Message::mismatch_multipart, "mismatch-multipart",
                "A multipart body is compared byte by byte, including its boundary: send exactly the same bytes again.",
                "multipart 请求体按字节比较（包括 boundary），重试时请原样发送。"},

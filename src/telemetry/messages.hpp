@@ -9,9 +9,8 @@
 #include <string>
 #include <string_view>
 
-/// The one catalogue of messages that callers see: titles of problem documents, texts of RepeatSubmitException
-/// and of the default answers of `duplicate-handler: return`. In English and Chinese; overridable once for all
-/// operations by `messages.overrides.<id>`.
+/// The messages that callers see, in English and Chinese: in problem responses, in RepeatSubmitException and in the
+/// default answers of `duplicate-handler: return`. `messages.overrides.<id>` replaces one for all operations.
 namespace nebis::telemetry {
 
 enum class Message : std::uint8_t {
@@ -55,17 +54,17 @@ std::span<const MessageRow> message_table() noexcept;
 
 /// The id of a message ("in-progress").
 std::string_view id(Message message) noexcept;
-/// The message of an id; empty when there is none.
+/// Returns the message with this id, if there is one.
 std::optional<Message> message_of(std::string_view id) noexcept;
 
-/// The catalogue in one language with the overrides of the settings. **Threads**: const use from any thread.
-/// **Lifetime**: views live as long as it.
+/// The catalogue in one language, with the configured overrides. **Threads**: const members are thread-safe.
+/// **Lifetime**: returned views are valid as long as this object.
 class Messages {
 public:
     explicit Messages(Language language = Language::en, std::map<std::string, std::string> overrides = {});
 
     std::string_view text(Message message) const noexcept;
-    /// By id or error code; `otherwise` for one that isn't in the catalogue.
+    /// Looks up an id or error code. Returns `otherwise` if it is not in the catalogue.
     std::string_view text(std::string_view id, std::string_view otherwise) const noexcept;
 
 private:

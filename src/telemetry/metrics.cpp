@@ -25,7 +25,7 @@ struct Metrics::State {
     std::string version;
     std::string instance_name;
     InstanceMetrics instance;
-    mutable std::mutex mutex;  // guards the maps, not what is in them
+    mutable std::mutex mutex;  // guards the maps, but not the metrics in them
     std::map<std::string, std::unique_ptr<OperationEntry>, std::less<>> operations;
     std::map<std::string, std::unique_ptr<StoreMetrics>, std::less<>> stores;
 };
@@ -110,7 +110,7 @@ void sample(MetricFamily& family, LabelList labels, const Histogram& histogram) 
     }
     count += histogram.bucket(Histogram::bounds.size());
     metric.histogram.bucket.push_back({count, std::numeric_limits<double>::infinity()});
-    // From the same reads as the buckets, so that a scrape under load is consistent in itself.
+    // The count is the sum of the buckets just read, so that they agree even under load.
     metric.histogram.sample_count = count;
     metric.histogram.sample_sum = seconds(histogram.sum().count());
 }

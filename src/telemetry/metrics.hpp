@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-/// What Nebis counts about itself. Names, labels and help: the one table in metrics.cpp.
+/// The metrics of Nebis. Their names, labels and help texts are in the table in metrics.cpp.
 namespace nebis::telemetry {
 
 /// Label `outcome`: those of `Outcome` in the same order, and `unprotected` for requests that ran without protection.
@@ -29,11 +29,11 @@ enum class RequestOutcome : std::uint8_t {
     unprotected,
     count_,
 };
-/// Label `result` of handlers: what the attempt's end says about the effect.
+/// Label `result` of handlers: how the attempt ended.
 enum class HandlerResult : std::uint8_t { success, rejected, fail, unknown, count_ };
-/// Label `state`: the record that a begin met. In the order of RecordStatus.
+/// Label `state`: the status of the existing record that a begin found. In the order of RecordStatus.
 enum class ConflictState : std::uint8_t { processing, success, fail, rejected, unknown, marked, expired, count_ };
-/// Label `to`: what became of a record whose owner was gone.
+/// Label `to`: what recovery did with a record whose lease had expired.
 enum class RecoveredTo : std::uint8_t { unknown, retry, count_ };
 /// Label `resolved`: how a write whose reply was lost turned out.
 enum class Resolved : std::uint8_t { applied, not_applied, unresolved, count_ };
@@ -50,7 +50,7 @@ enum class Would : std::uint8_t {
     refuse_key,
     count_
 };
-/// Label `decision` of the quota on new keys: counted, spared because the key was known, refused.
+/// Label `decision` of the quota on new keys. `known` means that the key was not new, and so was not counted.
 enum class QuotaDecision : std::uint8_t { counted, known, refused, count_ };
 /// Label `decision` of the filter in front of the lock service.
 enum class FilterDecision : std::uint8_t { skipped, asked, count_ };
@@ -59,13 +59,12 @@ enum class StoreResult : std::uint8_t { ok, unavailable, maybe_applied, failed, 
 enum class BreakerState : std::uint8_t { closed, half_open, open };
 enum class Part : std::uint8_t { request, response, count_ };
 
-/// Everything counted for one operation. Keep a reference: it lives as long as its Metrics.
+/// The metrics of one operation. A reference to them is valid as long as their `Metrics`.
 struct OperationMetrics {
     By<RequestOutcome, WideCounter> requests;
-    By<RequestOutcome, Histogram>
-        request_duration;  ///< in Nebis itself, handler and waiting for another attempt not counted
+    By<RequestOutcome, Histogram> request_duration;  ///< Excludes the handler and waiting for another attempt.
     By<HandlerResult, Histogram> handler_duration;
-    WideCounter joined;  ///< duplicates answered by this process without any I/O
+    WideCounter joined;  ///< Duplicates answered by this process without any I/O.
     Counter inserts;
     By<ConflictState> conflicts;
     By<RecoveredTo> recoveries;
@@ -76,25 +75,24 @@ struct OperationMetrics {
     Counter fail_open;
     Counter tombstones;
     Counter damaged;
-    Counter keyless;  ///< `key-required: false`: ran without a key
+    Counter keyless;  ///< Requests that ran without a key (`key-required: false`).
     By<Would> observed;
     By<QuotaDecision> quota;
     By<FilterDecision, WideCounter> filter;
     By<Part> stored_bytes;
     Gauge waiting;
     Gauge in_flight;
-    Gauge lease_millis;  ///< as configured; 0 while the operation isn't registered
-    // Of the whole fleet, as the record table says.
+    Gauge lease_millis;  ///< The configured lease; 0 until the operation is registered.
+    // These cover all instances, because they are read from the record table.
     Reading processing_records;
     Reading unknown_records;
     Reading oldest_processing_millis;
     Reading oldest_unknown_millis;
     // For summaries only.
-    Counter fresh_unknown;  ///< `fresh` requests whose attempt ended without a known outcome
+    Counter fresh_unknown;  ///< `fresh` requests whose attempt ended without a known outcome.
     DuplicateCounter duplicates;
 
-    /// Count one answered request. The duration is optional: leave it out where reading the clock would cost more than
-    /// the answer.
+    /// Counts one answered request. Omit the duration where reading the clock would cost more than the answer.
     void answered(const Answer& answer) noexcept { requests[outcome_of(answer)].add(); }
     void answered(const Answer& answer, Histogram::Nanoseconds duration) noexcept {
         const auto outcome = outcome_of(answer);
@@ -109,24 +107,24 @@ struct OperationMetrics {
 /// Everything counted for one store or lock service.
 struct StoreMetrics {
     By<StoreOp, By<StoreResult, Histogram>> ops;
-    By<StoreOp> batched;  ///< requests carried; divided by the number of ops: the batch size
+    By<StoreOp> batched;  ///< Requests sent. Divide by the count of `ops` to get the batch size.
     By<Resolved> ambiguous;
     Histogram pool_wait;
-    Counter overloaded;  ///< refused because too many waited already
+    Counter overloaded;  ///< Requests refused because too many were waiting.
     Counter cleaned;
-    // Looked at when somebody scrapes.
+    // Updated at each scrape.
     Gauge queue_depth;
     Gauge sessions_busy;
     Gauge sessions_idle;
-    Gauge breaker;              ///< a BreakerState
-    Reading clock_skew_millis;  ///< this machine's clock minus the store's
+    Gauge breaker;              ///< A BreakerState.
+    Reading clock_skew_millis;  ///< This machine's clock minus the store's.
     Reading cleanup_lag_millis;
 };
 
-/// What belongs to the instance as a whole.
+/// The metrics of the whole instance.
 struct InstanceMetrics {
     By<Renewal> renewals;
-    Histogram lease_margin;  ///< how much of a lease was left when it was renewed
+    Histogram lease_margin;  ///< Time left on a lease when it was renewed.
     Histogram lock_wait;
     By<CacheResult> local_cache;
     By<CacheResult> gate_cache;
@@ -134,7 +132,7 @@ struct InstanceMetrics {
     WideCounter search_skipped;
     Counter report_failures;
     Reading canary_success;
-    Reading canary_time;  ///< of its last run, in milliseconds since the Unix epoch
+    Reading canary_time;  ///< The canary's last run, in milliseconds since the Unix epoch.
 };
 
 /// One row of the table of metrics.
@@ -146,14 +144,14 @@ struct MetricRow {
 };
 std::span<const MetricRow> metric_table();
 
-/// **Threads**: all members from any thread. **Lifetime**: references stay valid as long as the Metrics.
+/// **Threads**: safe. **Lifetime**: returned references are valid as long as this object.
 class Metrics {
 public:
     explicit Metrics(std::string version = {}, std::string instance = {});
     ~Metrics();
 
-    /// The counters of an operation, made when first asked for, all at 0 so that "fell to zero" can be seen from the
-    /// first scrape. Takes a mutex: ask once and keep the reference.
+    /// The metrics of an operation. The first call creates them, so that scrapes show counters from 0. This takes a
+    /// mutex, so call it once and keep the reference.
     OperationMetrics& operation(std::string_view name);
     /// The counters of a store or lock service, by data source name ("primary", "lock").
     StoreMetrics& store(std::string_view name);

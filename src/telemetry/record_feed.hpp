@@ -14,16 +14,16 @@
 
 namespace nebis::telemetry {
 
-/// Takes facts about records from requests to the reporter, which writes them to the store. It is bounded, and drops
-/// what does not fit. **Threads**: safe.
+/// A bounded buffer that passes facts about records from requests to the reporter, which writes them to the store. It
+/// drops what does not fit. **Threads**: safe.
 class RecordFeed {
 public:
-    /// The texts by which an operator may look for a record.
+    /// The values by which an operator can search for a record.
     struct Names {
         std::string_view trace_id, key, request_id;
         std::int64_t retention_millis = 0;
     };
-    /// What one party knows about an UNKNOWN record.
+    /// What one `witness` knows about an UNKNOWN record.
     struct Unknown {
         std::string trace_id, key = {};
         std::uint64_t version = 0;
@@ -34,7 +34,7 @@ public:
     /// `skipped` counts the new records that the search index will lack.
     explicit RecordFeed(WideCounter& skipped) noexcept : skipped_(skipped) {}
 
-    /// Nothing is taken before this call.
+    /// The feed accepts nothing before this call.
     void enable(bool names, bool unknowns) noexcept;
     bool wants_unknowns() const noexcept { return unknowns_on_.load(std::memory_order_relaxed); }
 
