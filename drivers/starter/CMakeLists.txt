@@ -1,4 +1,4 @@
-# The standard drivers, those of them that are built, wired: `Engine::open("nebis.yaml")`.
+# Registers the standard drivers that are built, for `Engine::open("nebis.yaml")`.
 set(drivers memory local)
 foreach(driver IN ITEMS mysql postgres redis redis_store sqlite etcd zookeeper)
     if(TARGET Nebis::${driver})

@@ -11,7 +11,7 @@
 
 #include <utility>
 
-// NEBIS_WITH_… come from CMakeLists.txt: the drivers that are built.
+// CMakeLists.txt defines NEBIS_WITH_… for each driver that is built.
 #ifdef NEBIS_WITH_ETCD
 #include "nebis/etcd.hpp"
 #endif
@@ -36,7 +36,7 @@ namespace nebis {
 
 Drivers standard_drivers() {
     Drivers drivers;
-    // Names without factory and keys: who configures a driver that wasn't built is told just that.
+    // List every standard name, so that a driver that was not built is reported as such and not as unknown.
     for (const char* store : {"mysql", "postgres", "redis", "sqlite"}) drivers.store_keys[store];
     for (const char* lock : {"etcd", "redis", "zookeeper"}) drivers.gate_keys[lock];
     memory::add_to(drivers);

@@ -16,7 +16,7 @@ Drivers standard_drivers();
 /// The lock service that a configuration file names, for programs that connect to it themselves.
 struct LockService {
     std::string driver;       ///< such as "redis", "local" or "none"
-    DriverSettings settings;  ///< as the driver's factory gets them
+    DriverSettings settings;  ///< as passed to the driver's factory
 };
 /// Reads the configuration as `Engine::open` does, but opens no connection. **Errors**: `misconfigured`.
 Result<LockService> lock_service(const std::string& file, const OpenOptions& options = {});
