@@ -31,8 +31,8 @@ public:
 private:
     /// Counts the writes, so a lower number is older.
     using Serial = std::uint64_t;
-    /// Pairs of a tag or an expiry time and a serial. An expiry is written first, so it may name a serial that a
-    /// failed allocation left unused.
+    /// Pairs of (tag, serial) or (expiry time, serial). The expiry is inserted before its item, so after a failed
+    /// allocation it may refer to a serial that has no item.
     using Index = std::set<std::pair<std::int64_t, Serial>>;
     using NoteKey = std::pair<std::string, std::string>;
 

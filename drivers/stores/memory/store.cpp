@@ -126,7 +126,7 @@ public:
     StoreTraits traits() const noexcept override {
         StoreTraits traits;
         traits.max_sessions = 8;
-        traits.one_commit_for_begin_and_finish = true;  // there are no commits to save
+        traits.one_commit_for_begin_and_finish = true;  // trivially true: this store has no commits
         traits.durable = false;
         traits.shared = false;
         traits.in_process = true;

@@ -27,7 +27,7 @@ StoreTime Table::now() const {
 }
 
 Table::Shard& Table::shard_of(const Key& key) noexcept {
-    // Bits that the map neither places nor tags by.
+    // Use bits of the hash that the set uses neither for the bucket nor for the tag.
     return shards_[(key.hash >> 24) % shard_count];
 }
 
@@ -110,7 +110,7 @@ Result<BeginOutcome> Table::begin(const BeginRequest& request) {
             return out;
         }
     }
-    // What may fail for want of memory comes before what changes the row.
+    // Allocate first, so that running out of memory leaves the row unchanged.
     std::unique_ptr<Extras> extras;
     if (!request.request_snapshot.empty())
         extras = std::make_unique<Extras>(Extras{std::string(request.request_snapshot), {}});
@@ -149,7 +149,7 @@ Result<FinishOutcome> Table::finish(const FinishRequest& request) {
             out.current = *std::move(current);
             return out;
         }
-        // What may fail for want of memory comes before what changes the row.
+        // Allocate first, so that running out of memory leaves the row unchanged.
         std::string response = request.response ? payload::encode_response(*request.response) : std::string();
         if (!request.outcome_ref.empty()) {
             if (!row.extras) row.extras = std::make_unique<Extras>();
@@ -212,7 +212,7 @@ Result<std::vector<Record>> Table::recover(const RecoverRequest& request) {
 }
 
 std::size_t Table::clean(const CleanRequest& request) {
-    // Each call goes on where the last one stopped, so that deleting much in small batches reads each shard once.
+    // Each call resumes at the shard where the last one stopped, so small batches do not rescan cleaned shards.
     std::size_t deleted = 0;
     for (std::size_t step = 0; step < shard_count && deleted < request.limit; ++step) {
         Shard& shard = shards_[next_to_clean_.load() % shard_count];
@@ -228,7 +228,7 @@ std::size_t Table::clean(const CleanRequest& request) {
     return deleted;
 }
 
-/// Reads every row, as `recover` does, and as seldom.
+/// Scans every row. That is acceptable because it is called as rarely as `recover`.
 Backlog Table::backlog() {
     struct Count {
         std::int64_t records = 0;

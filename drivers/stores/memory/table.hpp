@@ -19,7 +19,7 @@
 
 namespace nebis::memory {
 
-/// The rows, spread over shards by the hash of their key; a shard's mutex is what makes read-decide-write one step.
+/// The rows, sharded by the hash of their key. A shard's mutex makes each read-decide-write sequence atomic.
 class Table {
 public:
     explicit Table(std::function<StoreMillis()> clock) : clock_(std::move(clock)) {}
@@ -41,13 +41,13 @@ public:
     bool wait_for_change(Deadline deadline);
 
 private:
-    /// There are few, and they live as long as the table.
+    /// The operation and instance that wrote a row. Rows share these, and they live as long as the table.
     struct Origin {
         std::string operation;
         std::string instance;
         auto operator<=>(const Origin&) const = default;
     };
-    /// What few rows have.
+    /// Fields that most rows do not use.
     struct Extras {
         std::string request_body;
         std::string outcome_ref;
@@ -57,16 +57,16 @@ private:
         protocol::RowHead head;
         StoreMillis create_time = 0;
         const Origin* origin = nullptr;
-        std::string response;  ///< encoded: one block of memory, not one for each part; empty: none
+        std::string response;  ///< encoded, so that it needs only one allocation; empty: none
         std::unique_ptr<Extras> extras;
     };
-    /// Hashed once: growing the table then touches no row.
+    /// A key with its hash. The set stores the hash too, so growing it does not touch the rows.
     struct Key {
         explicit Key(std::string_view key) : hash(std::hash<std::string_view>{}(key)), text(key) {}
         std::size_t hash;
         std::string_view text;
     };
-    /// A row's place. Small, because with many rows the cost of a step is its cache misses.
+    /// An element of the set. It is kept small, because cache misses dominate the cost in a large table.
     struct Place {
         std::size_t hash;
         std::unique_ptr<Row> row;
@@ -91,7 +91,7 @@ private:
     struct alignas(64) Shard {
         std::mutex mutex;
         Rows rows;
-        std::uint64_t version_floor = 0;  ///< greatest version ever deleted here
+        std::uint64_t version_floor = 0;  ///< the highest version ever deleted from this shard
         const Origin* last_origin = nullptr;
     };
     static constexpr std::size_t shard_count = 64;
