@@ -214,7 +214,8 @@ private:
         const std::size_t alone = 0;
         return asked_rows(std::span(&claim_.begin, 1), std::span(&alone, 1));
     }
-    /// The server times out no later than the client, and on a lock early enough that the row can still be read.
+    /// The server times out no later than the client. A lock wait gets at most half of the time, which leaves time to
+    /// read the row afterwards.
     Params own_timeouts(std::int64_t lock_millis) const {
         const auto left = std::chrono::duration_cast<milliseconds>(bounded() - steady_clock::now()).count();
         Params params;
@@ -235,7 +236,7 @@ private:
         return params;
     }
 
-    // ---- behind a pooler, where the session can't be made read-only
+    // ---- behind a pooler, where the session cannot be made read-only
 
     /// Whether the body left our transaction, so that its later writes may be committed.
     bool body_escaped(const AtomicReport& report) {
@@ -249,8 +250,8 @@ private:
     }
 
     AtomicReport outcome_unknown() {
-        // The claim ended with the transaction, so it is made again. If that fails, the caller still learns the
-        // outcome.
+        // The claim ended with the transaction, so claim the key again to record UNKNOWN. Even if that fails, the
+        // caller gets `OutcomeUnknown`.
         extend_deadline();
         if (!claim_.unprotected && connection_->usable()) {
             const bool claimed = !attempt_.claim();

@@ -17,7 +17,7 @@ namespace {
 constexpr std::string_view may_write =
     "(has_any_column_privilege(to_regclass($1), 'SELECT') AND has_any_column_privilege(to_regclass($1), "
     "'UPDATE'))::int";
-// How long the record's row may be waited for, and what is put back afterwards.
+// Reads the isolation level and the settings to restore afterwards, then limits the wait for the record's row.
 constexpr std::string_view look_around =
     "SELECT current_setting('transaction_isolation'), current_setting('lock_timeout'), current_setting('role'), "
     "current_setting('search_path'), set_config('lock_timeout', '1000', true), ";
@@ -46,14 +46,14 @@ Result<Rows> ask(PGconn* connection, const char* sql, const Params& params, Form
     return rows;
 }
 
-/// Whether the record was finished. It is recognized by its random owner, so no other table's row can match.
+/// Returns whether the record was finished. The match includes its random owner, so no other table's row can match.
 Result<bool> write_end(PGconn* transaction, const std::string& table, const Params& name, const Params& row,
                        bool writable) {
     const std::string finish = text_of(Sql::finish_waiting, table);
     bool tried = false;
     for (std::size_t next = 0;; ++next) {
         const bool last = next == resets.size();
-        // If no table is writable, the server's error says why, and the transaction can't commit.
+        // If no table is writable, write anyway: the server's error gives the reason and aborts the transaction.
         if (writable || (last && !tried)) {
             auto written = ask(transaction, finish.c_str(), row, Format::binary);
             if (!written) return std::move(written).error();

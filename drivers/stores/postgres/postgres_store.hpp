@@ -26,8 +26,8 @@ public:
 private:
     Result<void> create_tables(Connection& connection, Deadline deadline) override;
 
-    std::atomic<bool> forgets_at_failover_{false};  ///< as `verify` found it
-    std::atomic<bool> fsync_off_{false};            ///< likewise
+    std::atomic<bool> forgets_at_failover_{false};  ///< set by `verify`: there are replicas, but none is synchronous
+    std::atomic<bool> fsync_off_{false};            ///< set by `verify`
     std::shared_ptr<StandbyBarrier> barrier_ = std::make_shared<StandbyBarrier>();
 };
 

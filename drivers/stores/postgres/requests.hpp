@@ -10,7 +10,7 @@
 /// Requests as statement parameters, for batches and `atomic` transactions.
 namespace nebis::postgres {
 
-/// The rows of `lock`, `find`, `look` and `recover`: the position in the batch, the clock, then the record.
+/// The result columns of `lock`, `find`, `look` and `recover`: the position in the batch, the clock, then the record.
 inline constexpr int number_column = 0, now_column = 1, record_column = 2;
 
 template <class Number>
@@ -25,7 +25,7 @@ struct LapsedRow {
     Owner owner;
 };
 
-/// For `look` and `lock`: the requests at the indexes `which`.
+/// Parameters for `look` and `lock`, from the requests at the indexes `which`.
 Params asked_rows(std::span<const BeginRequest> in, std::span<const std::size_t> which);
 Params new_rows(std::span<const BeginRequest> in);
 Params finished_rows(std::span<const FinishRequest> in);

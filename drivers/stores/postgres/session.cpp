@@ -35,9 +35,9 @@ Params renewed_rows(std::span<const RenewRequest> in) {
     return params;
 }
 
-/// The error of a step before COMMIT was sent.
+/// Handles an error that occurred before COMMIT was sent.
 Error before_commit(Error error, Connection* connection) {
-    // The server has nothing to commit, but the transaction may be open still.
+    // Nothing was committed, but the transaction may still be open, so discard the connection.
     if (connection) connection->spend();
     return surely_not_applied(std::move(error));
 }

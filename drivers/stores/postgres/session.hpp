@@ -47,7 +47,7 @@ private:
     Result<void> begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     /// After the commit, sets each outcome from the rows that `insert_new` returned.
     void settle_begun(std::span<const BeginRequest> in, const Rows& inserted, Begun out, Deadline deadline);
-    /// Reads and judges the rows of the begins that inserted nothing.
+    /// Reads the rows of the begins that inserted nothing, and decides their outcomes.
     void look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
     Result<void> take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) override;
     Result<void> write_batch(std::span<const FinishRequest> finishes, Finished finished,

@@ -7,10 +7,10 @@
 #include <array>
 #include <string_view>
 
-// How they keep from waiting: a key that has a row is never inserted (an INSERT would wait for whoever is changing that
-// row), a key that has none is inserted under an advisory lock that is tried and never waited for, and a row is changed
-// only after FOR UPDATE SKIP LOCKED. How they keep from deadlocks: all go through the batch in its own order, which is
-// that of the keys (the sessions' plans are pinned to nested loops).
+/// Batch statements avoid waiting in three ways. They never insert a key that has a row, because the INSERT would wait
+/// for any transaction that is changing it. They insert a new key only if its advisory lock is free. They change a row
+/// only after FOR UPDATE SKIP LOCKED. To avoid deadlocks, they all process a batch in its given order, which is key
+/// order. The sessions' planner settings force nested loops, which preserve that order.
 namespace nebis::postgres {
 namespace {
 
@@ -19,9 +19,13 @@ struct Text {
     std::string_view sql;
 };
 
-// In the order of `Sql`. @ is the quoted table, $table its bare name, $archive the quoted archive, $columns those of a
-// record, $told the same for whoever asks with g.request_hash, $names their names alone, $turn whether this table's
-// upkeep is ours until the transaction ends; $micros and $millis are the server's clock, not the transaction's.
+// In the order of `Sql`. `text_of` replaces the placeholders, among them:
+//   @, $archive       the quoted table and the quoted archive
+//   $table            the table's unquoted name
+//   $columns, $names  a record's columns, as a select list and as plain names
+//   $told             $columns, with NULL bodies unless the request hash equals g.request_hash
+//   $turn             tries the table's maintenance lock, which is held until the transaction ends
+//   $micros, $millis  the server's current time, not the transaction's start time
 constexpr std::array texts{
     Text{"open_transaction", "BEGIN ISOLATION LEVEL READ COMMITTED"},
     Text{"commit", "COMMIT"},
@@ -34,13 +38,13 @@ constexpr std::array texts{
          "SELECT set_config('statement_timeout', $1::int8::text, true), set_config('lock_timeout', $2::int8::text, "
          "true), $safety, $own_plans"},
     Text{"pin_atomic", "SELECT $safety"},
-    // A row lock is written to the log, so its commit waits until the standby has every earlier commit.
+    // A row lock is written to the WAL, so its commit waits until the standby has every earlier commit.
     Text{"await_standby", "SELECT FROM idempotent_meta LIMIT 1 FOR KEY SHARE"},
     Text{"now", "SELECT $millis"},
-    // A key that got its row since the statement's start is inserted all the same, refused by the index, and at worst
-    // waited for as long as one commit takes. The clock is read after the advisory lock is had. The floor is that of
-    // the statement's start: a row deleted since has a version below the clock, unless the clock stepped back in that
-    // very moment.
+    // If a key got its row after the statement started, the insert is still attempted and the unique index rejects it,
+    // after waiting for at most one commit. The clock is read after the advisory lock is taken. The version floor comes
+    // from the statement's snapshot. A row deleted since then has a version below the clock, unless the clock stepped
+    // back at that moment.
     Text{"insert_new",
          "INSERT INTO @ AS r (trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, "
          "expire_time, create_time, update_time, instance, request_body) "
@@ -79,7 +83,8 @@ constexpr std::array texts{
          "WITH ORDINALITY AS g(trace_id, version, owner, now, n) WHERE r.trace_id = g.trace_id AND r.version = "
          "g.version "
          "AND r.owner = g.owner AND r.status = 0 RETURNING g.n"},
-    // The row is found once: the lock tells where it lies. One that changed since the statement's start is left out.
+    // The locking subquery returns the row's ctid, so the key is looked up only once. A row that changed after the
+    // statement started is skipped.
     Text{"finish",
          "UPDATE @ r SET status = g.status, response_body = g.response, lease_expire_time = CASE WHEN g.status = 0 "
          "THEN r.lease_expire_time ELSE g.now END, expire_time = CASE WHEN g.status = 0 THEN greatest(g.now + "
@@ -93,7 +98,7 @@ constexpr std::array texts{
          "AND h.version = g.version AND h.owner = g.owner "
          "AND h.status BETWEEN 0 AND 5 AND (g.froms >> h.status::int4) & 1 = 1 FOR UPDATE SKIP LOCKED) "
          "AND r.owner = g.owner RETURNING g.n, g.now"},
-    // For the rows that somebody had locked: one at a time, waiting for at most the lock time-out.
+    // For rows that `finish` skipped. It is run for one row at a time and waits for at most the lock timeout.
     Text{
         "finish_waiting",
         "UPDATE @ r SET status = g.status, response_body = g.response, lease_expire_time = CASE WHEN g.status = 0 THEN "
@@ -112,7 +117,7 @@ constexpr std::array texts{
          "r.status = 4 AND r.lease_expire_time <= $millis END FOR UPDATE OF r SKIP LOCKED) "
          "UPDATE @ r SET lease_expire_time = g.now + g.lease, expire_time = greatest(r.expire_time, g.now + g.lease), "
          "update_time = g.now FROM held g WHERE r.trace_id = g.trace_id RETURNING g.n, g.now"},
-    // Of those that renew left: a row that is still ours was locked, so it is alive.
+    // Checks the rows that `renew` skipped. If such a row is still ours, it was locked and counts as active.
     Text{"still_mine",
          "SELECT g.n, $millis, r.trace_id IS NOT NULL FROM unnest($1::bytea[], $2::int8[], $3::bytea[], $4::int8[], "
          "$5::int8[]) WITH ORDINALITY AS g(trace_id, version, owner, lease, ask, n) LEFT JOIN @ r ON r.trace_id = "
@@ -124,7 +129,7 @@ constexpr std::array texts{
     Text{"look",
          "SELECT g.n, $millis, $told FROM unnest($1::bytea[], $2::bytea[]) WITH ORDINALITY AS g(trace_id, "
          "request_hash, n) LEFT JOIN @ r ON r.trace_id = g.trace_id"},
-    // A lease of 0 means "until the retention ends" (C13). The clock stands in a sub-select, or no index could be used.
+    // A lease of 0 means "until the retention ends". The clock is read in a subquery, or no index could be used.
     Text{"recover",
          "WITH clock AS MATERIALIZED (SELECT $millis AS now), due AS MATERIALIZED (SELECT r.trace_id FROM @ r WHERE "
          "(SELECT $turn) AND r.status = 0 AND r.lease_expire_time <= (SELECT least(now, $4::int8) FROM clock) AND "
@@ -134,13 +139,14 @@ constexpr std::array texts{
          "($2::text = '' OR r.instance = $2::text) ORDER BY r.lease_expire_time LIMIT $3::int8 FOR UPDATE OF r SKIP "
          "LOCKED) UPDATE @ r SET status = 4, update_time = (SELECT now FROM clock) FROM due d WHERE r.trace_id = "
          "d.trace_id RETURNING 0::int8, r.update_time, $columns"},
-    // All of them, those that `recover` moves, and the end of the last lease.
+    // Returns the number of PROCESSING rows, how many of them have expired, and the time until the last lease ends.
     Text{"leases",
          "WITH clock AS MATERIALIZED (SELECT $millis AS now) SELECT count(*), count(*) FILTER (WHERE "
          "r.lease_expire_time <= c.now AND (r.lease_expire_time > 0 OR (r.expire_time > 0 AND r.expire_time <= "
          "c.now))), coalesce(max(CASE WHEN r.lease_expire_time > 0 THEN r.lease_expire_time ELSE r.expire_time END - "
          "c.now), 0)::int8 FROM @ r CROSS JOIN clock c WHERE r.status = 0"},
-    // In groups, with the least version of each; then how long the oldest expired row is overdue.
+    // Counts open rows by operation and status, with each group's lowest version. One more row (status -1) gives how
+    // long the oldest expired row is overdue for clean-up.
     Text{
         "backlog",
         "WITH clock AS MATERIALIZED (SELECT $millis AS now), open AS ((SELECT r.biz_type, r.status, r.version FROM @ r "
@@ -184,7 +190,7 @@ constexpr std::array texts{
          "CONFLICT (operation) DO UPDATE SET digest = excluded.digest, update_time = excluded.update_time WHERE "
          "$3::int8 "
          "= 1"},
-    // As `clean`, into the archive. A row can be there already only if it is this very one.
+    // Like `clean`, but moves the rows to the archive. A conflict there can only be an earlier copy of the same row.
     Text{"archive",
          "WITH clock AS MATERIALIZED (SELECT $millis AS now), turn AS MATERIALIZED (SELECT $turn AS ours), due AS "
          "MATERIALIZED (SELECT r.trace_id FROM @ r WHERE (SELECT ours FROM turn) AND r.status <> 0 AND r.status <> 4 "
@@ -205,30 +211,33 @@ constexpr std::array texts{
          "SELECT 0::int8, $millis, $columns FROM @ r WHERE (r.trace_id, r.version) > ($1::bytea, $2::int8) ORDER BY "
          "r.trace_id, r.version LIMIT $3::int8"},
     Text{"open_atomic", "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE"},
-    // A commit has to read such a cursor to its end, and this one can't be read: a COMMIT of the body's own is refused
-    // by the server, which rolls back. What the body writes after that, or after a ROLLBACK, is refused too: a direct
-    // session is read-only outside of `open_atomic`. In any other transaction there is no cursor to close.
+    // A commit must read a WITH HOLD cursor to its end, and reading this one fails. The server therefore rejects a
+    // COMMIT by the body and rolls back. Writes after that, or after a ROLLBACK, fail too, because a direct session is
+    // read-only outside `open_atomic`. `unguard` fails in any other transaction, because the cursor does not exist.
     Text{"guard",
          "DECLARE nebis_guard NO SCROLL CURSOR WITH HOLD FOR SELECT current_setting('nebis: the body must not end the "
          "transaction')"},
     Text{"unguard", "CLOSE nebis_guard"},
-    // With the business's planner settings ours would be planned once, for a table that is still small, and read all of
-    // it ever after. Those of batches need all of `own_plans`; those for one key join nothing.
+    // With the application's planner settings, our statements could be planned once for a small table and then scan it
+    // on every request. Batch statements need all of `own_plans`. Single-key statements have no joins, so they only
+    // need `enable_seqscan` off.
     Text{"own_plans", "SELECT $own_plans"},
-    // The body may have changed its role and search path. `finish_mine` puts them back for deferred triggers.
+    // The body may have changed its role and search path. This saves them and switches to the connection's own.
+    // `finish_mine` restores the body's values for deferred triggers.
     Text{"own_identity",
          "SELECT set_config('nebis.role', current_setting('role'), true), set_config('nebis.search_path', "
          "current_setting('search_path'), true), set_config('role', $1::text, true), set_config('search_path', "
          "$2::text, true), set_config('enable_seqscan', 'off', true)"},
     Text{"own_settings", "SELECT $own_settings"},
     Text{"body_settings", "SELECT $body_timeouts, $business_plans"},
-    // The lock that `insert_new` tries: who has it may insert without waiting, and whose transaction had it has ended.
-    // The condition comes first, and bounds the wait, and the one for whoever inserts without that lock.
+    // Waits for the advisory lock that `insert_new` only tries. Once it is held, the previous holder's transaction has
+    // ended and the insert need not wait. The WHERE clause runs first and sets the timeouts. They limit this wait, and
+    // the insert's wait for a session that inserts without the lock.
     Text{"wait_for_key",
          "SELECT pg_advisory_xact_lock(hashtextextended('$table/' || encode($3::bytea, 'hex'), 0)) WHERE "
          "num_nulls($own_settings) = 0"},
-    // `insert_new` for one key whose lock is had: to set up a batch's plan costs the server more than to write a row.
-    // This one and the next leave the body its settings once they have the row.
+    // `insert_new` for one key whose lock is held. Starting the batch plan would cost the server more than the write.
+    // This statement and the next switch to the body's settings once they have the row.
     Text{"insert_mine",
          "INSERT INTO @ AS r (trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, "
          "expire_time, create_time, update_time, instance, request_body) "
@@ -238,7 +247,7 @@ constexpr std::array texts{
          "WHERE micros / 1000 <= $8::int8 AND NOT EXISTS (SELECT FROM @ e WHERE e.trace_id = $2::bytea) "
          "ON CONFLICT (trace_id) DO NOTHING RETURNING r.version, r.update_time, $body_timeouts, $business_scans"},
     Text{"lock_mine", "SELECT $body_timeouts, $business_scans FROM (SELECT FROM @ r WHERE $mine FOR UPDATE) locked"},
-    // Without its row it divides by zero, and the COMMIT that travels behind it isn't run.
+    // If no row matches, this divides by zero, so the server skips the COMMIT that follows in the pipeline.
     Text{"finish_mine",
          "WITH done AS (UPDATE @ r SET outcome_ref = CASE $1::int8 WHEN 4 THEN '$escaped' ELSE r.outcome_ref END, "
          "status = $1::int8, response_body = nullif($5::bytea, ''), (lease_expire_time, "
@@ -252,7 +261,7 @@ constexpr std::array texts{
     Text{"release_body", "RELEASE SAVEPOINT nebis_body"},
 };
 
-/// Those that a session pins, and the business has its own way.
+/// The planner settings that sessions override. An `atomic` body runs with the application's values.
 constexpr std::array<const char*, 5> planner_settings{"enable_hashjoin", "enable_mergejoin", "enable_seqscan", "jit",
                                                       "plan_cache_mode"};
 
@@ -260,7 +269,7 @@ std::string set_config(const std::string& name, const std::string& value, Scope 
     return "set_config('" + name + "', " + value + (scope == Scope::transaction ? ", true)" : ", false)");
 }
 
-/// Calls that change to our planner settings, or back to the defaults (NULL).
+/// Returns the `set_config` calls that switch to our planner settings, or back to the defaults (NULL).
 std::string set_plans(bool own, Scope scope = Scope::transaction) {
     std::string calls;
     for (const std::string name : planner_settings) {
@@ -271,7 +280,8 @@ std::string set_plans(bool own, Scope scope = Scope::transaction) {
     return calls;
 }
 
-/// A commit is durable, the warning that it may not be reaches us, and a frozen client releases its locks.
+/// Ensures that commits are durable, that the client gets the warning about an unreplicated commit, and that the server
+/// releases the locks of a frozen client.
 std::string set_safety(Scope scope) {
     return set_config(
                "synchronous_commit",
@@ -288,7 +298,7 @@ void replace(std::string& text, std::string_view what, std::string_view with) {
         text.replace(at, what.size(), with);
 }
 
-/// Another request is told nothing of the first one, and must not wait longer for a longer one.
+/// A mismatched request never sees the stored bodies, so they are not fetched and their size does not slow it down.
 std::string told_columns() {
     std::string columns(record_columns);
     for (const std::string body : {"r.request_body", "r.response_body"})
@@ -330,11 +340,11 @@ std::string text_of(Sql sql, const std::string& table) {
     replace(text, "$body_timeouts",
             "set_config('statement_timeout', $1::int8::text, true), set_config('lock_timeout', '0', true)");
     replace(text, "$business_scans", "set_config('enable_seqscan', NULL, true)");
-    // The sum hides the status from the planner, to whom the index of leases looks like a short way while it is empty.
+    // "+ 0" hides the status from the planner, which would otherwise choose the lease index while that is empty.
     replace(text, "$mine",
             "r.trace_id = $2::bytea AND r.version = $3::int8 AND r.owner = $4::bytea AND r.status + 0 IN (0, 4)");
     replace(text, "$millis", "($micros / 1000)");
-    // `extract` computes in decimals, slowly; a double holds these microseconds until the year 2106.
+    // `extract` uses slow numeric arithmetic. A double is precise enough for these microseconds until the year 2106.
     replace(text, "$micros", "(date_part('epoch', clock_timestamp()) * 1000000)::int8");
     return text;
 }
@@ -350,7 +360,7 @@ std::vector<std::pair<Sql, std::string>> statements_of(const std::string& table,
 
 std::string pinned_settings(Scope scope) { return set_safety(scope) + ", " + set_plans(true, scope); }
 
-// The plans that keep batches from deadlocks are not for the business's own statements.
+// The planner settings that keep batches from deadlocking must not apply to the application's statements.
 std::string atomic_settings() {
     std::string all;
     for (const std::string name : planner_settings) all += "RESET " + name + "; ";

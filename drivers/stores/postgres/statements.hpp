@@ -9,7 +9,7 @@
 
 namespace nebis::postgres {
 
-/// Every statement, prepared once per direct connection.
+/// All statements. A direct connection prepares those that it needs once.
 enum class Sql : std::uint8_t {
     open_transaction,
     commit,
@@ -38,12 +38,12 @@ enum class Sql : std::uint8_t {
     rewrite,
     read_rule,
     keep_rule,
-    // With an archive only.
+    // Only if archiving is enabled.
     archive,
     forget,
-    // For the archive as a table of its own.
+    // Only for sessions that work directly on the archive table.
     page_archive,
-    // Of `atomic` alone, prepared on its connections only.
+    // Only for `atomic` connections.
     open_atomic,
     guard,
     unguard,
@@ -60,7 +60,7 @@ enum class Sql : std::uint8_t {
     release_body,
 };
 
-/// In `outcome_ref` of an UNKNOWN record whose `atomic` body may have committed writes outside of its transaction.
+/// Stored in `outcome_ref` of an UNKNOWN record whose `atomic` body may have committed writes outside its transaction.
 inline constexpr std::string_view escaped_mark = "nebis:transaction-ended";
 
 /// What a connection is for.
@@ -68,16 +68,17 @@ enum class Use : std::uint8_t { session, archiving_session, archive_rows, atomic
 inline Use session_use(bool archive) noexcept { return archive ? Use::archiving_session : Use::session; }
 
 const char* name_of(Sql sql) noexcept;
-/// The text of each, for a table whose name `good_table_name` has passed; for `archive_rows` its archive's name.
+/// Returns the SQL of each statement that `use` needs. `table` must have passed `good_table_name`. For `archive_rows`,
+/// pass the name of that table's archive.
 std::vector<std::pair<Sql, std::string>> statements_of(const std::string& table, Use use, bool pooled);
-/// The text of one.
+/// Returns the SQL of one statement.
 std::string text_of(Sql sql, const std::string& table);
 
 enum class Scope : std::uint8_t { session, transaction };
 /// Calls of `set_config`, separated by commas, for the settings that batches rely on.
 std::string pinned_settings(Scope scope);
 
-/// What prepares a direct connection for `atomic`, before its statements can be: see `guard` and `own_plans`.
+/// The SQL to run on a direct `atomic` connection before its statements are prepared. See `guard` and `own_plans`.
 std::string atomic_settings();
 
 }  // namespace nebis::postgres

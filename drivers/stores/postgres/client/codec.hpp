@@ -19,7 +19,7 @@ using driver::bytes_of;
 using driver::greatest_version;
 using driver::stored;
 
-/// A column of a batch: an array parameter.
+/// An array parameter that holds one column of a batch.
 class Array {
 public:
     explicit Array(Oid element);
@@ -60,7 +60,7 @@ public:
     std::string_view changed() const noexcept { return PQcmdTuples(result_.get()); }
     bool is_null(int row, int column) const noexcept { return PQgetisnull(result_.get(), row, column) == 1; }
     std::string_view bytes(int row, int column) const noexcept;
-    std::int64_t number(int row, int column) const noexcept;  ///< 0 when it isn't eight bytes wide
+    std::int64_t number(int row, int column) const noexcept;  ///< 0 if the value is not eight bytes long
 
 private:
     std::unique_ptr<PGresult, FreeResult> result_;
@@ -74,7 +74,7 @@ inline constexpr std::string_view record_columns =
     "r.trace_id, r.biz_type, r.status::int8, r.version, r.owner, r.attempts, r.request_hash, r.lease_expire_time, "
     "r.expire_time, r.create_time, r.update_time, r.instance, r.outcome_ref, r.request_body, r.response_body";
 
-/// The same columns by their names.
+/// The same columns as plain names.
 inline constexpr std::string_view record_names =
     "trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, expire_time, create_time, "
     "update_time, instance, outcome_ref, request_body, response_body";

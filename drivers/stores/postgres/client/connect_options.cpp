@@ -22,7 +22,7 @@ Result<std::string> password_of(const Options& options) {
     return driver::read_password(options.password_file, "PostgreSQL", "postgres-password-file");
 }
 
-/// Shown without what stands in front of an @: somebody may have written a password there.
+/// The error omits everything up to the last @, because that part may contain a password.
 Error bad_address(const std::string& address) {
     return Error(ErrorKind::misconfigured, "not a valid PostgreSQL address", address.substr(address.rfind('@') + 1),
                  "write host:port, [v6]:port or unix:/folder/.s.PGSQL.5432")

@@ -12,7 +12,7 @@
 
 namespace nebis::postgres {
 
-/// One address. `number` is its IP address, where that is known.
+/// One server address. `number` is its numeric IP address, if known.
 struct Place {
     std::string host, number, port;
 };
@@ -21,11 +21,12 @@ using Parameters = std::vector<std::pair<std::string, std::string>>;
 /// **Errors**: `misconfigured` for a malformed address.
 Result<std::vector<Place>> places_of(const Options& options);
 
-/// One place for each IP address of a host name; any other place as it is. Waits for the resolver.
+/// Returns one `Place` for each IP address of a host name. An IP address or socket path is returned unchanged. Blocks
+/// during the DNS lookup.
 Result<std::vector<Place>> resolve(const Place& place);
 
-/// libpq's connection parameters, without the address. They hold the password: never logged. **Errors**:
-/// `misconfigured` for TLS settings or a password file that can't be right.
+/// Returns libpq's connection parameters, without the address. They contain the password, so never log them.
+/// **Errors**: `misconfigured` for invalid TLS settings or an unusable password file.
 Result<Parameters> parameters_of(const Options& options);
 
 inline constexpr std::array<std::string_view, 6> ssl_modes{"disable", "allow",     "prefer",

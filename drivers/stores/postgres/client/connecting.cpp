@@ -7,19 +7,19 @@
 #include <algorithm>
 #include <utility>
 
-// libpq can try several addresses itself, but without blocking it never leaves one that doesn't answer.
+// libpq can try several addresses itself, but in non-blocking mode it never gives up on one that does not respond.
 namespace nebis::postgres {
 namespace {
 
-/// When the first of `count` candidates has used up its part of the time until `deadline`.
+/// Divides the time until `deadline` among `count` candidates and returns when the first one's share ends.
 Deadline end_of_share(Deadline deadline, std::size_t count) {
     const auto now = std::chrono::steady_clock::now();
     return count == 1 || deadline <= now ? deadline : now + (deadline - now) / static_cast<std::int64_t>(count);
 }
 
-/// The most telling of the errors of all addresses, with the details of all.
+/// Returns the most informative error among those of all addresses, with the details of all of them.
 Error combine_faults(const std::vector<Error>& faults, bool timed_out) {
-    // That a standby is read-only isn't the fault while the primary may just be slow.
+    // After a timeout, do not blame a read-only standby: the primary may only be slow.
     const auto telling = std::ranges::find_if(faults, [&](const Error& fault) {
         return fault.kind() != ErrorKind::unavailable && !(timed_out && fault.code() == "postgres-readonly");
     });
@@ -41,7 +41,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
 
     std::vector<Error> faults;
     bool timed_out = false;
-    // Attempts that used up their share, and when their `connect_timeout` ends: they get what the others leave.
+    // Attempts that used up their share, each with the end of its `connect_timeout`. They resume if all others fail.
     std::vector<std::pair<std::unique_ptr<Connection>, Deadline>> unfinished;
     const auto logs_in = [&](std::unique_ptr<Connection>& connection, Deadline until, Deadline limit) {
         auto up = connection->log_in(places->size() > 1, until);
@@ -114,7 +114,7 @@ Result<void> Connection::log_in(bool must_be_writable, Deadline deadline) {
     if (!session) return surely_not_applied(std::move(session).error());
     if (must_be_writable && session->bytes(0, 1) != "off")
         return error_of("25006", server_of(connection_) + " is read-only");
-    // A pooler answers the login itself and makes up a process id, because the client has no backend of its own.
+    // A pooler handles the login itself and reports an invented process id, because the client has no fixed backend.
     pooled_ = number_in(session->bytes(0, 0)) != PQbackendPID(connection_);
     identity_.add(std::string(session->bytes(0, 2)));
     identity_.add(std::string(session->bytes(0, 3)));

@@ -40,13 +40,13 @@ bool is_fatal(PGresult* result) {
     return !severity || std::string_view(severity) != "ERROR" || (state && std::string_view(state).starts_with("08"));
 }
 
-/// The server's words about a value, and those of triggers, may hold what a statement was given.
+/// Messages about invalid values, and errors raised by triggers, may contain a statement's parameters.
 bool may_show_values(std::string_view state, std::string_view raised_by) {
     return state.starts_with("22") || state.starts_with("38") || state.starts_with("P0") ||
            raised_by == "exec_stmt_raise";  // PL/pgSQL's RAISE, under any SQLSTATE
 }
 
-/// The arrays in which libpq takes parameters. They point into `params`.
+/// Parameters in the array form that libpq expects. The pointers refer to `params`.
 struct BinaryParams {
     explicit BinaryParams(const Params& params) {
         for (const auto& value : params.values()) {
@@ -76,7 +76,7 @@ bool Connection::wait(short events, Deadline deadline) const {
         const auto left = std::clamp<std::int64_t>(millis_until(deadline), 0, 60'000);
         const int ready = ::poll(&one, 1, static_cast<int>(left));
         if (ready > 0) return true;
-        if (ready < 0 && errno != EINTR) return true;  // the next call on the socket tells
+        if (ready < 0 && errno != EINTR) return true;  // the next call on the socket reports the error
         if (steady_clock::now() >= deadline) return false;
     }
 }
@@ -132,7 +132,7 @@ Result<void> Connection::flush(Deadline deadline) {
             spent_ = true;
             return lost("timed out while sending");
         }
-        // A server that answers while we still send must be read, or both wait.
+        // Read what the server sends while we are still sending, or both sides could block.
         if (PQconsumeInput(connection_) != 1) return broken();
     }
 }
@@ -221,7 +221,7 @@ Result<std::vector<Rows>> Connection::run(std::initializer_list<Step> steps, Dea
     refused_.reset();
     const auto left = millis_until(deadline);
     if (left <= 0) return too_late();
-    // The server gives up no later than we do. In powers of two, so that it is told seldom.
+    // The server must time out no later than the client. Rounding down to a power of two avoids frequent updates.
     const auto timeout = left >= statement_timeout_
                              ? statement_timeout_
                              : static_cast<std::int64_t>(std::bit_floor(static_cast<std::uint64_t>(left)));
@@ -281,7 +281,7 @@ Result<std::vector<Rows>> Connection::exchange(std::span<const Step> steps, cons
         ++syncs;
     }
     for (const Step& step : steps)
-        if (!send(step)) return surely_not_applied(broken());  // no sync has gone: the server commits nothing
+        if (!send(step)) return surely_not_applied(broken());  // no sync was sent, so the server commits nothing
     if (PQpipelineSync(connection_) != 1)
         return steps.back().sql == Sql::commit ? broken() : surely_not_applied(broken());  // a COMMIT needs no sync
     if (auto sent = flush(deadline); !sent) return std::move(sent).error();
@@ -297,7 +297,7 @@ Result<std::vector<Rows>> Connection::exchange(std::span<const Step> steps, cons
         Rows held(*result);
         switch (PQresultStatus(*result)) {
             case PGRES_PIPELINE_SYNC:
-                // The timeouts' own result is not the caller's.
+                // Discard the result of the statement that set the timeouts.
                 if (--syncs == 1) rows.clear();
                 break;
             case PGRES_TUPLES_OK:
@@ -329,7 +329,7 @@ PGconn* Connection::lend() noexcept {
 Connection::Left Connection::take_back() noexcept {
     PQsetNoticeReceiver(connection_, on_notice, this);  // the body may have installed its own
     const auto state = PQtransactionStatus(connection_);
-    // A pipeline or an answer that wasn't read to its end is something under way.
+    // The connection cannot be reused if the body left a pipeline or a result partly unread.
     if (state == PQTRANS_UNKNOWN || state == PQTRANS_ACTIVE || PQexitPipelineMode(connection_) != 1 ||
         PQsetnonblocking(connection_, 1) != 0 || PQenterPipelineMode(connection_) != 1) {
         spent_ = true;
@@ -341,7 +341,7 @@ Connection::Left Connection::take_back() noexcept {
 
 bool Connection::usable() noexcept {
     if (spent_ || inherited() || PQstatus(connection_) != CONNECTION_OK) return false;
-    // What comes unasked is a parameter's change, a farewell, or the end of the stream.
+    // On an idle connection the server sends only parameter changes, a final error, or the end of the stream.
     constexpr int most_reads = 8;
     for (int i = 0; i < most_reads; ++i) {
         pollfd one{PQsocket(connection_), POLLIN, 0};

@@ -14,10 +14,10 @@
 
 namespace nebis::postgres {
 
-/// What the server answered to a statement that failed.
+/// Converts the server's reply to a failed statement into an `Error`.
 Error answered(PGresult* result);
 
-/// Milliseconds. Longer than the other sessions' own short transactions, short enough to be "at once" for a caller.
+/// In milliseconds. It outlasts the short transactions of other sessions, but does not noticeably delay a caller.
 constexpr std::int64_t lock_timeout = 200;
 
 struct Step {
@@ -27,64 +27,66 @@ struct Step {
 
 /// One connection that never blocks past a deadline. **Threads**: one at a time.
 ///
-/// A direct connection pins its settings once and prepares named statements. Behind a pooler each transaction may run
-/// in another server session, which other clients share. There every transaction sets what it needs for itself alone,
-/// in the same round trip, and statements are unnamed.
+/// A direct connection applies its settings once and prepares named statements. Behind a pooler, each transaction may
+/// run in a different server session that is shared with other clients. Each transaction then applies its settings
+/// locally, in the same round trip, and statements are unnamed.
 class Connection {
 public:
-    /// Connects to the first address that answers and, if there are several, is writable. Pins the settings on which
-    /// the store's guarantees rest.
+    /// Connects to the first address that responds. If there are several addresses, the server must also be writable.
+    /// Applies the settings that the store's guarantees depend on.
     static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline);
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
-    /// Whether a pooler or another proxy that may change the server session is in between.
+    /// Whether the connection goes through a pooler or another proxy that may switch the server session.
     bool pooled() const noexcept { return pooled_; }
     /// The role and the search path that the session started with.
     const Params& identity() const noexcept { return identity_; }
 
-    /// Settings, each "name = value", for every later `query`. Call it outside of a transaction.
+    /// Applies settings, each "name = value", to every later `query`. Call it outside a transaction.
     Result<void> configure(std::initializer_list<std::string> settings, Deadline deadline);
 
-    /// Prepares the statements of a table and goes over to pipelines. Only then `run`.
+    /// Prepares the statements of a table and enters pipeline mode. Call it before `run`.
     Result<void> prepare(const std::string& table, Deadline deadline, Use use);
 
-    /// Statements as text, one or several with semicolons, as one transaction; the rows of the last. Only before
-    /// `prepare`.
+    /// Runs one or more statements, separated by semicolons, as one transaction. Returns the rows of the last one. Call
+    /// it only before `prepare`.
     Result<Rows> query(const std::string& sql, Deadline deadline);
 
-    /// One statement with parameters, which returns its rows in binary format. Only inside a transaction of `query`.
+    /// Runs one statement with parameters and returns its rows in binary format. Call it only inside a transaction that
+    /// `query` opened.
     Result<Rows> query(const std::string& sql, const Params& params, std::span<const Oid> types, Deadline deadline);
 
-    /// A statement that can't run inside a transaction block. Behind a pooler it runs with the role's own settings.
+    /// Runs a statement that is not allowed in a transaction block. Behind a pooler it uses the role's defaults.
     Result<Rows> query_alone(const std::string& sql, Deadline deadline);
 
-    /// The steps in one round trip, as one transaction unless they say otherwise. **Errors**: what the server answered
-    /// (then nothing is applied), `unavailable` when nothing was sent, else `maybe_applied`. After the last two the
-    /// connection may be spent.
+    /// Runs the steps in one round trip, as one transaction unless they contain BEGIN, COMMIT or ROLLBACK.
+    /// **Errors**: the server's error (nothing was applied), `unavailable` if nothing was sent, otherwise
+    /// `maybe_applied`. After the last two the connection may be unusable.
     Result<std::vector<Rows>> run(std::initializer_list<Step> steps, Deadline deadline);
 
-    /// The same for a transaction that sets the server's time-outs by itself.
+    /// Like `run`, for a transaction that sets the server's timeouts itself.
     Result<std::vector<Rows>> go_on(std::initializer_list<Step> steps, Deadline deadline);
 
-    /// After an error of those two: the step that the server refused, if it came to that.
+    /// After `run` or `go_on` failed: the step that the server rejected, if any.
     std::optional<Sql> refused() const noexcept { return refused_; }
 
-    /// For the body of an `atomic` transaction: blocking, no pipeline. Until `take_back`. Null: it broke.
+    /// Lends the connection to an `atomic` body until `take_back`, in blocking mode and without a pipeline. Returns
+    /// null if the connection is broken.
     PGconn* lend() noexcept;
     enum class Left : std::uint8_t {
-        open,     ///< a transaction, perhaps another one
-        aborted,  ///< after an error no statement counts any more
+        open,     ///< a transaction is open, though perhaps not the original one
+        aborted,  ///< the transaction failed and accepts no more statements
         ended,    ///< no transaction
-        unusable  ///< the connection broke, or something is under way on it
+        unusable  ///< the connection is broken, or a command is still in progress
     };
-    /// How the body left it.
+    /// Ends `lend` and returns the state in which the body left the connection.
     Left take_back() noexcept;
     bool in_transaction() const noexcept { return PQtransactionStatus(connection_) != PQTRANS_IDLE; }
 
-    /// False: it must not be used again. Looks whether the server has hung up meanwhile, so that a restart costs an
-    /// idle connection and not an unknown outcome.
+    /// False if the connection must not be used again. It checks whether the server has closed it, so that a server
+    /// restart causes a reconnect and not an unknown outcome.
     bool usable() noexcept;
     void spend() noexcept { spent_ = true; }
 
@@ -92,28 +94,28 @@ private:
     Connection(PGconn* connection, std::chrono::milliseconds statement_timeout);
 
     static Result<std::unique_ptr<Connection>> start(const Options& options, Parameters parameters, const Place& place);
-    /// If it fails while `connecting`, the deadline came first, and another call continues the attempt.
+    /// If it fails and `connecting` is still true, the deadline has passed and another call can resume the attempt.
     Result<void> log_in(bool must_be_writable, Deadline deadline);
     bool connecting() const noexcept { return polling_ == PGRES_POLLING_READING || polling_ == PGRES_POLLING_WRITING; }
     Result<void> pin_settings(Deadline deadline);
     static void on_notice(void* self, const PGresult* notice);
 
-    /// False: the deadline came.
+    /// Returns false if the deadline passed.
     bool wait(short events, Deadline deadline) const;
     Result<void> connect(Deadline deadline);
     Result<void> flush(Deadline deadline);
-    /// The next result of a statement; null when it has no more.
+    /// Returns the next result of a statement, or null after the last one.
     Result<PGresult*> next(Deadline deadline);
     /// Sends what is queued, and returns the rows of its last statement.
     Result<Rows> last_result(Deadline deadline);
     Error broken();
     Result<std::vector<Rows>> exchange(std::span<const Step> steps, const Params* timeouts, Deadline deadline);
-    /// `exchange` behind a pooler, for steps that start outside of a transaction.
+    /// `exchange` behind a pooler, for steps that start outside a transaction.
     Result<std::vector<Rows>> exchange_pooled(std::initializer_list<Step> steps, const Params* timeouts,
                                               Deadline deadline);
     bool send(const Step& step);
 
-    /// In a forked child the socket is the parent's: the child neither uses it nor ends its session.
+    /// True in a forked child. The socket belongs to the parent, so the child must not use it or end its session.
     bool inherited() const noexcept { return ::getpid() != process_; }
 
     PGconn* connection_;
@@ -121,11 +123,11 @@ private:
     PostgresPollingStatusType polling_ = PGRES_POLLING_WRITING;
     bool pooled_ = false;
     Params identity_;
-    std::string query_settings_;      ///< behind a pooler: what starts each transaction of `query`
+    std::string query_settings_;      ///< behind a pooler: the SQL that starts each transaction of `query`
     std::vector<std::string> texts_;  ///< behind a pooler: the statements, indexed by `Sql`
-    bool unreplicated_ = false;       ///< the server warned that a commit didn't wait for its standby
+    bool unreplicated_ = false;       ///< the server warned that a commit did not wait for its standby
     std::int64_t statement_timeout_;
-    std::int64_t server_timeout_ = 0;  ///< what the server was told last
+    std::int64_t server_timeout_ = 0;  ///< the statement timeout last sent to the server
     std::optional<Sql> refused_;
     bool spent_ = false;
 };

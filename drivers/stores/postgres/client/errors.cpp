@@ -124,7 +124,7 @@ Error unreplicated() {
 bool is_unreplicated(const Error& error) noexcept { return error.code() == "postgres-unreplicated"; }
 
 Error lost(std::string message) {
-    // Below the first line libpq may show the statement's parameters: `log_parameter_max_length_on_error`.
+    // After the first line, libpq may include the statement's parameters (`log_parameter_max_length_on_error`).
     message.resize(std::min(message.find('\n'), message.size()));
     return Error(ErrorKind::maybe_applied, "the reply from PostgreSQL was lost", std::move(message))
         .with_code("postgres-lost");

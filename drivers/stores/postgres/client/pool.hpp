@@ -6,7 +6,7 @@
 
 namespace nebis::postgres::detail {
 
-/// Each connection is prepared for one table, which is the `kind` of `lend`.
+/// Each connection is prepared for one table. Pass the table's name to `lend` as `kind`.
 class Pool : public driver::ServerPool<Options, Connection> {
 public:
     explicit Pool(Options options);

@@ -116,7 +116,8 @@ Result<std::string> admin_schema_of_new_tables(Connection& connection, const Cat
 
 void try_create_admin_schema(const Options& options, Connection& connection, const std::string& table,
                              Deadline deadline) {
-    // Tables in a schema of this role's own would hide from the other instances.
+    // Skip the tables if they would be created in another schema than idempotent_meta, where other instances might not
+    // find them, or if the role may not create them.
     const std::string if_misplaced =
         "SELECT FROM pg_class WHERE oid = 'idempotent_meta'::regclass AND (relnamespace IS DISTINCT FROM "
         "to_regnamespace(quote_ident(current_schema())) OR NOT has_schema_privilege(relnamespace, 'CREATE'))";

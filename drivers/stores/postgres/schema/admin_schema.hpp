@@ -26,8 +26,8 @@ Result<void> plan_admin_schema(driver::SchemaPlan& plan, Connection& connection,
 Result<std::string> admin_schema_of_new_tables(Connection& connection, const Catalogue& catalogue,
                                                const driver::AdminTables& tables, Deadline deadline);
 
-/// For `create-schema` on existing tables: adds what it can without waiting. It only reads on `connection`.
-/// `migrate status` reports what it leaves out.
+/// For `create-schema` on existing tables: adds the admin objects that it can create without a long wait. It uses
+/// `connection` only for reads. `migrate status` reports what it skipped.
 void try_create_admin_schema(const Options& options, Connection& connection, const std::string& table,
                              Deadline deadline);
 

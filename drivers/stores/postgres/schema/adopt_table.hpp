@@ -26,7 +26,7 @@ public:
     const std::vector<std::string>& missing() const noexcept { return missing_; }
     std::vector<std::string> left_over() const;
     std::vector<PlannedStep> steps() const;
-    /// Reads all rows if some must be changed.
+    /// Returns what prevents the adoption. Scans the whole table if rows must be converted.
     Result<std::vector<SchemaObstacle>> obstacles(Connection& connection, Deadline deadline) const;
 
 private:

@@ -13,9 +13,9 @@ namespace nebis::postgres {
 /// Returns false, with the transaction closed, if another session holds the lock.
 Result<bool> try_transaction_lock(Connection& connection, const std::string& key, Deadline deadline);
 
-/// An advisory lock that is held across transactions and ends with its process at the latest. On a direct connection
-/// it is a session lock. Behind a pooler a second connection holds it in an open transaction, which has no snapshot
-/// and so delays neither VACUUM nor CREATE INDEX CONCURRENTLY.
+/// An advisory lock that is held across transactions and is released at the latest when the process ends. On a direct
+/// connection it is a session lock. Behind a pooler a second connection holds it in an open transaction, which has no
+/// snapshot and so delays neither VACUUM nor CREATE INDEX CONCURRENTLY.
 class ExclusiveLock {
 public:
     ExclusiveLock(Options options, std::string key) : options_(std::move(options)), key_(std::move(key)) {}

@@ -32,7 +32,7 @@ struct Catalogue : driver::SchemaFacts {
     std::string kind;  ///< pg_class.relkind; empty: no such table
     std::vector<Column> columns;
     std::vector<Index> indexes;
-    std::string time_zone;  ///< what the server would use for this role
+    std::string time_zone;  ///< the server's default time zone for this role
     bool filling = false;   ///< the trigger of an adoption exists
     bool checking = false;  ///< the check constraint of an adoption exists
 };

@@ -118,7 +118,7 @@ Result<void> create_missing(Connection& connection, const std::string& table, co
     auto locked =
         await_schema_lock(deadline, [&] { return try_transaction_lock(connection, schema_lock_key, deadline); });
     if (!locked) return locked;
-    sql = statements_to_create(connection, table, archive, deadline);  // another instance may have been first
+    sql = statements_to_create(connection, table, archive, deadline);  // another instance may have created them
     if (!sql) return std::move(sql).error();
     if (auto made = connection.query(*sql + "COMMIT", deadline); !made) return std::move(made).error();
     return {};

@@ -185,7 +185,7 @@ private:
         return "CREATE TRIGGER " + name + " AFTER " + event + " ON " + quoted_ + " FOR EACH ROW WHEN (" +
                in_share(row + ".trace_id", share) + ") EXECUTE FUNCTION nebis_note_change('" + table_ + "-changes');";
     }
-    /// Each doubling adds a pair of triggers and keeps the earlier ones.
+    /// Each doubling of the shard count adds a pair of triggers and keeps the earlier ones.
     static std::pair<std::string, std::string> names_of(const Share& share) {
         const std::string moved = "nebis_moved_" + std::to_string(share.of);
         return {moved + "_insert", moved + "_update"};
