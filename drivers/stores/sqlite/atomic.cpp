@@ -17,7 +17,7 @@ using driver::found;
 using protocol::StoreTime;
 using Kind = AtomicReport::Kind;
 
-/// Claim inside: how long the write lock is waited for before a snapshot is asked whether the key is answered already.
+/// With `claim: inside`: how long to wait for the write lock before checking a snapshot for a finished record.
 constexpr std::chrono::milliseconds short_wait{5};
 constexpr int tries_to_settle = 3;
 
@@ -40,7 +40,7 @@ public:
         connection_ = lent->get();
 
         if (claim_.inside) {
-            // A duplicate of a finished key is answered from a snapshot when the lock isn't free at once.
+            // If the lock is not free at once, answer a duplicate of a finished key from a snapshot.
             const auto soon = std::chrono::steady_clock::now() + short_wait;
             if (auto report = in_turn(std::min(soon, lock_deadline()), body)) return std::move(*report);
             if (auto report = answered_already()) return std::move(*report);
@@ -65,7 +65,7 @@ private:
         return std::min(bounded, std::chrono::steady_clock::now() + claim_.lock_wait);
     }
 
-    /// Empty: the write lock wasn't had until then, and `busy_` says why.
+    /// Returns nothing if the write lock was not obtained by `until`. `busy_` then holds the error.
     std::optional<AtomicReport> in_turn(Deadline until, const TransactionRunner::Body& body) {
         const auto asked = std::chrono::steady_clock::now();
         const Turn turn(file_.turn(), until);
@@ -87,7 +87,7 @@ private:
         connection_->allow_commit(true);
         connection_->rollback();
         if (report.kind != Kind::ambiguous || !settle_) return report;
-        // The turn is still ours, so nobody of this process is in the way.
+        // We still have the turn, so no other writer of this process can interfere.
         return settle(std::move(report));
     }
 
@@ -107,19 +107,19 @@ private:
         auto [report, threw] = driver::run_body(body, connection_->get());
         if (threw)
             return body_left_transaction_open() ? rolled_back(std::move(report)) : transaction_lost(std::move(report));
-        // A body that lets SQLite roll back (a full disk, an explicit ROLLBACK) or tries to commit has ended the
-        // transaction: what it wrote afterwards was refused by the commit hook. RELEASE would find an outer savepoint
-        // of the body's own, so the hooks are asked as well.
+        // If the body caused a rollback (a full disk, an explicit ROLLBACK) or tried to commit, the transaction has
+        // ended, and the commit hook has rejected its later writes. Check the hooks too, because RELEASE could succeed
+        // on a savepoint that the body created afterwards.
         if (!body_left_transaction_open()) return transaction_lost(std::move(report));
         if (connection_->end_body(report.status == RecordStatus::success) != SQLITE_OK)
             return transaction_lost(std::move(report));
         return finish(std::move(report));
     }
 
-    /// The record becomes ours, or still is. An answer: it isn't, and the body must not run.
+    /// Claims the record, or checks that this attempt still owns it. If it returns a report, the body must not run.
     std::optional<AtomicReport> claim(const StoreTime& now) {
         if (!claim_.inside) {
-            // The file's write lock is ours, so looking is locking.
+            // We hold the file's write lock, so the row cannot change after this read.
             auto ours = rows_->holds(claim_.trace_id, claim_.version, claim_.owner);
             if (!ours) return ended(Kind::rolled_back, std::move(ours).error());
             if (!*ours) return ended(Kind::fenced_off);
@@ -129,7 +129,7 @@ private:
         auto begun = rows_->claim(claim_.begin, now, stalls_, unwritten_);
         if (!begun) return ended(Kind::rolled_back, std::move(begun).error());
         if (begun->kind != BeginOutcome::Kind::acquired) {
-            // An abandoned attempt that was found has become UNKNOWN: that much is kept.
+            // The claim may have marked an abandoned attempt as UNKNOWN. Commit that change.
             if (begun->kind == BeginOutcome::Kind::unknown && connection_->commit() != SQLITE_OK)
                 return ended(Kind::rolled_back, error_of(connection_->get(), "commit"));
             return found(std::move(*begun));
@@ -152,7 +152,7 @@ private:
     }
 
     AtomicReport transaction_lost(AtomicReport report) {
-        // With our commit hook in place nothing of it can have been committed; without it, nobody knows.
+        // If our commit hook is still installed, nothing was committed. Otherwise the outcome is unknown.
         report.kind = guarded_ ? Kind::rolled_back : Kind::ambiguous;
         if (!report.failure || !guarded_) report.error = body_ended_it();
         connection_->spend();
@@ -188,13 +188,13 @@ private:
         if (connection_is_spent(code)) connection_->spend();
         connection_->rollback();
         const bool unknown = !commit_surely_failed(code);
-        settle_ = unknown && !claim_.unprotected;  // without a record nobody can tell
+        settle_ = unknown && !claim_.unprotected;  // without a record, the outcome cannot be determined
         report.kind = unknown ? Kind::ambiguous : Kind::rolled_back;
         report.failure = nullptr;
         return report;
     }
 
-    /// False: the record isn't this attempt's.
+    /// Returns false if this attempt does not own the record.
     Result<bool> write_end(const FinishRequest& request) {
         const StoreTime now = file_.now();
         if (unwritten_) return rows_->insert_finished(claim_.begin, begun_, request, now);
@@ -203,8 +203,7 @@ private:
         return finished->applied;
     }
 
-    // ---- an ambiguous commit is read back with a write: a plain read can't tell what a recovery of the log would
-    // bring back -------
+    // ---- settling an ambiguous commit. It takes a write: a read cannot show what WAL recovery would restore.
 
     AtomicReport settle(AtomicReport report) {
         for (int tried = 0; tried < tries_to_settle && std::chrono::steady_clock::now() < deadline_; ++tried) {
@@ -281,8 +280,8 @@ private:
     Rows* rows_ = nullptr;
     std::uint64_t version_;
     Stalls stalls_;
-    BeginOutcome begun_;      // claim inside
-    bool unwritten_ = false;  // claim inside, and a key without a row: it is written at the end, once
+    BeginOutcome begun_;      // only with `claim: inside`
+    bool unwritten_ = false;  // `claim: inside` with a new key: its row is written once, at the end
     bool guarded_ = true;
     bool settle_ = false;
     std::optional<Error> busy_;

@@ -16,8 +16,8 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-/// The log is written before the commit can be seen; a flush lies between, and takes as long as the disk likes. So
-/// after a word of the kernel look again in growing steps, and then at a steady pace for as long as any flush may take.
+/// A commit becomes visible only after the log has been written and flushed, and the flush time varies. So after an
+/// inotify event, check at these growing intervals, and then at a fixed interval until `longest_flush` has passed.
 constexpr std::array after_a_word{microseconds(200), microseconds(500), microseconds(1000), microseconds(3000)};
 constexpr milliseconds pace_of_a_flush{10};
 constexpr milliseconds longest_flush{1000};
@@ -54,7 +54,7 @@ bool ChangeWatch::changed() {
         connection_.reset();
         return false;
     }
-    // The first look can't tell what came before it, and a spurious wake costs one read.
+    // The first check has no earlier value and reports a change. A spurious wake-up costs only one read.
     return std::exchange(seen_, now) != now;
 }
 
@@ -77,7 +77,7 @@ bool ChangeWatch::listen(Deadline until) {
     for (ssize_t size; (size = read(inotify_, events.data(), events.size())) > 0;) {
         for (char* at = events.data(); at < events.data() + size;) {
             const auto* event = reinterpret_cast<const inotify_event*>(at);
-            // The last connection of all removes the log; the next one makes another.
+            // The last connection to close deletes the log, and the next one creates a new file.
             if (event->mask & (IN_IGNORED | IN_DELETE_SELF | IN_MOVE_SELF)) watching_ = false;
             at += sizeof(inotify_event) + event->len;
         }

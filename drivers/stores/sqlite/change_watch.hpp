@@ -7,9 +7,8 @@
 
 namespace nebis::sqlite {
 
-/// Wakes when another connection, of whatever process, has committed to the file (S54). The kernel tells of writes to
-/// the log; SQLite's `data_version` tells whether they were a commit; a slow poll stands behind, should the kernel tell
-/// nothing.
+/// Waits until another connection, in any process, commits to the file. inotify reports writes to the write-ahead log,
+/// and SQLite's `data_version` shows whether they were committed. Slow polling is the fallback if no event arrives.
 class ChangeWatch {
 public:
     explicit ChangeWatch(std::shared_ptr<detail::File> file);
@@ -17,13 +16,13 @@ public:
     ChangeWatch(const ChangeWatch&) = delete;
     ChangeWatch& operator=(const ChangeWatch&) = delete;
 
-    /// True: something was committed since the last call returned. One thread at a time.
+    /// Returns true if something was committed since the last call returned. **Threads**: one at a time.
     bool wait(Deadline deadline);
 
 private:
     bool changed();
     void watch_log();
-    /// Waits for a word of the kernel, at most until then; true when there was one.
+    /// Waits for an inotify event until `until`. Returns true if one arrived.
     bool listen(Deadline until);
 
     std::shared_ptr<detail::File> file_;
@@ -32,8 +31,8 @@ private:
     std::int64_t seen_ = -1;
     int inotify_ = -1;
     bool watching_ = false;
-    Deadline flush_until_ = {};  ///< until then a write to the log may become a commit at any moment
-    std::size_t step_ = 0;       ///< of the looks after the last word
+    Deadline flush_until_ = {};  ///< until this time, the last write to the log may still become a commit
+    std::size_t step_ = 0;       ///< the number of quick checks since the last event
 };
 
 }  // namespace nebis::sqlite

@@ -15,9 +15,9 @@ constexpr bool has_wal_reset_bug(int version) noexcept {
     return version < 3'051'003;
 }
 
-/// Checkpoints the log of one connection after a commit that leaves it long. On versions with the WAL-reset bug a
-/// second connection holds the write lock meanwhile, so no thread or process can restart the log.
-/// SQLITE_CHECKPOINT_FULL is not enough: it goes on without the lock when the lock is busy.
+/// Checkpoints the write-ahead log after a commit on this connection leaves it long. On versions with the WAL-reset
+/// bug, a second connection holds the write lock meanwhile, so no thread or process can restart the log.
+/// SQLITE_CHECKPOINT_FULL is not enough, because it continues without the lock when the lock is busy.
 class Checkpointer {
 public:
     /// `vfs` is empty for SQLite's default.

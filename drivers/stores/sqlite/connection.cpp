@@ -36,8 +36,8 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, boo
     std::unique_ptr<Connection> connection(new Connection(handle));
     if (opened != SQLITE_OK) return error_of(handle, "open the database file");
 
-    // Four B-trees are opened for each row written; their cursors and records outgrow SQLite's usual slots and would go
-    // through malloc.
+    // Writing a row opens four B-trees. Their cursors and records do not fit SQLite's default lookaside slots and would
+    // be allocated with malloc.
     sqlite3_db_config(handle, SQLITE_DBCONFIG_LOOKASIDE, nullptr, 4352, 64);
     connection->checkpointer_.emplace(handle, options.vfs);
     connection->wait_until(deadline);

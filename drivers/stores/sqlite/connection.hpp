@@ -29,7 +29,7 @@ public:
     /// steps of up to 100 ms.
     void wait_until(Deadline deadline) noexcept { wait_until_ = deadline; }
 
-    /// The result code; the error's text is `sqlite3_errmsg(get())`.
+    /// Runs `sql` and returns the result code. `sqlite3_errmsg(get())` has the error text.
     int run(const char* sql) const noexcept;
     /// Retries until `wait_until`, because SQLite does not wait when several programs switch a new file at once.
     int switch_to_write_ahead_log();

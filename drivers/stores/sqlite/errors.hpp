@@ -23,7 +23,7 @@ bool commit_surely_failed(int code) noexcept;
 /// The connection may be in any state, or the file may be damaged, so close it and open a new one.
 bool connection_is_spent(int code) noexcept;
 
-/// Only this row is the cause (a constraint, a size), and the transaction can continue.
+/// True if the error affects only this row (a constraint or a size limit), so the transaction can continue.
 bool only_this_row(int code) noexcept;
 
 }  // namespace nebis::sqlite

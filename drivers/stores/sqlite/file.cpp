@@ -14,7 +14,7 @@ namespace nebis::sqlite {
 namespace detail {
 namespace {
 
-/// Several connections share the file by its name, so it needs one.
+/// Several connections open the database by its path, so in-memory databases and URIs are not accepted.
 bool names_a_file(const std::string& path) {
     return !path.empty() && path.find(":memory:") == std::string::npos && !path.starts_with("file:");
 }

@@ -13,27 +13,27 @@
 
 namespace nebis::sqlite::detail {
 
-/// What all copies of a Database share.
+/// The state that all copies of a `Database` share.
 class File : public std::enable_shared_from_this<File> {
 public:
     explicit File(Options options);
 
-    /// Its path is absolute, so a later change of the working directory does not lead to another file.
+    /// The path in these options is absolute, so changing the working directory later does not affect it.
     const Options& options() const noexcept { return options_; }
     const std::string& path_as_given() const noexcept { return path_as_given_; }
     /// Checks what no retry can fix: a missing file (unless `create`) or folder, and missing write permission.
     Result<void> check_access(bool create) const;
     const std::shared_ptr<WriterQueue>& turn() const noexcept { return turn_; }
     protocol::StoreTime now() const;
-    /// The caller's deadline, and no more than `busy_timeout` from now.
+    /// Returns the earlier of `deadline` and `busy_timeout` from now.
     Deadline bounded(Deadline deadline) const;
 
-    /// A connection of the store's own.
+    /// Opens a connection outside the pool, for the store's own use.
     Result<std::unique_ptr<Connection>> connect(Deadline deadline) const;
-    /// One of the business pool; goes back when the pointer goes.
+    /// Borrows a pooled connection for application code. It returns to the pool when the last pointer is destroyed.
     Result<std::shared_ptr<Connection>> lend(Deadline deadline);
 
-    /// The same file of the same file system, whatever the spelling of the path.
+    /// Whether both refer to the same file, even through different paths.
     bool same_as(const File& other) const;
 
 private:

@@ -28,7 +28,7 @@ inline bool hold_read_lock(const std::string& path, off_t start, off_t length) {
     return file >= 0 && ::fcntl(file, F_SETLK, &lock) == 0;
 }
 
-/// Whether this process maps the file, under a name that ends as given.
+/// Whether this process has a file with this name memory-mapped.
 inline bool is_mapped(const std::string& name) {
     std::ifstream maps("/proc/self/maps");
     for (std::string line; std::getline(maps, line);)

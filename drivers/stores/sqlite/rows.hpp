@@ -65,9 +65,8 @@ private:
     Error failed(std::string_view doing);
     Result<protocol::RowHead> head(std::string_view trace_id);
     Result<Record> record(std::string_view trace_id, StoreMillis now);
-    /// SQLITE_ROW with the row in `select_`, SQLITE_DONE when there is none.
-    /// With a request hash, the bodies of a different request are not read, so that the time reveals nothing about
-    /// them.
+    /// Returns SQLITE_ROW with the row in `select_`, or SQLITE_DONE if there is none. Given a request hash, it does not
+    /// read the bodies of a different request, so that the response time reveals nothing about them.
     int seek(std::string_view trace_id, const unsigned char* request_hash = nullptr);
     static std::int64_t signed_version(std::uint64_t version) { return static_cast<std::int64_t>(version); }
     int raise_floor(std::uint64_t version);

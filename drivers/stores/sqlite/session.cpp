@@ -14,10 +14,10 @@ using protocol::StoreTime;
 
 namespace {
 
-/// How long a batch of begins waits for the write lock before it looks what it can answer without.
+/// How long a batch of begins waits for the write lock before it answers what it can from a snapshot.
 constexpr std::chrono::milliseconds short_wait{20};
-/// Clean-up gives the write lock back after so many rows, whatever it was asked for. Measured: begins take 1.7 × as
-/// long meanwhile (p99); by 32 rows 1.9 ×, for 1.4 × the rows a second.
+/// Clean-up releases the write lock after this many rows, whatever its limit. With 16, concurrent begins take 1.7 × as
+/// long (p99). With 32 they take 1.9 × as long, and clean-up deletes 1.4 × as many rows a second.
 constexpr std::size_t rows_of_one_clean_up_commit = 16;
 
 template <class Outcomes>
@@ -25,12 +25,12 @@ void fill(Outcomes out, const Error& error) {
     for (auto& one : out) one = error;
 }
 
-/// Runs `step` for each row; true unless the transaction itself is lost, with the Error in `lost`.
+/// Runs `step` for each request. Returns false, with the error in `lost`, if the whole transaction has failed.
 template <class Requests, class Outcomes, class Step>
 bool each(const Rows& rows, Requests in, Outcomes out, std::optional<Error>& lost, Step step) {
     for (std::size_t i = 0; i < in.size(); ++i) {
         out[i] = step(in[i]);
-        // A foreign trigger may have rolled the whole transaction back; then the neighbours' rows are gone, too.
+        // An application's trigger may have rolled back the whole transaction, including the batch's other rows.
         if (out[i] || ((rows.code() == SQLITE_OK || only_this_row(rows.code())) && rows.in_transaction())) continue;
         lost = out[i].error();
         return false;
@@ -151,12 +151,12 @@ void Session::begin(std::span<const BeginRequest> in, std::span<Result<BeginOutc
     auto done = write_what_is_left(std::min(deadline, std::chrono::steady_clock::now() + short_wait));
     if (done) return;
     if (!locked && done.error().kind() == ErrorKind::overloaded) {
-        // One long transaction holds the file. Its readers see what was committed before, and a committed answer stays
-        // true.
+        // A long transaction holds the write lock. Readers still see earlier commits, and an answer that is based on
+        // them stays valid.
         if (answer_without_writing(in, out, left, false, deadline)) return;
         done = write_what_is_left(deadline);
         if (done) return;
-        // Still locked: a row in PROCESSING is left to whoever holds the lock, for its owner may be the one.
+        // Still locked. Report PROCESSING rows as in progress even if expired, because their owner may hold the lock.
         if (!locked && done.error().kind() == ErrorKind::overloaded &&
             answer_without_writing(in, out, left, true, deadline))
             return;
@@ -232,7 +232,8 @@ Result<std::size_t> Session::clean(const CleanRequest& request, Deadline deadlin
     auto started = steady_clock::now();
     while (deleted < request.limit) {
         if (deleted > 0) {
-            // Whoever waits gets the write lock now: it would lose a race against one who is awake, again and again.
+            // Pause for as long as the last step took. Otherwise this thread would keep winning the write lock against
+            // waiters that must wake up first.
             const auto now = steady_clock::now();
             std::this_thread::sleep_until(std::min(deadline, now + (now - started)));
             started = steady_clock::now();
@@ -252,7 +253,7 @@ Result<std::size_t> Session::clean(const CleanRequest& request, Deadline deadlin
                 step = *removed;
                 return {};
             });
-        // What earlier steps committed is done; the caller comes again for the rest.
+        // Earlier steps are committed, so report their count. The caller's next call handles the rest.
         if (!done && deleted == 0) return std::move(done).error();
         if (!done || step == 0) break;
         deleted += step;

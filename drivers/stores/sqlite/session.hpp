@@ -6,8 +6,8 @@
 
 namespace nebis::sqlite {
 
-/// One connection of a record table. A batch of writes is one `BEGIN IMMEDIATE … COMMIT`: one flush of the disk for up
-/// to 64 requests.
+/// One connection to a record table. A batch of writes is one `BEGIN IMMEDIATE … COMMIT`, so up to 64 requests share
+/// one disk flush.
 class Session final : public StoreSession, public RowRewriter, public LeaseCensus, public BacklogCensus {
 public:
     Session(std::shared_ptr<detail::File> file, std::string table, std::unique_ptr<Connection> connection)
@@ -31,19 +31,19 @@ public:
                                  Deadline deadline) override;
 
 private:
-    /// The table's statements on a healthy connection, opened anew after a fault that spent the last one.
+    /// Returns the table's statements. Reconnects first if an error closed the last connection.
     Result<Rows*> rows(Deadline deadline);
-    /// `step(rows, now, stalls)` under the write lock, then the commit. An Error of `step` rolls back. `locked` tells
-    /// whether the lock was had.
+    /// Runs `step(rows, now, stalls)` under the write lock and commits, or rolls back if `step` fails. Sets `*locked`
+    /// if it got the lock.
     template <class Step>
     Result<void> write_transaction(Deadline deadline, Step step, bool* locked = nullptr);
-    /// `step(rows, now)` on one snapshot.
+    /// Runs `step(rows, now)` on one snapshot.
     template <class Step>
     Result<void> read_transaction(Deadline deadline, Step step);
     void drop_if_spent(int code);
 
-    /// Answers what needs no write from a snapshot while another transaction holds the file; true when nothing is left
-    /// to do.
+    /// While another transaction holds the write lock, answers the begins that need no write from a snapshot and
+    /// removes them from `left`. Returns true if none is left.
     bool answer_without_writing(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out,
                                 std::vector<std::size_t>& left, bool processing_counts, Deadline deadline);
 

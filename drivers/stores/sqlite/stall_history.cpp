@@ -17,14 +17,15 @@ using std::chrono::nanoseconds;
 
 constexpr std::int64_t nanos_per_milli = 1'000'000;
 constexpr std::int64_t shortest = Stalls::shortest_millis * nanos_per_milli;
-/// Where nobody was ever blocked there is no file, and each commit would look for it in vain. Whoever makes it has been
-/// blocked for `shortest`; a look that is less than half of that old has missed nothing but what is still going on.
+/// The file does not exist until the first stall, and this interval keeps every commit from trying to open it. It is
+/// created only after a writer has been blocked for `shortest`, so a check within half of that time can miss only a
+/// stall that is still in progress.
 constexpr std::int64_t look_again_after = shortest / 2;
 
 std::int64_t nanos_of(Deadline time) { return duration_cast<nanoseconds>(time.time_since_epoch()).count(); }
 std::int64_t now_nanos() { return nanos_of(std::chrono::steady_clock::now()); }
 
-/// The earlier of two times where 0 is none, and one that lies ahead (of another boot) is none either.
+/// Returns the earlier of two times. It ignores 0, and a time in the future, which comes from an earlier boot.
 std::int64_t earlier(std::int64_t a, std::int64_t b, std::int64_t now) {
     if (a <= 0 || a > now) return b;
     if (b <= 0 || b > now) return a;
@@ -46,7 +47,7 @@ bool StallHistory::open(bool create) noexcept {
         constexpr int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW;
         file_ = ::open(path.c_str(), flags);
         if (file_ >= 0 || !create) return file_ >= 0;
-        // Whoever may write the database may write this, as SQLite does it for its own files.
+        // Give the file the database's permissions and owner, as SQLite does for its own files.
         struct stat database {};
         if (stat(database_path_.c_str(), &database) != 0) return false;
         file_ = ::open(path.c_str(), flags | O_CREAT, database.st_mode & 0666);
@@ -60,7 +61,7 @@ bool StallHistory::open(bool create) noexcept {
 }
 
 bool StallHistory::read(Entry& entry) noexcept {
-    return open(false) && pread(file_, &entry, sizeof entry, 0) >= 0;  // a file just made is shorter: nothing yet
+    return open(false) && pread(file_, &entry, sizeof entry, 0) >= 0;  // a new file is short: the defaults stay
 }
 
 void StallHistory::blocked(Deadline asked) noexcept {
@@ -72,7 +73,7 @@ void StallHistory::blocked(Deadline asked) noexcept {
     (void)read(shared);
     const std::int64_t since = earlier(shared.blocked_since, seen_.blocked_since, now);
     if (since == shared.blocked_since) return;
-    // Only this one number: the others belong to whoever holds the write lock.
+    // Write only this field. The others may be written only by the holder of the write lock.
     static_assert(offsetof(Entry, blocked_since) == 0);
     (void)!pwrite(file_, &since, sizeof since, 0);
 }
@@ -86,7 +87,7 @@ Stalls StallHistory::passed(Deadline asked) noexcept {
         sharing = read(shared);
         looked_ = now;
     }
-    if (sharing)  // what was seen before there was a file
+    if (sharing)  // merge the stalls seen before the file existed
         for (std::size_t i = 0; i < Stalls::classes; ++i)
             if (shared.ends[i] > now || shared.ends[i] < seen_.ends[i]) shared.ends[i] = seen_.ends[i];
     Entry& known = sharing ? shared : seen_;

@@ -10,7 +10,7 @@
 
 namespace nebis::sqlite {
 
-/// A prepared statement that is kept. Bound views must live until the next `reset`.
+/// A reusable prepared statement. Bound views must stay valid until the next `reset`.
 class Statement {
 public:
     Statement() = default;
@@ -42,7 +42,7 @@ public:
 
     /// SQLITE_ROW, SQLITE_DONE, or the error.
     int step() { return sqlite3_step(statement_); }
-    /// A RETURNING row, and every lock of a lone statement, count only from here on.
+    /// Outside a transaction, a statement that has returned a row commits and releases its locks only here.
     int reset() { return sqlite3_reset(statement_); }
 
     int width() const { return sqlite3_column_count(statement_); }
@@ -59,7 +59,7 @@ private:
     sqlite3_stmt* statement_ = nullptr;
 };
 
-/// Resets at the end of a block, whatever the way out.
+/// Resets a statement at the end of the scope.
 class Resetting {
 public:
     explicit Resetting(Statement& statement) : statement_(statement) {}

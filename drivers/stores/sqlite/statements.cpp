@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The SQL of the record table. `@` stands for the table's name.
+// The SQL of the record table. `@` is replaced by the table's name.
 #include "errors.hpp"
 #include "rows.hpp"
 

@@ -14,12 +14,12 @@
 
 namespace nebis::sqlite {
 
-/// Who of this process may ask for the file's write lock. SQLite lets waiters poll for it; inside one process we can
-/// queue instead. One for each file and process, whatever the number of Database objects: it stands for a lock that
-/// exists once, too.
+/// Decides which thread of this process may request the file's write lock; that right is called the turn. SQLite makes
+/// waiters poll for the lock, but within one process they can queue. Like the lock, there is one queue for each file,
+/// however many `Database` objects the process has.
 ///
-/// Whoever comes while it is free takes it, which saves a thread switch; but one that has waited for `patience` is
-/// handed it next. So nobody starves, renewals of leases least of all, however tight the loops of others are.
+/// A thread that arrives while the turn is free takes it, which saves a context switch. A thread that has waited for
+/// `patience` gets the turn next, so busy threads cannot starve others, such as lease renewals.
 class WriterQueue {
 public:
     explicit WriterQueue(std::string path) : stalls_(std::move(path)) {}
@@ -29,8 +29,8 @@ public:
     Taken take(Deadline deadline);
     void give_back() noexcept;
 
-    /// The calling thread is inside an `atomic` transaction of this file: to wait for the turn would be to wait for
-    /// itself.
+    /// True if the calling thread has the turn, as it does inside an `atomic` transaction on this file. Waiting for the
+    /// turn would then deadlock.
     bool is_with_this_thread() const noexcept;
 
     StallHistory& stalls() noexcept { return stalls_; }
@@ -51,7 +51,7 @@ private:
     StallHistory stalls_;
 };
 
-/// Holds the turn until the end of a block.
+/// Takes the turn and holds it until the end of the scope. `check` reports whether it was obtained.
 class Turn {
 public:
     Turn(std::shared_ptr<WriterQueue> turn, Deadline deadline)

@@ -14,8 +14,8 @@ inline driver::ListedTable listed(const std::string& table) { return {table, tab
 Result<driver::AdminFacts> read_admin_facts(Connection& connection);
 Result<bool> has_list_index(Connection& connection, const std::string& table);
 
-/// Adds what is missing to the plan. `connection` is null while the file does not exist. `rebuilt` says that earlier
-/// steps of the plan create the record table.
+/// Adds what is missing to the plan. `connection` is null while the file does not exist. Set `rebuilt` if earlier steps
+/// of the plan create the record table.
 Result<void> plan_admin_schema(driver::SchemaPlan& plan, Connection* connection, const std::string& table,
                                bool rebuilt);
 

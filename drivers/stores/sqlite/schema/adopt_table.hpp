@@ -21,7 +21,7 @@ public:
     bool needs_copy() const noexcept { return !wrong_.empty(); }
     /// One sentence for each difference from schema.sql.
     const std::vector<std::string>& wrong() const noexcept { return wrong_; }
-    /// The reasons why the table cannot be adopted. Reads all rows.
+    /// Returns what prevents the adoption. Scans the whole table if it must be copied.
     Result<std::vector<SchemaObstacle>> obstacles(Connection& connection) const;
 
     std::string before() const { return table_ + "_before"; }

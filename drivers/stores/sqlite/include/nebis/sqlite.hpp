@@ -73,7 +73,7 @@ inline std::shared_ptr<Store> store(Options options, std::string table = "idempo
     return store(Database(std::move(options)), std::move(table));
 }
 
-/// Registers the store driver "sqlite" and its settings. Data sources with the same path share one Database.
+/// Registers the store driver "sqlite" and its settings. Data sources with the same path share one writer queue.
 void add_to(Drivers& drivers);
 
 /// Returns the transaction runner of this file.
