@@ -10,8 +10,8 @@
 
 namespace nebis::driver {
 
-/// A group of open rows as a table counts them. `oldest`: the least version, which is the store's clock in microseconds
-/// when that attempt began.
+/// Converts one group of a table's count of open rows. `oldest` is the group's lowest version, which is the store's
+/// clock in microseconds when that attempt began.
 inline Backlog::Open open_rows(std::string_view operation, std::int64_t status, std::int64_t records,
                                std::int64_t oldest, StoreMillis now) {
     Backlog::Open open;

@@ -3,7 +3,7 @@
 
 #include "nebis/store.hpp"
 
-/// The answers of a begin that need no row to be read.
+/// The outcomes of a begin that can be built without reading a row.
 namespace nebis::driver {
 
 inline BeginOutcome acquired(std::uint64_t version, std::uint32_t attempts, const Owner& owner, StoreMillis now) {
@@ -16,7 +16,7 @@ inline BeginOutcome acquired(std::uint64_t version, std::uint32_t attempts, cons
     return out;
 }
 
-/// Locked, or being inserted, by somebody: alive.
+/// For a row that another session has locked or is inserting. Such a row counts as active.
 inline BeginOutcome in_progress_at(StoreMillis now) {
     BeginOutcome out;
     out.kind = BeginOutcome::Kind::in_progress;

@@ -8,13 +8,13 @@
 
 namespace nebis::driver {
 
-/// "key 3f5a0c9d1b22…": names a record without showing its key.
+/// Returns a label such as "key 3f5a0c9d1b22…", which identifies a record without revealing its key.
 std::string shown(std::string_view trace_id);
 
-/// The same for who knows only the SHA-256 of the key, in hex.
+/// Returns the same label from the SHA-256 of the trace id, in hex.
 std::string shown_digest(std::string_view hex);
 
-/// `corrupt`: the row of that key can't be trusted, and why.
+/// Returns the `corrupt` error for a damaged record. `what` describes the damage.
 Error damaged(std::string_view trace_id, std::string_view what);
 Error damaged_digest(std::string_view hex, std::string_view what);
 

@@ -11,32 +11,32 @@
 #include <string>
 #include <string_view>
 
-/// What lies under a lock's name in a service that can't end a lock by itself to the millisecond.
+/// The value stored under a lock's name, for lock services that cannot expire a lock with millisecond precision.
 namespace nebis::driver {
 
 using WallClock = std::function<std::chrono::system_clock::time_point()>;
 
-/// Whose the lock is, and until when by the wall clock: the one clock that instances have in common with such a service
-/// in between. A clock that is wrong costs reads of the store, never a second effect; the service's own time limit
-/// bounds a lock whose end is wrong.
+/// A lock's owner and expiry time. It uses the wall clock, the only clock that instances share with such a service. A
+/// wrong clock causes extra reads of the store, never a second effect. If the expiry time is wrong, the service's own
+/// time limit still ends the lock.
 struct LockValue {
     Owner owner;
     std::int64_t until_millis = 0;  ///< since 1970
 };
 
-/// 24 bytes: the owner, 16; the end, 8, big endian. So of two marks of one owner the later one is the greater text.
+/// Returns 24 bytes: the owner (16), then the expiry time (8, big endian). One owner's values thus sort by expiry time.
 std::string encode(const LockValue& mark);
-/// Empty: not ours, as if nothing lay there.
+/// Empty if `encode` did not produce these bytes. Treat that as no lock.
 std::optional<LockValue> decode_mark(std::string_view bytes);
 
-/// By this clock, or the system's if it is empty.
+/// Milliseconds since 1970 by `clock`, or by the system clock if `clock` is empty.
 std::int64_t wall_millis(const WallClock& clock);
-/// `now` + lease, with a lease of at least 1 ms and at most a hundred years.
+/// Returns `now_millis` plus the lease, which is clamped to between 1 ms and 100 years.
 std::int64_t end_of_lease(std::int64_t now_millis, std::int64_t lease_millis);
 
-/// `<prefix>idempotent:lock:<SHA-256 of the trace id, in hex>`; never a caller's bytes.
+/// Returns `<prefix>idempotent:lock:<SHA-256 of the trace id, in hex>`, so the name never contains a caller's raw key.
 std::string lock_name(std::string_view prefix, std::string_view trace_id);
-/// **Errors**: `misconfigured` (code `word`) when a prefix holds other than up to 64 letters, digits, . _ : - and /.
+/// **Errors**: `misconfigured` (code `word`) unless the prefix has at most 64 characters, all in [A-Za-z0-9._:/-].
 Result<void> check_prefix(std::string_view prefix, const char* word);
 
 }  // namespace nebis::driver

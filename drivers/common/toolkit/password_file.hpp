@@ -7,8 +7,9 @@
 
 namespace nebis::driver {
 
-/// The password in `file`, without the end of its line. `server` is for the message: "PostgreSQL". **Errors**:
-/// `misconfigured` (code `word`) for a file that can't be read, that others may read, or that holds no password.
+/// Returns the password in `file`, without a trailing newline. `server`, such as "PostgreSQL", appears in errors.
+/// **Errors**: `misconfigured` (code `word`) if the file is unreadable, is accessible to other users, or holds no valid
+/// password.
 Result<std::string> read_password(const std::string& file, const std::string& server, const char* word);
 
 }  // namespace nebis::driver

@@ -7,10 +7,10 @@
 
 namespace nebis::driver {
 
-/// The last end of a lease that a pass of recovery which begins now may take, by the store's clock. An outage may hold
-/// the pass up on its way, and the renewals with it: what ends meanwhile is not abandoned.
+/// Returns the latest lease expiry, by the store's clock, that a recovery pass starting now may act on. An outage can
+/// delay both the pass and the renewals, so a lease that expires during the delay does not count as abandoned.
 inline Result<StoreMillis> recovery_horizon(StoreSession& session, Deadline deadline) {
-    constexpr std::chrono::milliseconds ordinary_reply{200};  // its way back spares no lease that was over before
+    constexpr std::chrono::milliseconds ordinary_reply{200};  // keeps normal latency from hiding an expired lease
     const auto asked = std::chrono::steady_clock::now();
     auto now = session.now(deadline);
     if (!now) return now;

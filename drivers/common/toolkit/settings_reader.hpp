@@ -17,7 +17,7 @@ class SettingsReader {
 public:
     static constexpr std::int64_t longest_millis = 600'000;
 
-    /// `word` is the code of its errors: "postgres-setting". `section` stands before a key in them: "lock.".
+    /// `word` is the error code, such as "postgres-setting". `section`, such as "lock.", prefixes the key in messages.
     SettingsReader(const DriverSettings& settings, const char* word, const char* section = "")
         : settings_(settings), word_(word), section_(section) {}
 
@@ -25,7 +25,8 @@ public:
     void list(std::string_view key, std::vector<std::string>& into);  ///< separated by commas
     void flag(std::string_view key, bool& into);
     void number(std::string_view key, std::size_t& into, std::size_t least, std::size_t most);
-    void millis(std::string_view key, std::chrono::milliseconds& into, std::int64_t most = longest_millis);  ///< from 1
+    /// Accepts 1 to `most`.
+    void millis(std::string_view key, std::chrono::milliseconds& into, std::int64_t most = longest_millis);
     void refuse(std::string_view key, std::string_view must);
     /// Reads `username`, `password` and `password-file`, each after `prefix`.
     void credentials(const std::string& prefix, auto& into) {
@@ -54,7 +55,7 @@ private:
     std::optional<Error> fault_;
 };
 
-/// A row of a driver's own settings. Integers may be 1 to `longest_millis` unless said otherwise.
+/// Describes one setting of a driver. An integer accepts 1 to `longest_millis`; `driver_number` sets another range.
 DriverKey driver_key(std::string name, DriverKey::Kind kind, std::string fallback, std::string about);
 DriverKey driver_number(std::string name, std::string fallback, std::int64_t min, std::int64_t max, std::string about);
 
