@@ -19,7 +19,7 @@ SqlStatement finish_update(const FinishRequest& request, std::string_view table,
     std::string& text = statement.text;
     text.append("UPDATE ").append(table).append(" SET status = ?, response_body = ?, lease_expire_time = ").append(now);
     text.append(", update_time = ").append(now).append(", expire_time = ").append(now).append(" + ?");
-    // The addition keeps the planner from choosing an index on the status.
+    // The `+ 0` keeps the planner from choosing an index on the status.
     text.append(" WHERE trace_id = ? AND version = ? AND owner = ? AND status + 0 IN ");
     text.append(request.from_unknown ? "(0, 4)" : "(0)");
     statement.parameters = {integer(request.status),

@@ -8,7 +8,7 @@
 
 namespace nebis::driver {
 
-/// From the number of PROCESSING rows, the number of those that are due for recovery, and the longest remaining lease.
+/// Builds `Leases` from the count of PROCESSING rows, the count of those due for recovery, and the longest lease left.
 inline Leases leases_of(std::int64_t processing, std::int64_t overdue, std::int64_t longest) {
     Leases leases;
     leases.live = static_cast<std::size_t>(std::max<std::int64_t>(0, processing - overdue));

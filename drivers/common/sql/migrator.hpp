@@ -33,7 +33,7 @@ struct SchemaPlan {
     std::vector<PlannedStep> steps;
     std::size_t extras = 0;  ///< how many of `status.missing` no request needs
 
-    /// For an object of admin.sql.
+    /// Reports a missing object of admin.sql.
     void note_missing_extra(std::string sentence);
     void note_missing_table(const std::string& name);
     void note_missing_shared_tables(const SchemaFacts& facts);

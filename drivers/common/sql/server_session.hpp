@@ -14,7 +14,8 @@ namespace nebis::driver {
 
 /// One connection to a record table on MySQL or PostgreSQL. A batch of finishes and begins takes one round trip and one
 /// commit. Begins whose key has a row read it in a further round trip. If that row must change, it is locked, judged by
-/// the record rules and written in a separate transaction. A batch that one row may have failed is repeated row by row.
+/// the record rules and written in a separate transaction. A failed batch is retried row by row if a single row may be
+/// the cause.
 class ServerSession : public StoreSession, public RowRewriter, public LeaseCensus, public BacklogCensus {
 public:
     using Begun = std::span<Result<BeginOutcome>>;

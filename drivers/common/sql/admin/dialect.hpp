@@ -12,7 +12,7 @@
 #include <vector>
 
 /// `AdminSession` for the SQL stores. The session writes the statements; an `AdminDialect` holds the connection and
-/// the few phrases in which the databases differ.
+/// the few SQL fragments in which the databases differ.
 namespace nebis::driver {
 
 /// One value of a result. The reader knows the column's type and uses either `bytes` or `number`.
@@ -31,12 +31,12 @@ struct ListedTable {
 
 enum class Durability : std::uint8_t { relaxed, durable };
 
-/// The phrases have defaults that PostgreSQL and SQLite share.
+/// The default SQL fragments are those that PostgreSQL and SQLite share.
 class AdminDialect {
 public:
     virtual ~AdminDialect() = default;
 
-    /// Return SQL that stands for the value. It is valid, any number of times, in the next `read` or `write`.
+    /// These return an SQL expression for the value. The next `read` or `write` may use it any number of times.
     virtual std::string bytes(std::string_view value) = 0;
     virtual std::string text(std::string_view value) = 0;
 
@@ -55,8 +55,8 @@ public:
     virtual std::string quoted(const std::string& name) const { return '"' + name + '"'; }
     /// Follows the table's name and makes the planner use its list index.
     virtual std::string index_hint(const ListedTable&) const { return {}; }
-    /// The condition of the list index; empty if it has all rows. A partial index lacks the PROCESSING rows. The sum
-    /// keeps the planner from proving the condition for any statement that does not repeat it.
+    /// The condition of a partial list index, which omits PROCESSING rows; empty if the index has all rows. The `+ 0`
+    /// keeps the planner from using the index for any statement that does not repeat the condition.
     virtual std::string index_condition() const { return "status + 0 <> 0"; }
     /// Returns the distinct operations in the list index, one in each row. It probes the index once for each.
     virtual Result<std::vector<SqlRow>> operations_in(const ListedTable& table, Deadline deadline);
@@ -66,7 +66,7 @@ public:
     virtual std::string beyond(std::string_view relation, const std::string& time, const std::string& trace_id) const;
     /// Follows an INSERT: if a row with this `key` exists, sets these two columns instead.
     virtual std::string or_update(std::string_view key, const std::string& first, const std::string& second) const;
-    /// The most search entries in one commit.
+    /// The maximum number of search entries in one commit.
     virtual std::size_t entries_per_commit() const { return 1000; }
 };
 
@@ -86,7 +86,7 @@ inline void append_item(std::string& list, std::string_view item, std::string_vi
     list.append(item);
 }
 
-/// The statement timeout with which a server gives up when the caller does.
+/// Returns the statement timeout that makes the server give up at the caller's deadline.
 std::chrono::milliseconds server_timeout(Deadline deadline);
 
 /// A number for a LIMIT clause.

@@ -38,7 +38,7 @@ Result<Record> selected_record(const SqlRow& row) { return read_record(SelectedR
 
 std::string has_status(RecordStatus status) { return "status = " + std::to_string(static_cast<int>(status)); }
 
-/// Finds the positions of one page. Each range is a SELECT of at most one page, and the page is the best of them all.
+/// Finds the positions of one page. It selects at most one page from each range, merges them and keeps the first page.
 class PageFinder {
 public:
     PageFinder(AdminDialect& sql, const ListedTable& table, const RecordQuery& query, Deadline deadline)
@@ -60,7 +60,7 @@ public:
     }
 
 private:
-    /// An open status has a range of its own, which the lease index serves.
+    /// Each status that is not final gets its own range, so that the lease index can be used.
     Result<void> read_unindexed(const std::vector<RecordStatus>& statuses) {
         std::string filter = bounds();
         if (!query_.operation.empty()) filter += " AND biz_type = " + sql_.text(query_.operation);
@@ -113,7 +113,7 @@ private:
     std::string bounds() {
         StoreMillis from = query_.from;
         StoreMillis to = query_.to != 0 ? query_.to : std::numeric_limits<StoreMillis>::max();
-        // Nothing behind the end of a full page can enter it.
+        // Once the page is full, rows that sort after its last row are not needed.
         if (page_.size() == query_.limit && query_.oldest_first) to = page_.back().create_time + 1;
         if (page_.size() == query_.limit && !query_.oldest_first) from = page_.back().create_time;
         std::string lower = " AND create_time >= " + std::to_string(from);

@@ -25,7 +25,7 @@ inline constexpr std::int64_t small_table_rows = 10'000;
 /// Returns a row if the table is not small.
 std::string select_if_large(const std::string& quoted_table);
 
-/// When `create-schema` gives up on the admin objects, so that the rest of the start keeps its time.
+/// The time at which `create-schema` gives up on the admin objects, to leave time for the rest of start-up.
 Deadline deadline_of_optional_work(Deadline deadline);
 
 struct AdminFacts {

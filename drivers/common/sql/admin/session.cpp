@@ -111,7 +111,7 @@ public:
     }
 
     Result<void> put_notes(std::span<const Note> notes, Deadline deadline) override {
-        // Instances write some of the same notes. In key order they cannot deadlock.
+        // Several instances may write the same notes. Writing them in key order prevents deadlocks.
         std::vector<const Note*> sorted;
         for (const Note& note : notes) sorted.push_back(&note);
         std::sort(sorted.begin(), sorted.end(), [](const Note* a, const Note* b) {
@@ -136,7 +136,7 @@ public:
 
     Result<std::vector<Note>> notes(std::string_view topic, std::string_view first, std::string_view last,
                                     std::size_t limit, Deadline deadline) override {
-        // The sum keeps the planner away from the index of expiry times.
+        // The `+ 0` keeps the planner from choosing the index on expire_time.
         auto rows = read("SELECT name, body FROM idempotent_note WHERE topic = " + sql_->text(topic) + " AND name >= " +
                              sql_->text(ascii_bound(first)) + " AND name <= " + sql_->text(ascii_bound(last)) +
                              " AND expire_time + 0 > " + sql_->now() + " ORDER BY name LIMIT " + sql_limit(limit),
