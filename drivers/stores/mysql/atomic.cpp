@@ -108,7 +108,7 @@ private:
         write_key_lock(script.open("SET ").sql(while_holding).sql(",@had="), table_, wanted.trace_id, longest_wait());
         script.close();
         transaction_->write_start(script);
-        // Statements cost more than rows, so a single one reads the clock and checks whether the key is free.
+        // Each statement has a cost, so a single one reads the clock and checks whether the key is free.
         script.open("SELECT @ms:=").sql(server_micros).sql(" DIV 1000,@v:=");
         write_new_version(script, table_, server_micros);
         script.sql(",@free:=(@had");

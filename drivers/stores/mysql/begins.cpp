@@ -11,9 +11,9 @@
 #include <utility>
 
 // Begins avoid lock waits. A key that has a row is never inserted, because an INSERT would wait for a session that is
-// changing the row. A new key is inserted under a named lock that is only tried. A row is changed only after FOR UPDATE
-// SKIP LOCKED. One wait remains: until InnoDB has purged a deleted key, inserts lock the gap beside it, and two of them
-// may deadlock. The loser is retried.
+// changing the row. A new key is inserted under a named lock, taken without waiting. A row is changed only after FOR
+// UPDATE SKIP LOCKED. One wait remains: until InnoDB has purged a deleted key, inserts lock the gap beside it, and two
+// of them may deadlock. The one that fails is retried.
 namespace nebis::mysql {
 
 using driver::acquired;
@@ -44,7 +44,7 @@ void Session::write_new(Script& script, std::span<const BeginRequest> in) const 
     for (const auto& one : in)
         if (one.not_after != 0) not_after = std::min(not_after, one.not_after);
     write_key_locks(script, table_, in);
-    // A version that is null makes the INSERT fail. SELECT … INTO, because InnoDB locks what a SET reads.
+    // A NULL version makes the INSERT fail. This uses SELECT … INTO, because InnoDB locks the rows that a SET reads.
     script.open("SELECT IF(@free AND @ms<=")
         .number(not_after)
         .sql(" AND NOT EXISTS (SELECT 1 FROM ")
@@ -73,7 +73,7 @@ void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadli
     begin_batch(in, out, deadline);
     for (std::size_t i = 0; i < in.size(); ++i) {
         if (out[i] || !is_too_big(out[i].error()) || in[i].request_snapshot.empty()) continue;
-        // The hash identifies the request, so the record works without a snapshot that the server can't take.
+        // The server cannot accept a snapshot this large. Retry without it: the hash is enough to identify the request.
         BeginRequest bare = in[i];
         bare.request_snapshot = {};
         begin_batch(std::span(&bare, 1), out.subspan(i, 1), deadline);
@@ -98,7 +98,7 @@ void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline 
             // Another session is changing the row, or inserting the key without its named lock.
             if (is_lock_fault(one.error())) one = in_progress_at(0);
             if (one || !is_duplicate(one.error())) return;
-            // The other session has committed. Find out whether the key's index refused the row, or another one.
+            // The other session has committed. Find out which unique index refused the row: the key's, or another.
             const std::size_t alone = 0;
             Result<BeginOutcome> seen(BeginOutcome{});
             look_at(std::span(&request, 1), std::span(&alone, 1), std::span(&seen, 1), deadline);
@@ -147,14 +147,14 @@ Result<void> Session::begin_free_ones(std::span<const BeginRequest> in, Begun ou
 
 namespace {
 
-/// The request of a batch, sorted by key, that a row belongs to.
+/// Returns the index of the request with this trace id. The batch is sorted by trace id.
 std::size_t place(std::span<const BeginRequest> in, std::string_view trace_id) {
     const auto at = std::lower_bound(in.begin(), in.end(), trace_id,
                                      [](const BeginRequest& one, auto key) { return one.trace_id < key; });
     return static_cast<std::size_t>(at - in.begin());
 }
 
-/// Which requests of the batch, as a list of keys.
+/// The key of one selected request, in the form that `write_keys` takes.
 struct Chosen {
     std::string_view trace_id;
 };
@@ -234,7 +234,7 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, Indexes which,
     return {};
 }
 
-// ---- both kinds
+// ---- finishes and begins in one transaction
 
 Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finished finished,
                                   std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {

@@ -10,16 +10,17 @@
 
 namespace nebis::mysql {
 
-/// Without a binary log InnoDB shows a commit to others before it is on disk, and a crash takes it back. So whoever
-/// commits a record holds a lock, named after what he wrote, until COMMIT has returned; who reads that waits for it.
-/// Commit and release travel together: a client that stands still keeps nobody waiting.
+/// Keeps readers from acting on a commit that is not durable. Without a binary log, InnoDB makes a commit visible
+/// before it is on disk, and a crash undoes it. So the writer holds a lock, named after the row's status, owner and
+/// key, until COMMIT returns, and readers wait for that lock. The commit and the release are sent together, so a
+/// paused client blocks no reader.
 class CommitLocks {
 public:
     CommitLocks& add(std::span<const BeginRequest> begins);
     CommitLocks& add(std::span<const FinishRequest> finishes);
-    /// The end of a script. All named locks of the session go with it.
+    /// Ends a script: takes the locks, commits, and releases all named locks of the session.
     void write_commit(Script& script) const;
-    /// For whoever commits and lets them go by himself: values that take them, each behind a comma.
+    /// The GET_LOCK expressions, each preceded by a comma, for a caller that commits and releases the locks itself.
     std::string_view taking() const noexcept { return taking_; }
 
 private:
@@ -28,8 +29,8 @@ private:
     std::string taking_;
 };
 
-/// `record_columns` for readers who act on what they see. A row whose commit isn't over within a second has the status
-/// `committing`.
+/// `record_columns` for readers that act on the result. If a row's commit does not finish within one second, its status
+/// reads as `committing`.
 std::string_view durable_columns();
 inline constexpr std::string_view committing = "committing";
 

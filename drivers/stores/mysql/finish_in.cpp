@@ -42,7 +42,7 @@ Result<void> finish_in(const Execution& execution, st_mysql* transaction, const 
     if (auto good = driver::check(how); !good) return good;
     const std::string table(how.table);
     if (!good_table_name(table)) return bad_table_name();
-    // Without autocommit, the first statement opens it.
+    // With autocommit off, the first statement opens a transaction.
     if ((transaction->server_status & SERVER_STATUS_IN_TRANS) == 0 &&
         (transaction->server_status & SERVER_STATUS_AUTOCOMMIT) != 0)
         return driver::no_transaction("START TRANSACTION");

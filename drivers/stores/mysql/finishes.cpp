@@ -39,7 +39,7 @@ Result<void> Session::finish_batch(std::span<const FinishRequest> in, Finished o
     return {};
 }
 
-/// The outcome must be recorded even if the server can't take the response.
+/// Records the outcome without the response, which is too large for the server.
 Result<void> Session::finish_with_tombstone(FinishRequest request, Finished out, Deadline deadline) {
     const int status = request.response->status;
     const Response tombstone{status == payload::sealed_status ? 0 : status, {}, {}, true};
@@ -90,7 +90,7 @@ Result<void> Session::renew_batch(std::span<const RenewRequest> in, Renewed out,
         if (!held.written[i]) left.push_back(i);
     }
     if (left.empty()) return {};
-    // A row that is still ours was locked, so it is alive.
+    // A skipped row that still matches its request was locked by another session, so its lease is not lost.
     Script looking;
     write_clock(looking);
     std::vector<std::size_t> looks;

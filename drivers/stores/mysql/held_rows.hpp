@@ -10,11 +10,11 @@
 #include <span>
 #include <vector>
 
-/// How a batch changes its rows by one UPDATE that waits for nobody, and learns which ones without RETURNING: those
-/// that are free and as their requests expect are locked first, and @held lists their places in the batch.
+/// Updates a batch of rows with one UPDATE that waits for no lock, and finds out without RETURNING which rows changed.
+/// A SELECT first locks the rows that are not locked. @held lists the batch indexes of those that match their request.
 namespace nebis::mysql {
 
-/// A value that `write(script, request)` gives for each row.
+/// Writes an expression that has, for each row, the value that `write(script, request)` produces.
 template <class Request, class Write>
 void write_by_key(Script& script, std::span<const Request> in, Write write) {
     if (in.size() == 1) return write(script, in.front());
@@ -23,7 +23,7 @@ void write_by_key(Script& script, std::span<const Request> in, Write write) {
     script.sql(" END");
 }
 
-/// The same for a value that all rows share as a rule.
+/// Like `write_by_key`, but writes the value only once if it is the same for all rows.
 template <class Request, class Write>
 void write_shared(Script& script, std::span<const Request> in, Write write) {
     Script first;
@@ -36,7 +36,7 @@ void write_shared(Script& script, std::span<const Request> in, Write write) {
     write_by_key(script, shared ? in.first(1) : in, write);
 }
 
-/// The compare of a compare-and-set; `expected` writes its condition. What is locked stays as it is until the set.
+/// Writes the comparing SELECT of a compare-and-set; `expected` writes the condition. Its locks last until the commit.
 template <class Request, class Write>
 void write_hold(Script& script, std::string_view quoted, std::span<const Request> in, Write expected) {
     script.open("SELECT GROUP_CONCAT(");
@@ -49,8 +49,8 @@ void write_hold(Script& script, std::string_view quoted, std::span<const Request
     script.sql(") FOR UPDATE SKIP LOCKED").close();
 }
 
-/// Ends the UPDATE; returns the place of the answer for `Held`. The keys of the other rows are left out: InnoDB waits
-/// for a row that it finds by its key before it looks at any further condition.
+/// Ends the UPDATE and returns the index of the answer that `Held` reads. Keys that are not in @held become NULL,
+/// because InnoDB waits for the lock of a row that it finds by key before it checks any other condition.
 template <class Request>
 std::size_t close_for_held(Script& script, std::span<const Request> in) {
     script.sql(" WHERE @held IS NOT NULL AND trace_id IN (");

@@ -5,16 +5,16 @@
 
 #include <string_view>
 
-/// A client that is cut off must not hold its rows and named locks for the hours in which the server waits for an idle
-/// one. MySQL knows no bound for idle transactions, so the session's own is short for as long as it holds something.
+/// By default the server waits hours for an idle client, and an unreachable client would keep its row locks and named
+/// locks that long. MySQL has no timeout for idle transactions, so a session shortens its `wait_timeout` while it holds
+/// locks.
 namespace nebis::mysql {
 
-/// An assignment for SET, before anything is locked. Seconds.
+/// An assignment for SET, in seconds. Send it before taking any lock.
 inline constexpr std::string_view while_holding = "wait_timeout=10";
 
 /// An assignment for SET that changes nothing on a primary and fails on a read-only server, where `error_of` reports it
-/// as "mysql-readonly". It stops open connections of users whom `read_only` does not bind, without a statement of its
-/// own.
+/// as "mysql-readonly". It also stops users who are exempt from `read_only`, and needs no extra statement.
 inline constexpr std::string_view only_if_writable =
     "unique_checks=IF(CONCAT(@@global.read_only) IN ('0','OFF'),@@unique_checks,2)";
 
@@ -29,7 +29,7 @@ inline void write_open(Script& script) {
     script.statement("START TRANSACTION");
 }
 
-/// Behind the end of a transaction: all named locks go, and the session may lie idle.
+/// Follows the end of a transaction: releases all named locks and restores the idle timeout.
 inline void write_release(Script& script) {
     script.statement("SET @released=RELEASE_ALL_LOCKS(),wait_timeout=DEFAULT");
 }

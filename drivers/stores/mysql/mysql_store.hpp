@@ -30,7 +30,7 @@ private:
 
     std::atomic<std::size_t> max_packet_{0};  ///< of the connection that was opened last; 0 before the first
     mutable std::mutex mutex_;
-    std::string caution_;  ///< as `verify` found it; under `mutex_`
+    std::string caution_;  ///< the replication warning from `verify`; guarded by `mutex_`
 };
 
 }  // namespace nebis::mysql

@@ -35,7 +35,7 @@ void write_statuses(Script& script, const FinishRequest& one) {
 }
 
 void write_clock(Script& script) {
-    // An assignment doesn't see the one before it in its statement, but both see the clock of the statement's start.
+    // An assignment cannot see an earlier one in the same SET, but both read the clock as of the statement's start.
     script.open("SET @us=").sql(server_micros).sql(",@ms=").sql(server_micros).sql(" DIV 1000").close();
 }
 
@@ -67,8 +67,8 @@ void write_values(Script& script, const BeginRequest& one) {
 }
 
 void write_insert_if_free(Script& script, const std::string& quoted, const BeginRequest& request) {
-    // For an INSERT … SELECT MariaDB locks the table's AUTO_INCREMENT: while that waited for one key, all others would.
-    // MySQL doesn't by default, and has no IF outside of procedures. Each server reads its own comments.
+    // On MariaDB, INSERT … SELECT takes the table's AUTO_INCREMENT lock, so a wait for one key would block all inserts.
+    // MySQL does not by default, but has no IF outside procedures. Each server executes only its own comments.
     script.open("/*M! IF @free THEN */INSERT INTO ").sql(quoted).sql(new_columns);
     script.sql("/*M! VALUES (*//*!80000 SELECT */");
     write_values(script, request);

@@ -18,14 +18,14 @@ inline constexpr std::string_view server_micros = "TIMESTAMPDIFF(MICROSECOND,'19
 /// Sets @us and @ms to the server's clock.
 void write_clock(Script& script);
 
-/// The largest response or request snapshot that surely fits into one packet. Bytes travel as two hexadecimal digits
-/// each, and the rest of the packet is reserved for the statements around them.
+/// The largest response or request snapshot that is certain to fit into one packet. Each byte is sent as two
+/// hexadecimal digits, and the rest of the packet is reserved for the surrounding statements.
 constexpr std::size_t largest_body(std::size_t max_packet) noexcept {
     constexpr std::size_t reserved = 16384;
     return std::max(max_packet, reserved + 2) / 2 - reserved / 2;
 }
 
-/// In `outcome_ref` of an UNKNOWN record whose `atomic` body was rolled back incompletely.
+/// Stored in `outcome_ref` of an UNKNOWN record whose `atomic` body was rolled back incompletely.
 inline constexpr std::string_view incomplete_rollback_mark = "nebis:incomplete-rollback";
 
 // ---- begins
@@ -42,7 +42,7 @@ void write_key_lock(Script& script, const std::string& table, std::string_view t
 void write_new_version(Script& script, const std::string& table, std::string_view micros = "@us");
 /// The values of a new row; @ms is the server's clock, @v its version.
 void write_values(Script& script, const BeginRequest& request);
-/// A statement that inserts that row if @free is true, and else does nothing.
+/// A statement that inserts that row only if @free is true.
 void write_insert_if_free(Script& script, const std::string& quoted, const BeginRequest& request);
 /// `SELECT … FROM ` for the rows that begins have found. The bodies are selected only if the request hash matches, so
 /// that a mismatch learns nothing about them, not even their size from the response time.
@@ -57,7 +57,7 @@ void write_taken(Script& script, const std::string& quoted, const BeginRequest& 
 void write_finished(Script& script, std::span<const FinishRequest> in);
 /// A condition: the row belongs to that attempt.
 void write_attempt(Script& script, std::uint64_t version, const Owner& owner);
-/// ` AND …`: it is in a status that may be finished.
+/// ` AND …`: the row has a status that this request may finish.
 void write_statuses(Script& script, const FinishRequest& request);
 /// ` WHERE …`: the row of that attempt.
 void write_mine(Script& script, std::string_view trace_id, std::uint64_t version, const Owner& owner);

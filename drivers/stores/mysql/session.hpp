@@ -72,7 +72,7 @@ private:
     // schema/row_rewriter.cpp
     Result<void> rewrite_batch(std::span<const RewriteRequest> in, std::span<Result<bool>> out, Deadline deadline);
 
-    /// `column IN (x'…',…)` for the keys of a batch.
+    /// Writes `trace_id IN (x'…',…)` for the keys of a batch.
     template <class Requests>
     void write_keys(Script& script, const Requests& in) const {
         script.sql("trace_id IN (");

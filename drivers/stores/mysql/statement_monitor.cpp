@@ -5,7 +5,7 @@
 #include <array>
 #include <cctype>
 
-// Of <mysql/client_plugin.h>, which includes a file that Debian's package doesn't have.
+// Declared here because <mysql/client_plugin.h> includes a file that Debian's package lacks.
 extern "C" {
 struct st_mysql_client_plugin;
 st_mysql_client_plugin* mysql_client_register_plugin(MYSQL* handle, st_mysql_client_plugin* plugin);
@@ -18,7 +18,7 @@ namespace {
 constexpr const char* name = "nebis_body_watch";
 constexpr int connection_plugin = 103;
 
-/// `MARIADB_CONNECTION_PLUGIN` of the same file. The library refuses one whose version isn't its own.
+/// Mirrors `MARIADB_CONNECTION_PLUGIN` in that header. The library refuses a plug-in with another interface version.
 struct ConnectionPlugin {
     using Unused = void (*)();
     using Hear = int (*)(MYSQL*, enum_server_command, const char*, std::size_t, my_bool, void*);
@@ -35,8 +35,8 @@ struct ConnectionPlugin {
     Unused reconnect = nullptr, reset = nullptr;
 };
 
-/// One statement that reads or writes rows, whatever functions and triggers it calls: the server lets none of those end
-/// a transaction. In doubt it is none.
+/// True for a single statement that reads or writes rows. The server does not let it, or any function or trigger that
+/// it calls, end a transaction. Returns false when in doubt.
 bool reads_or_writes_rows(std::string_view text) {
     constexpr std::array<std::string_view, 5> verbs{"select", "insert", "update", "delete", "replace"};
     const auto verb = text.substr(0, text.find_first_of(" \t\r\n"));
@@ -53,7 +53,7 @@ int StatementMonitor::hear(MYSQL* handle, enum_server_command command, const cha
     mysql_get_optionv(handle, MARIADB_OPT_USERDATA, const_cast<char*>(name), &watch);
     if (watch)
         static_cast<StatementMonitor*>(watch)->hear(command, text ? std::string_view(text, size) : std::string_view());
-    return 0;  // go on
+    return 0;  // lets the library send the command
 }
 
 void StatementMonitor::hear(enum_server_command command, std::string_view text) noexcept {
@@ -79,7 +79,7 @@ void StatementMonitor::hear(enum_server_command command, std::string_view text) 
 void StatementMonitor::join(MYSQL* handle) {
     static ConnectionPlugin plugin{.each_command = &StatementMonitor::hear};
     auto* const ours = reinterpret_cast<st_mysql_client_plugin*>(&plugin);
-    // As a rule it is registered already. Another's of this name, as of a second copy of Nebis, is none of ours.
+    // Usually the plug-in is already registered. Do not use another of this name, such as from a second copy of Nebis.
     if (!mysql_client_register_plugin(handle, ours) &&
         mysql_client_find_plugin(handle, name, connection_plugin) != ours)
         return;

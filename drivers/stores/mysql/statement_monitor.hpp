@@ -7,21 +7,21 @@
 
 namespace nebis::mysql {
 
-/// Hears what a body sends on the connection that it was lent, by the client library's own hook for commands. To ask
-/// the server what a body has tried costs more than a small transaction does; about one that has sent nothing but reads
-/// and writes of rows there is nothing to ask.
+/// Watches the commands that an `atomic` body sends, through the client library's command hook. Asking the server
+/// whether the body tried to end its transaction costs more than a small transaction. That query can be skipped if the
+/// body only read and wrote rows.
 class StatementMonitor {
 public:
-    /// Before `handle` connects, and as long as it lives.
+    /// Call this before `handle` connects. The monitor must outlive the handle.
     void join(MYSQL* handle);
     void body_begins() noexcept {
         listening_ = rows_only_ = true;
         named_ = false;
     }
     void body_ends() noexcept { listening_ = false; }
-    /// False too where the hook doesn't work.
+    /// True if the last body only read and wrote rows. Always false if the hook does not work.
     bool rows_only() const noexcept { return works_ && rows_only_ && prepared_rows_only_; }
-    /// False if the body has surely not sent the name of its XA transaction, without which it can't end it.
+    /// False if the body certainly did not send the name of its XA transaction, which it needs to end the transaction.
     bool may_have_named_transaction() const noexcept { return !works_ || named_; }
 
 private:
@@ -29,7 +29,7 @@ private:
     void hear(enum_server_command command, std::string_view text) noexcept;
 
     bool works_ = false, listening_ = false, rows_only_ = false, named_ = false;
-    bool prepared_rows_only_ = true;  ///< of all bodies so far: a later one may execute what an earlier one prepared
+    bool prepared_rows_only_ = true;  ///< covers all bodies so far: one may execute what an earlier one prepared
 };
 
 }  // namespace nebis::mysql

@@ -19,9 +19,10 @@ using std::chrono::seconds;
 
 constexpr std::size_t savepoint_digits = 16;
 
-/// The session's count of statements that would have ended the transaction. Ours use none of these words, so a body's
-/// try is seen even when it ignored the refusal. MySQL counts temporary tables among the others: only MariaDB is asked.
-/// The server goes through all its counters for that, a third of a millisecond: more than a commit may take.
+/// Reads the session's counters of statements that would have ended the transaction. The runner sends none of them, so
+/// a count reveals the body's statement even if the body ignored the refusal. CREATE and DROP TABLE are checked only on
+/// MariaDB, because MySQL's counters include temporary tables. The query scans all counters and takes about 0.3 ms,
+/// which can be longer than a commit.
 constexpr std::string_view attempts_to_end =
     "SHOW SESSION STATUS WHERE Variable_name IN ('Com_begin','Com_commit','Com_rollback','Com_truncate',"
     "'Com_alter_table','Com_create_index','Com_drop_index','Com_rename_table','Com_lock_tables'/*M!,'Com_create_table',"
@@ -29,7 +30,7 @@ constexpr std::string_view attempts_to_end =
 
 bool has_code(const Error& error, std::string_view code) { return error.code() == code; }
 
-/// The server's word that a COMMIT has come to nothing.
+/// True if this server error proves that the COMMIT did not happen.
 bool surely_failed(const Error& error) {
     constexpr std::array<std::string_view, 5> codes{"mysql-certification", "mysql-deadlock", "mysql-rolled-back",
                                                     "mysql-lock-timeout", "mysql-1399"};
@@ -41,7 +42,7 @@ bool surely_failed(const Error& error) {
 Transaction::Transaction(Connection& connection, const Options& options, const Owner& owner)
     : connection_(connection), options_(options) {
     const std::string digits = base::to_hex(owner.bytes);
-    // Two attempts of one owner may meet on the server when the first one's connection is being given up.
+    // The connection id keeps the name unique while the server still has an earlier transaction of the same owner.
     name_ = "'nebis-" + digits + "','" + std::to_string(connection.number()) + "'";
     savepoint_ = "nebis_" + digits.substr(0, savepoint_digits);
 }
@@ -68,7 +69,7 @@ void Transaction::write_body(Script& script, milliseconds left) const {
     const auto whole = std::chrono::ceil<seconds>(longest).count();
     script.open("SET sql_mode=@@global.sql_mode,innodb_lock_wait_timeout=").number(whole);
     script.sql(",lock_wait_timeout=").number(whole).sql(",").sql(while_holding).sql(",").sql(only_if_writable);
-    // Each server reads its own comment. MySQL bounds SELECT alone.
+    // Each server executes only its own comment. MySQL limits only the time of a SELECT.
     script.sql("/*!80000 ,max_execution_time=").number(longest.count());
     script.sql("*//*M!,max_statement_time=").seconds(longest).sql("*/").close();
     script.open("SAVEPOINT ").sql(savepoint_).close();
@@ -100,13 +101,13 @@ void Transaction::write_end(Script& script, const CommitLocks& locks) {
 
 std::optional<Error> Transaction::fault_in(const Result<Answers>& answers, const Script& script, Deadline deadline) {
     if (!answers) {
-        // The savepoint is gone: with everything else, or with the transaction.
+        // Error 1305 means that the savepoint is gone, because the transaction was rolled back or ended.
         if (!has_code(answers.error(), "mysql-1305")) return surely_not_applied(answers.error());
         state_ = State::idle;
         return why_it_ended(deadline);
     }
-    // An answer that the body hadn't read stands before ours.
-    constexpr std::size_t proof = 2;  // from the end
+    // If the body left an answer unread, it precedes this script's answers. The marker from `write_end` detects that.
+    constexpr std::size_t proof = 2;  // the marker's position, counted from the end
     if (answers->size() != script.statements() || (*answers)[answers->size() - proof].size() != 1 ||
         (*answers)[answers->size() - proof].bytes(0, 0) != savepoint_) {
         connection_.spend();
@@ -127,7 +128,7 @@ Result<void> Transaction::commit(Deadline deadline) {
     if (done) return {};
     Error error = std::move(done).error();
     if (has_code(error, "mysql-slow") || surely_failed(error)) {
-        // Too late to be sent at all, or refused. The caller rolls back.
+        // The commit was not sent because the deadline had passed, or the server refused it. The caller rolls back.
         state_ = State::idle;
         reusable_ = false;
         check_last_statement(deadline);
@@ -148,7 +149,7 @@ void Transaction::roll_back(Deadline deadline) {
     write_question(script);
     auto done = connection_.run(script, deadline);
     if (!done && state_ == State::active) {
-        // After a deadlock it has ended already, and is only to be put away.
+        // After a deadlock XA END fails, because the transaction has already ended. Retry with XA ROLLBACK alone.
         state_ = State::idle;
         return roll_back(deadline);
     }
@@ -190,7 +191,7 @@ bool Transaction::undo_body(Deadline deadline) {
 Error Transaction::why_it_ended(Deadline deadline) {
     if (abandon(deadline)) return driver::body_ignored_an_error();
     if (connection_.body_may_have_named_transaction()) return driver::body_ended_it();
-    // Group Replication removes a transaction that is in the way of another member's.
+    // Group Replication aborts a transaction that conflicts with one from another member.
     return rolled_back_by_server();
 }
 

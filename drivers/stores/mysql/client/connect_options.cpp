@@ -11,9 +11,9 @@
 namespace nebis::mysql {
 namespace {
 
-constexpr unsigned int longest_silence = 65;  // seconds; no lease is longer than 60
+constexpr unsigned int longest_silence = 65;  // seconds; above the default `lock-renew.max-expire-millis`
 constexpr std::string_view unix_scheme = "unix:";
-/// Those that never show the password to a server that isn't the right one.
+/// The allowed authentication plug-ins. Clear-text ones are left out, or a false server could ask for the password.
 constexpr const char* good_logins = "mysql_native_password,client_ed25519,caching_sha2_password,sha256_password";
 
 /// The client library's own folder if its login plug-ins are there, as in the tarball and the jar. Otherwise empty.
@@ -25,7 +25,7 @@ std::string bundled_login_folder() {
     return access((folder + "caching_sha2_password.so").c_str(), R_OK) == 0 ? folder : std::string();
 }
 
-/// Shown without what stands in front of an @: somebody may have written a password there.
+/// Omits everything up to the last @ from the error, because that part may contain a password.
 Error bad_address(const std::string& address) {
     return Error(ErrorKind::misconfigured, "not a valid MySQL address", address.substr(address.rfind('@') + 1),
                  "write host:port, [v6]:port or unix:/path")
@@ -73,11 +73,11 @@ Result<std::string> password_of(const Options& options) {
 Result<void> prepare_handle(MYSQL* handle, const Options& options) {
     mysql_options(handle, MYSQL_OPT_NONBLOCK, nullptr);
     mysql_options(handle, MYSQL_SET_CHARSET_NAME, "utf8mb4");
-    // Ours never block. A body's do, and its statements end at its deadline as long as the server is there.
+    // Nebis's own calls never block. These timeouts end a body's blocking call if the server stops responding.
     mysql_options(handle, MYSQL_OPT_READ_TIMEOUT, &longest_silence);
     mysql_options(handle, MYSQL_OPT_WRITE_TIMEOUT, &longest_silence);
     const unsigned int no = 0;
-    mysql_options(handle, MYSQL_OPT_LOCAL_INFILE, &no);  // a server may ask the client for any file
+    mysql_options(handle, MYSQL_OPT_LOCAL_INFILE, &no);  // otherwise a server could request any local file
     mysql_options(handle, MARIADB_OPT_RESTRICTED_AUTH, good_logins);
     if (const std::string folder = bundled_login_folder(); !folder.empty())
         mysql_options(handle, MYSQL_PLUGIN_DIR, folder.c_str());

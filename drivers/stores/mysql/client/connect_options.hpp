@@ -18,11 +18,11 @@ struct Place {
     std::string socket;  ///< its path
 };
 
-/// **Errors**: `misconfigured` for an address that can't be right, or none.
+/// Parses `Options::addresses`. **Errors**: `misconfigured` if an address is invalid or there is none.
 Result<std::vector<Place>> places_of(const Options& options);
-/// **Errors**: `misconfigured` for a password file that can't be right.
+/// **Errors**: `misconfigured` if the password file cannot be used.
 Result<std::string> password_of(const Options& options);
-/// How to speak with the server, before connecting: TLS, which logins are good enough, no local files.
+/// Sets the client options before connecting: TLS, the allowed authentication plug-ins, and no access to local files.
 Result<void> prepare_handle(MYSQL* handle, const Options& options);
 
 }  // namespace nebis::mysql

@@ -23,7 +23,7 @@ namespace {
 
 constexpr unsigned long oldest_mariadb = 100600, oldest_mysql = 80004;  // SKIP LOCKED, JSON_TABLE
 constexpr std::int64_t longest_poll = 60'000;
-constexpr std::size_t packet_header = 8;  // what a packet holds beside the text, rounded up
+constexpr std::size_t packet_header = 8;  // a packet's bytes besides the SQL text, rounded up
 
 std::int64_t millis_until(Deadline deadline) {
     return std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
@@ -39,7 +39,7 @@ bool needs_tcp(const Place& place) {
 
 Connection::~Connection() {
     if (inherited()) return;
-    // A farewell to a server that doesn't read would wait for it.
+    // `mysql_close` sends a quit command, which would block if the server does not read.
     if (spent_) ::shutdown(static_cast<int>(mysql_get_socket(handle_)), SHUT_RDWR);
     mysql_close(handle_);
 }
@@ -58,7 +58,7 @@ bool Connection::wait(int& status, Deadline deadline) {
         if (one.revents & (POLLIN | POLLHUP | POLLERR | POLLNVAL)) came |= MYSQL_WAIT_READ;
         if (one.revents & POLLOUT) came |= MYSQL_WAIT_WRITE;
         if (one.revents & POLLPRI) came |= MYSQL_WAIT_EXCEPT;
-        // A call that waits to write learns of a broken connection by trying.
+        // Wake a call that waits to write, so that its write fails and reports the broken connection.
         if (one.revents & (POLLHUP | POLLERR | POLLNVAL)) came |= status & MYSQL_WAIT_WRITE;
         status = came;
         return true;
@@ -72,7 +72,7 @@ bool Connection::finish(int status, Deadline deadline, Go go) {
         if (in_time && !wait(status, deadline)) {
             in_time = false;
             spent_ = true;
-            // The library must come to the end of what it does: on a dead socket it does at once.
+            // The library call must run to its end. After the shutdown it fails at once.
             ::shutdown(static_cast<int>(mysql_get_socket(handle_)), SHUT_RDWR);
         }
         if (!in_time) status &= MYSQL_WAIT_READ | MYSQL_WAIT_WRITE | MYSQL_WAIT_EXCEPT;
@@ -109,7 +109,7 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     MYSQL* const raw = mysql_init(nullptr);
     if (!raw) return Error(ErrorKind::unavailable, "out of memory").with_code("mysql-memory");
     std::unique_ptr<Connection> made(new Connection(raw));
-    made->spent_ = true;  // until all is well
+    made->spent_ = true;  // until the connection has passed the checks below
     if (auto ready = prepare_handle(raw, options); !ready) return std::move(ready).error();
     if (needs_tcp(place)) {
         const unsigned protocol = MYSQL_PROTOCOL_TCP;
@@ -142,9 +142,9 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
 Result<void> Connection::pin(const Options& options, Deadline deadline) {
     longest_ = 1 << 16;
     Script script;
-    // Our own statements wait for no lock; where somebody else's make them, a second is the shortest bound (MariaDB
-    // takes 0, but then fails commits after a SKIP LOCKED). Only MariaDB bounds statements that write; its comment
-    // hides that from MySQL.
+    // Nebis's statements normally wait for no lock. If another session forces a wait, one second is the shortest usable
+    // timeout: MariaDB accepts 0, but then fails commits after SKIP LOCKED. Only MariaDB can limit the time of a write,
+    // and the /*M! comment hides that setting from MySQL.
     script
         .open(
             "SET autocommit=1,time_zone='+00:00',sql_mode='STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION',innodb_lock_"
@@ -211,7 +211,7 @@ Result<void> Connection::exchange(std::string_view sql, Answers& answers, Deadli
             mysql_free_result(rows);
             return timed_out();
         }
-        // Not `mysql_field_count`: it is 0 after a statement without rows, and when the connection ended among them.
+        // Check the error number: `mysql_field_count` is 0 both without rows and if the connection broke between rows.
         if (rows)
             answers.emplace_back(rows);
         else if (mysql_errno(handle_) == 0)
@@ -252,7 +252,7 @@ bool Connection::take_back() noexcept {
 
 bool Connection::usable() noexcept {
     if (spent_ || inherited()) return false;
-    // Nothing comes unasked but a farewell or the end of the stream.
+    // The server sends nothing unrequested, except a final error or the end of the stream.
     pollfd one{static_cast<int>(mysql_get_socket(handle_)), POLLIN, 0};
     return ::poll(&one, 1, 0) == 0;
 }

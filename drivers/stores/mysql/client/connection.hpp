@@ -18,32 +18,32 @@ namespace nebis::mysql {
 /// One connection that never blocks past a deadline. **Threads**: one at a time.
 class Connection {
 public:
-    /// Connects and pins the session's settings: those on which a promise of the store rests.
+    /// Connects and applies the session settings that the store's guarantees depend on.
     static Result<std::unique_ptr<Connection>> open(const Options& options, Deadline deadline);
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
-    /// The statements in one round trip (on Galera one by one), an answer for each of the decisive ones. The server
-    /// runs none after one that failed. **Errors**: what the server answered to the first that failed; whatever
-    /// transaction it was in is still open, so `tidy` next. `unavailable` when nothing was sent. `maybe_applied` when
-    /// an answer was lost; then the connection is spent.
+    /// Sends the statements in one round trip (on Galera, one by one). The server stops at the first that fails. On
+    /// success there is an answer for at least the first `script.decisive()` statements.
+    /// **Errors**: the server's error, after which a transaction may still be open, so call `tidy`; `unavailable` if
+    /// nothing was sent; `maybe_applied` if an answer was lost, which makes the connection unusable.
     Result<Answers> run(const Script& script, Deadline deadline);
 
-    /// The same for one statement.
+    /// Like `run`, for one statement.
     Result<Answer> query(std::string_view sql, Deadline deadline);
 
-    /// Rolls back and lets all advisory locks go; spends the connection when that fails.
+    /// Rolls back and releases all named locks. If that fails, the connection becomes unusable.
     void tidy(Deadline deadline);
 
-    /// For the body of an `atomic` transaction, whose calls block. Until `take_back`.
+    /// Lends the handle to an `atomic` body until `take_back`. The body's calls block.
     MYSQL* lend() noexcept {
         watch_.body_begins();
         return handle_;
     }
-    /// False: the body left it broken or busy; then it is spent.
+    /// False if the body left the connection broken or busy. It is then unusable.
     bool take_back() noexcept;
-    /// Of the body that had it last: it has sent nothing but reads and writes of rows.
+    /// True if the last body only read and wrote rows.
     bool lent_for_rows_only() const noexcept { return watch_.rows_only(); }
     bool body_may_have_named_transaction() const noexcept { return watch_.may_have_named_transaction(); }
     /// True if the last statement failed.
@@ -57,13 +57,13 @@ public:
     void mark_as_galera() noexcept { galera_ = true; }
     /// The server's `max_allowed_packet` when this connection was opened.
     std::size_t max_packet() const noexcept { return longest_; }
-    /// As the server said last.
+    /// The state that the server reported last.
     bool in_transaction() const noexcept { return (handle_->server_status & SERVER_STATUS_IN_TRANS) != 0; }
-    /// Its number on the server.
+    /// The server's id of this connection.
     std::uint64_t number() const noexcept { return mysql_thread_id(handle_); }
 
-    /// False: it must not be used again. Looks whether the server has hung up meanwhile, so that a restart costs an
-    /// idle connection and not an unknown outcome.
+    /// False if the connection must not be used again. Also checks whether the server has closed it, so that a server
+    /// restart costs only an idle connection and causes no unknown outcome.
     bool usable() noexcept;
     void spend() noexcept { spent_ = true; }
 
@@ -73,9 +73,9 @@ private:
     static Result<std::unique_ptr<Connection>> open_one(const Options& options, const Place& place,
                                                         const std::string& password, Deadline deadline);
     Result<void> pin(const Options& options, Deadline deadline);
-    /// Waits for what the client library asks for; what came of it. False: the deadline came.
+    /// Waits for the socket events in `status`, and replaces them with those that occurred. False at the deadline.
     bool wait(int& status, Deadline deadline);
-    /// Goes on with a call of the library until it is done. False: the deadline came, the call was cut off.
+    /// Continues a non-blocking library call until it is done. False if the deadline passed and the call was aborted.
     template <class Go>
     bool finish(int status, Deadline deadline, Go go);
     /// Sends one packet and appends the answers to its statements.
@@ -88,7 +88,7 @@ private:
     MYSQL* handle_;
     unsigned generation_ = base::process_generation();
     StatementMonitor watch_;
-    std::size_t longest_ = 0;  ///< packet that the server takes
+    std::size_t longest_ = 0;  ///< the largest packet that the server accepts
     std::vector<std::string> resets_;
     bool galera_ = false;
     bool spent_ = false;

@@ -20,7 +20,7 @@ struct Rule {
     bool says = false;  ///< the server's message names objects but no values, so it may be shown
 };
 
-// Numbers of both servers; those above 3000 are MySQL's, those above 4000 MariaDB's or MySQL's.
+// Error numbers of both servers. 3000 to 3999 are MySQL's; from 4000 they may be either's. 309xx are the split's own.
 const Rule numbered[] = {
     {{30901},
      ErrorKind::overloaded,

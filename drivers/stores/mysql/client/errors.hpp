@@ -31,7 +31,7 @@ constexpr bool is_clients(unsigned number) noexcept { return number >= 2000 && n
 /// The server ended the session: the outcome of the statement is unknown.
 bool is_farewell(unsigned number) noexcept;
 
-/// A condition that a script set for its batch does not hold.
+/// True if a script failed on purpose because a precondition of its batch does not hold; see `Session::write_new`.
 bool is_guard(const Error& error) noexcept;
 /// One row of the batch may be the cause (a constraint, a size, invalid text, a lock), so retry row by row.
 bool perhaps_one_row(const Error& error) noexcept;

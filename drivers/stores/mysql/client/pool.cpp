@@ -19,7 +19,7 @@ Result<void> prepare_for_bodies(Connection& connection, const Options& options, 
                      {}, "use `mode: execute`, or `finish_in` in a transaction of your own")
             .with_code("mysql-galera-atomic");
     Script script;
-    // Without autocommit, what a body wrote outside of its transaction is never committed.
+    // With autocommit off, anything that a body writes outside its transaction is never committed.
     script.statement("SET autocommit=0,time_zone=@@global.time_zone");
     const auto current_role = script.statement("SELECT CURRENT_ROLE()");
     auto answers = connection.run(script, deadline);

@@ -8,21 +8,21 @@
 namespace nebis::mysql {
 namespace {
 
-/// After its time-out the server goes on alone. In a day somebody has looked after a replica that is away.
+/// After the semi-synchronous timeout the server commits without a replica. A day leaves time to repair the replica.
 constexpr std::uint64_t day_millis = 86'400'000;
 
 Result<bool> has_replicas(const Facts& facts, Connection& connection, Deadline deadline) {
     if (facts.has("Slaves_connected")) return facts.number("Slaves_connected") > 0;
-    // MySQL has no such counter. Nobody loads one of these plugins without replicas.
+    // MySQL has no such counter. Assume that there are replicas if a semi-synchronous plugin is loaded.
     if (facts.has("rpl_semi_sync_source_enabled") || facts.has("rpl_semi_sync_master_enabled")) return true;
-    // Without the right PROCESS a user sees only sessions of his own.
+    // Without the PROCESS privilege, users see only their own sessions.
     auto readers = connection.query(
         "SELECT count(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'", deadline);
     if (!readers) return surely_not_applied(std::move(readers).error());
     return readers->number(0, 0) > 0;
 }
 
-/// In the server's own words.
+/// Lists the settings to change, under the names that this server uses. Empty if there are none.
 std::string remedies_for(const Facts& facts) {
     const bool older = facts.has("rpl_semi_sync_master_enabled");
     const std::string source = older ? "master" : "source", replica = older ? "slave" : "replica";
@@ -34,7 +34,7 @@ std::string remedies_for(const Facts& facts) {
     if (facts.text(prefix + "enabled") != "ON") want("`" + prefix + "enabled=ON`");
     if (facts.number("Rpl_semi_sync_" + source + "_clients") == 0)
         want("`rpl_semi_sync_" + replica + "_enabled=ON` in a replica");
-    // Before AFTER_SYNC others see, and replay, what no replica has yet.
+    // With AFTER_COMMIT, other sessions can read and replay a record that no replica has yet.
     if (facts.text(prefix + "wait_point") == "AFTER_COMMIT") want("`" + prefix + "wait_point=AFTER_SYNC`");
     if (facts.text(prefix + "wait_no_" + replica) == "OFF") want("`" + prefix + "wait_no_" + replica + "=ON`");
     if (facts.number(prefix + "timeout") < day_millis) want("`" + prefix + "timeout` to a day (86400000) or more");

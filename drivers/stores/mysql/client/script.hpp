@@ -9,26 +9,26 @@
 
 namespace nebis::mysql {
 
-/// Several statements that travel together and are answered one by one. Values are written as numbers or as
-/// hexadecimal digits, so nothing in them can be read as SQL, whatever the server's settings are.
+/// Statements that are sent together, each with its own answer. Values are written as numbers or hexadecimal digits,
+/// so they cannot be interpreted as SQL under any server settings.
 class Script {
 public:
-    /// One statement without a value. Its place among the answers.
+    /// Appends a complete statement and returns the index of its answer.
     std::size_t statement(std::string_view sql) { return open(sql), close(); }
 
     Script& open(std::string_view sql) { return sql_.append(sql), *this; }
     Script& sql(std::string_view sql) { return sql_.append(sql), *this; }
     Script& bytes(std::string_view value);
-    Script& text(std::string_view value);  ///< bytes that are UTF-8
+    Script& text(std::string_view value);  ///< `value` must be UTF-8
     Script& number(std::int64_t value);
-    Script& seconds(std::chrono::milliseconds span);  ///< with three digits behind the point
+    Script& seconds(std::chrono::milliseconds span);  ///< with three decimal places
     std::size_t close() {
         ends_.push_back(sql_.size());
         sql_.push_back(';');
         return ends_.size() - 1;
     }
 
-    /// Everything is decided when what stands here so far has been answered: a fault after it changes nothing.
+    /// Marks the statements so far as deciding the outcome: a failure of a later one does not fail the script.
     void decided() noexcept { decisive_ = statements(); }
 
     std::string_view sql() const noexcept { return sql_; }

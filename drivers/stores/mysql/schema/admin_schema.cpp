@@ -109,7 +109,7 @@ void try_create_admin_schema(const Options& options, Connection& connection, con
     const auto own = Connection::open(options, until);
     if (!own) return;
     try_statements(**own, tables, until);
-    // Requests queue behind a statement that waits for a table lock. MySQL's shortest wait is the pinned second.
+    // Requests queue behind a statement that waits for a table lock. MySQL cannot go below the session's one second.
     if ((*own)->is_mariadb()) try_statements(**own, "SET lock_wait_timeout=0;", until);
     for (const ListedTable& listed : unindexed)
         if (const auto large = (*own)->query(driver::select_if_large('`' + listed.name + '`'), until);

@@ -19,7 +19,6 @@ std::string with_list_index(std::string create_table);
 
 Result<bool> has_list_index(Connection& connection, const driver::ListedTable& table, Deadline deadline);
 /// The server hides a table on which the user has no privilege. It counts as existing if idempotent_meta records it.
-/// This may mark the connection as spent, but it keeps working.
 Result<driver::AdminFacts> read_admin_facts(Connection& connection, Deadline deadline);
 
 /// Adds what is missing to the plan. `rebuilt` says that earlier steps create the record table; they also create an

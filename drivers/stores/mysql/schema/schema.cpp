@@ -32,7 +32,7 @@ Result<void> verify_server(Connection& connection, const Options& options, Deadl
     if (!state) return std::move(state).error();
     if (options.require_durable_commits) {
         if (state->number(0, 0) != 1) return not_durable("innodb_flush_log_at_trx_commit", state->bytes(0, 0));
-        // With a binary log InnoDB flushes a transaction as prepared, and after a crash rolls back what that log lacks.
+        // With a binary log, InnoDB flushes a transaction only as prepared. A crash undoes it unless that log has it.
         if (state->number(0, 3) != 1) return not_durable("sync_binlog", state->bytes(0, 3));
     }
     if (state->number(0, 1) != 0) return error_of(1665, {});
@@ -58,7 +58,7 @@ std::vector<std::string> statements_for(const char* text, std::string_view table
 /// Removes the statements whose table or rows exist.
 Result<void> drop_what_exists(Connection& connection, const std::string& table, std::vector<std::string>& statements,
                               Deadline deadline) {
-    constexpr std::int64_t version_rows = 3;  // that schema.sql inserts
+    constexpr std::int64_t version_rows = 3;  // the rows that schema.sql inserts into idempotent_meta
     auto tables = connection.query(
         "SELECT table_name FROM information_schema.tables WHERE table_schema=DATABASE() AND table_name IN ('" + table +
             "','" + driver::archive_of(table) + "','idempotent_key_rule','idempotent_meta')",

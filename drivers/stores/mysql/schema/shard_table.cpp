@@ -12,7 +12,7 @@ namespace nebis::mysql {
 namespace {
 
 /// A short lock timeout, because other statements queue behind one that waits for a table lock. One second is the
-/// smallest that the server allows.
+/// smallest that MySQL allows.
 constexpr const char* settings = "SET lock_wait_timeout=1,@nebis_split=1";
 
 void write_row(Script& script, const Record& row) {
