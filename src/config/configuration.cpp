@@ -19,7 +19,7 @@ std::string joined_items(const std::vector<std::string>& items) {
     return text;
 }
 
-/// What was written, and the defaults of the keys that need no name.
+/// The written values, plus the defaults of the keys that have no `<name>` in their path.
 std::map<std::string, config::ShownValue, std::less<>> effective_values(const config::Settings& settings) {
     auto values = settings.shown;
     config::Settings copy = settings;  // the rows' accessors need a mutable object

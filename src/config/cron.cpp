@@ -21,8 +21,8 @@ struct FieldRule {
     std::string_view name;
     int min;
     int max;
-    std::span<const std::string_view> names{};  // names[0] stands for min
-    bool may_be_open = false;                   // `?`
+    std::span<const std::string_view> names{};  // names[0] means `min`
+    bool may_be_open = false;                   // accepts `?`
 };
 
 Error fault(const FieldRule& rule, std::string what) {

@@ -10,21 +10,21 @@
 
 namespace nebis::config {
 
-/// A schedule of six fields: second minute hour day-of-month month day-of-week; UTC, so no hour is ever missing or
-/// doubled.
+/// A schedule of six fields: second, minute, hour, day of month, month, day of week. It uses UTC, so no hour is skipped
+/// or repeated.
 ///
 /// Each field takes `*`, `n`, `a-b`, `a,b`, `x/step` (`*/15`, `10/5`, `8-18/2`); months and days of the week take
 /// English names (JAN, MON); day of month takes `?` and `L` (the last day), day of week takes `?` and counts 1–7 from
-/// Sunday, as Quartz does. When both day fields are restricted, both must fit. A plain value. **Threads**: const use
-/// from any thread.
+/// Sunday, as Quartz does. When both day fields are restricted, both must match.
+/// **Threads**: const methods may be called from any thread.
 class Cron {
 public:
     using Seconds = std::chrono::sys_seconds;
 
-    /// **Errors**: `rejected_input` naming the field and what it may hold.
+    /// **Errors**: `rejected_input`, naming the field and its allowed values.
     static Result<Cron> parse(std::string_view text);
 
-    /// The first fitting second after `time`; empty when there is none within 40 years (30 February).
+    /// The first matching second after `time`. Empty if there is none within 40 years, as for 30 February.
     std::optional<Seconds> next_after(Seconds time) const;
 
 private:

@@ -29,7 +29,7 @@ void lease_and_retention(const Checked& c, Found& found) {
                       "lower lock-expire-millis or raise record-expire-hours"}});
 }
 
-// A retry that comes when its record is forgotten runs a second time.
+// A retry that arrives after its record has expired would run a second time.
 void retention_and_retries(const Checked& c, Found& found) {
     const auto& op = c.operation;
     if (!op.longest_retry || op.retention > *op.longest_retry) return;
@@ -39,7 +39,7 @@ void retention_and_retries(const Checked& c, Found& found) {
                       "raise " + std::string(retention_key(c))}});
 }
 
-// A general value bends to a more specific lease (see resolve); what was written for this very lease must fit it.
+// True if `key` is set at least as specifically as the lease, so it must fit. `resolve` adjusts less specific values.
 bool meant_for_this_lease(const Checked& c, std::string_view key) {
     return c.layer(key) != Layer::built_in && c.layer(key) >= c.layer("lock-expire-millis");
 }
@@ -95,7 +95,7 @@ void effect(const Checked& c, Found& found) {
 void extensions(const Checked& c, Found& found) {
     const auto& op = c.operation;
     if (!c.whole) return;
-    // `hooked` asks its coordinator.
+    // `hooked` needs no resolver, because it asks its coordinator.
     if (op.on_unknown == OnUnknown::ask && op.mode != Mode::hooked && !op.outcome_resolver.given()) {
         found.push_back({{"on-unknown"},
                          {"'on-unknown: ask' needs an outcome resolver",
@@ -155,7 +155,7 @@ void tokens(const Checked& c, Found& found) {
     }
 }
 
-/// A name that an operation gives must stand in its section.
+/// Checks that a name which an operation refers to is defined in `section`.
 void named(std::string_view key, const std::string& name, std::string_view section, std::string_view what,
            const std::map<std::string, DataSource>& all, Found& found) {
     if (all.contains(name)) return;
@@ -194,8 +194,8 @@ void spilling(const Checked& c, Found& found) {
 }  // namespace
 
 bool leaves_outcome_open(std::string_view exception_type) {
-    // By the words people use in such names. A miss costs nothing in `strict`: an exception that no list names is
-    // UNKNOWN there.
+    // A heuristic based on common words in such names. In `strict`, an exception that is in no list leaves the record
+    // UNKNOWN anyway.
     static constexpr std::array<std::string_view, 15> words{
         "timeout", "timedout",  "deadline", "connect",      "disconnect",
         "network", "remote",    "socket",   "unreachable",  "brokenpipe",

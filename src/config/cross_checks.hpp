@@ -8,28 +8,28 @@
 #include <string_view>
 #include <vector>
 
-/// Values that are each allowed and make no sense together.
+/// Finds values that are valid on their own but contradict each other.
 namespace nebis::config {
 
-/// How specific the layer is that gave a value: the more specific one is what its author meant for this operation.
+/// The layer that set a value, from the least to the most specific. A more specific layer takes precedence.
 enum class Layer : std::uint8_t { built_in, general, policy, operation };
 
 struct Contradiction {
-    std::vector<std::string_view> keys;  ///< the values concerned; the first is the one to blame
+    std::vector<std::string_view> keys;  ///< the keys involved; the error is reported at the first
     Complaint complaint;
 };
 
-/// Everything a check may look at.
+/// The input of the checks.
 struct Checked {
     const Settings& settings;
     const OperationSettings& operation;
     std::function<Layer(std::string_view key)> layer;
-    bool whole = true;  ///< false while loading: what only code knows (objects, modes of policies) is still missing
+    bool whole = true;  ///< false while loading, when the objects and modes that policies set are not known yet
 };
 
 std::vector<Contradiction> contradictions(const Checked& checked);
 
-/// While loading: what the configuration alone says about itself that can't be, whatever policies code may add.
+/// The contradictions that can be found while loading, before any policy from code is known.
 std::vector<Diagnostic> contradictions_written(const Settings& settings);
 
 }  // namespace nebis::config

@@ -9,8 +9,8 @@
 /// Keys that drivers and adapters declare. They are checked by the same code as the rows of the table.
 namespace nebis::config {
 
-/// A row that checks values of `key`. It refers to `key`, and stores into `Target::operation`, which must be a scratch
-/// object.
+/// A row that validates values of `key`, which must outlive it. The row writes to `Target::operation`, so pass a
+/// scratch object there.
 Row row_of(const DriverKey& key);
 
 /// The table of keys, extended by those of the adapters.

@@ -17,8 +17,8 @@
 /// each member its key, range and description. The profiles in resolve.cpp replace a few defaults.
 namespace nebis::config {
 
-/// An extension point: the name to look up in `Drivers` or, when the name is empty, the object given in code. Both
-/// empty: the built-in behaviour.
+/// An extension point: a name to look up in `Drivers` or, if the name is empty, an object given in code. If both are
+/// empty, the built-in behaviour applies.
 template <class T>
 struct Extension {
     std::string name;
@@ -26,20 +26,20 @@ struct Extension {
     bool given() const noexcept { return !name.empty() || object != nullptr; }
 };
 
-/// How one operation is protected, every value resolved.
+/// The resolved settings of one operation.
 struct OperationSettings {
     std::string operation;
     Profile profile = Profile::strict;
     bool enabled = true;
-    Enforcement enforcement = Enforcement::enforce;  ///< `off` too when `enabled` is false
+    Enforcement enforcement = Enforcement::enforce;  ///< also `off` if `enabled` is false
 
     // identify
     KeyRule key;
-    std::shared_ptr<const KeyGenerator> key_generator;  ///< given in code: it makes the key, and `key` is not looked at
-    std::string accept_key_rule;  ///< the start of the digest of a rule that may replace the fleet's
+    std::shared_ptr<const KeyGenerator> key_generator;  ///< given in code; if set, `key` is ignored
+    std::string accept_key_rule;                        ///< digest prefix of a key rule that may replace the stored one
     bool key_required = true;
     bool strict_key_header = false;
-    std::vector<std::string> noise;  ///< beyond the built-in ones
+    std::vector<std::string> noise;  ///< in addition to the built-in noise fields
     bool default_noise = true;
     bool default_noise_chosen = false;  ///< the configuration or the policy sets `default-noise`
     bool check_previous_keys = true;
@@ -84,19 +84,19 @@ struct OperationSettings {
     std::chrono::milliseconds budget{3'000};  ///< resolved: shorter than the lease
 
     // limits and snapshots
-    std::size_t quota_new_keys = 0;  ///< of one caller in `quota_window`; 0: no quota
+    std::size_t quota_new_keys = 0;  ///< per caller and `quota_window`; 0: no quota
     std::chrono::milliseconds quota_window{60'000};
     std::size_t max_request_bytes = 1024 * 1024;
     std::size_t max_response_bytes = 256 * 1024;
-    std::size_t spilled_max = 0;  ///< the largest body that goes to a file; 0: none does
+    std::size_t spilled_max = 0;  ///< the largest body that is stored in a file; 0: no files
     bool store_request = false;
-    std::vector<std::string> redact;  ///< paths of a request's body that its snapshot doesn't show
+    std::vector<std::string> redact;  ///< paths in the request body that are masked in its snapshot
 
-    // where records live
+    // where records are stored
     std::string data_source = "primary";
     std::string table = "idempotent_record";
     std::vector<std::string> shards;  ///< "table" or "datasource/table"; empty: `table` alone
-    std::string lock_name;            ///< of `Settings::locks`; empty: `Settings::lock`
+    std::string lock_name;            ///< a name in `Settings::locks`; empty: `Settings::lock`
 
     // extension points
     Extension<const ResponseProducer> response_producer;
@@ -111,21 +111,21 @@ struct DataSource {
     std::string driver = {};
     std::map<std::string, std::string> values =
         {};                      ///< the driver's own keys ("path", "url", …); "create-schema" too when it is true
-    bool create_schema = false;  ///< stores: make the table when it is missing
-    std::optional<std::size_t> max_sessions = {};  ///< empty: what the driver says is best
-    std::chrono::milliseconds session_wait{800};   ///< longest that opening a session may take
+    bool create_schema = false;  ///< stores only: create the table if it is missing
+    std::optional<std::size_t> max_sessions = {};  ///< empty: the driver's default
+    std::chrono::milliseconds session_wait{800};   ///< timeout for opening a session
 };
 
 struct SchedulerSettings {
     bool enabled = true;
     std::chrono::milliseconds interval{60'000};
     std::string cron = "0 0 2 * * ?";
-    std::chrono::milliseconds processing_timeout{300'000};  ///< recovery leaves rows alone that are younger
+    std::chrono::milliseconds processing_timeout{300'000};  ///< recovery skips younger records
     bool own_rows_only = false;
-    std::chrono::milliseconds own_rows_for{1'800'000};  ///< then anybody recovers them
+    std::chrono::milliseconds own_rows_for{1'800'000};  ///< after this, any instance recovers them
     std::size_t recovery_batch = 100;
     std::size_t cleanup_batch = 500;
-    std::size_t cleanup_percent = 10;  ///< of the time, at most
+    std::size_t cleanup_percent = 10;  ///< maximum share of the time spent on clean-up
 };
 
 struct LimitSettings {
@@ -148,7 +148,7 @@ struct BreakerSettings {
 /// A secret that has an id.
 struct KeySecret {
     std::string secret;
-    std::string file;  ///< where `secret` was read from; empty: it stands in the configuration
+    std::string file;  ///< the file that `secret` was read from; empty: it is written in the configuration
 };
 struct TokenSettings {
     std::map<std::string, KeySecret> keys;  ///< by key id
@@ -160,12 +160,12 @@ struct TokenSettings {
 struct SealSettings {
     std::map<std::string, KeySecret> keys;  ///< by key id
     std::string current;                    ///< id of the key that seals; the only key when empty
-    bool required = false;                  ///< what isn't sealed is refused
+    bool required = false;                  ///< reject snapshots that are not sealed
 };
 
-/// Where answers too large for their record are kept.
+/// Where responses that are too large for their record are stored.
 struct SpillSettings {
-    std::string folder;  ///< empty: nowhere
+    std::string folder;  ///< empty: they are not stored
     std::size_t files_max = 100'000;
 };
 
@@ -185,7 +185,7 @@ struct HttpSettings {
     std::string listen = "127.0.0.1:8080";
     std::string documentation_url;
     std::string replayed_header = "Idempotency-Replayed";
-    std::vector<std::string> replay_headers;  ///< beyond those that the transport always keeps
+    std::vector<std::string> replay_headers;  ///< in addition to those that are always stored
     InProgressStatus in_progress_status = InProgressStatus::conflict;
     MismatchStatus mismatch_status = MismatchStatus::unprocessable;
     std::size_t threads = 2;

@@ -8,7 +8,7 @@
 
 namespace nebis::config {
 
-/// One thing that is wrong with a configuration.
+/// One error or warning about a configuration.
 struct Diagnostic {
     Location at;
     std::string what;
@@ -17,7 +17,7 @@ struct Diagnostic {
     std::string text() const;  ///< "nebis.yaml:12:5: what (hint)"
 };
 
-/// All faults as one error, a line each; at most `most_faults`, the rest counted.
+/// `to_error` combines the faults into one error, one per line. It lists at most `most_faults` and counts the rest.
 constexpr std::size_t most_faults = 20;
 Error to_error(std::span<const Diagnostic> faults);
 

@@ -17,7 +17,7 @@ namespace {
 
 namespace json = boost::json;
 
-// YAML reads digits as a number, so that is what an editor compares.
+// YAML reads digits as a number, so a numeric choice must be a number in the schema.
 json::value chosen(std::string_view choice) {
     const bool digits = std::ranges::all_of(choice, [](char c) { return c >= '0' && c <= '9'; });
     if (digits) return std::stoll(std::string(choice));
@@ -100,7 +100,7 @@ json::value of_driver_key(const DriverKey& key) {
     return out;
 }
 
-// Keys of all drivers of one kind; which driver takes which is for the loader to say.
+// Adds the keys of all store drivers or all lock drivers. Only the loader checks which driver accepts which key.
 void add_driver_keys(json::object& properties,
                      const std::map<std::string, std::vector<DriverKey>, std::less<>>& drivers) {
     for (const auto& [driver, keys] : drivers) {
@@ -152,7 +152,7 @@ private:
     Settings defaults_ = default_settings();
 };
 
-// Indented, so that a change shows as a change of lines.
+// Prints one member per line, so that diffs are readable.
 void print(std::string& out, const json::value& value, std::size_t depth) {
     const auto indent = [&](std::size_t by) { return "\n" + std::string(2 * by, ' '); };
     const auto* object = value.if_object();

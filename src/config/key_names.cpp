@@ -58,7 +58,7 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
 }
 
 std::optional<std::string_view> nearest(std::string_view name, std::span<const std::string_view> candidates) {
-    constexpr std::size_t longest = 128;  // beyond that nobody mistyped a key
+    constexpr std::size_t longest = 128;  // a longer name is not a mistyped key
     if (name.empty() || name.size() > longest) return std::nullopt;
     for (const auto candidate : candidates) {
         if (kebab(name) == candidate || folded(name) == folded(candidate)) return candidate;
@@ -105,8 +105,8 @@ bool reads_as_other_type(std::string_view plain) {
     static constexpr std::array<std::string_view, 10> words{"true", "false", "yes", "no",   "on",
                                                             "off",  "null",  "~",   ".inf", ".nan"};
     if (std::ranges::find(words, folded(plain)) != words.end()) return true;
-    // Octal, hexadecimal, binary, digit groups; numbers with point or exponent; sexagesimal numbers; dates. Plain
-    // decimal numbers are left out: their digits are the text.
+    // Matches octal, hexadecimal, binary and sexagesimal numbers, digit groups, floating-point numbers and dates.
+    // Plain decimal integers are allowed, because they convert back to the same text.
     static const std::regex numbers(
         "[-+]?(0[0-9_]+|0x[0-9a-fA-F_]+|0o[0-7_]+|0b[01_]+|[0-9]+_[0-9_]*|[0-9_]*\\.[0-9_]+([eE][-+]?[0-9]+)?|[0-9_]+"
         "\\.|[0-9]+[eE][-+]?[0-9]+"

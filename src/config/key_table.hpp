@@ -23,12 +23,12 @@ struct KeyField {
     KeyRule::Kind kind;
 };
 
-/// Where a row's value lives. `unsigned char*` is an enum whose enumerators stand in the order of the row's choices.
+/// Points to a row's value. `unsigned char*` points to an enum whose enumerators are in the order of the row's choices.
 using Field =
     std::variant<bool*, unsigned char*, std::size_t*, std::optional<std::size_t>*, std::chrono::milliseconds*,
                  std::optional<std::chrono::milliseconds>*, std::string*, std::vector<std::string>*, KeyField>;
 
-/// What an accessor picks its field from; `name` is what `<name>` stands for in the row's path.
+/// The objects from which a row's accessor picks its field. `name` is the value of `<name>` in the row's path.
 struct Target {
     Settings& settings;
     OperationSettings& operation;
@@ -39,21 +39,21 @@ struct Target {
 struct Complaint {
     std::string what;
     std::string hint = {};
-    std::size_t offset = 0;  ///< bytes into the value where the trouble begins
+    std::size_t offset = 0;  ///< byte offset of the error in the value
 };
 
 struct Row {
     std::string_view path;  ///< below nebis.idempotent, dotted; `<name>` is chosen by the user
     Field (*field)(Target&) = nullptr;
     Kind kind = Kind::text;
-    bool operation = false;  ///< may stand under `operations.<name>` too
-    std::int64_t min = 0;    ///< numbers: of the value as written; texts: of the length
+    bool operation = false;  ///< may also be set under `operations.<name>`
+    std::int64_t min = 0;    ///< limits a number as written, the length of a text, or the size of a list
     std::int64_t max = 0;
     std::vector<std::string_view> choices{};
-    std::optional<Complaint> (*check)(std::string_view) = nullptr;  ///< each text or item
-    std::string_view alternative{};  ///< keys of one group stand for the same value: only one of them may be written
+    std::optional<Complaint> (*check)(std::string_view) = nullptr;  ///< validates each text or item
+    std::string_view alternative{};  ///< keys with the same group name set the same value, so only one may be used
     bool fleet = false;              ///< all instances that share a store must agree
-    std::string_view unset{};        ///< what an absent value means, where no default can be shown
+    std::string_view unset{};        ///< describes the default if it cannot be shown as a value
     std::string_view about{};
     std::string_view too_low{};
     std::string_view too_high{};
@@ -63,17 +63,16 @@ struct Row {
 /// Every row, in the order of the reference page.
 std::span<const Row> table();
 
-/// The row of a path below nebis.idempotent, written as in the table ("datasources.<name>.driver"). Null: there is
-/// none.
+/// The row of a path below nebis.idempotent, written as in the table ("datasources.<name>.driver"), or null.
 const Row* find_row(std::string_view path);
 
-/// Check and store a value.
+/// Validates a value and stores it.
 std::optional<Complaint> assign(const Row& row, Target target, const Value& value);
 
 /// The value as the configuration would spell it; empty when there is none.
 Value value_of(const Row& row, Target target);
 
-/// "milliseconds, 10 … 60000".
+/// Describes the row's type and range, such as "milliseconds, 10 to 60000".
 std::string type_text(const Row& row);
 
 /// A value as one line of YAML; secrets are masked.

@@ -104,7 +104,7 @@ public:
         settings_.keys = std::make_shared<const KeyTree>(options_.drivers);
         SourceMerger writer(settings_.keys->root(), faults_, warnings, options_.environment);
         const auto root = read_yaml(text, name_, faults_);
-        // A file that is no YAML says nothing about which keys are missing or wrong.
+        // If the file is not valid YAML, further errors about its keys would be misleading.
         if (!faults_.empty() && root.kind == Node::Kind::nothing) return to_error(faults_);
         if (options_.foreign_exceptions) writer.keep_java_classes();
         writer.read_file(root);
@@ -116,7 +116,7 @@ public:
             for (auto& [path, written] : writer.all())
                 if (written.row) adopt_foreign_exceptions(written.row->path, written.value, written.at, warnings);
         for (const auto& warning : warnings) settings_.warnings.push_back(warning.text());
-        // A connection that could not be read would also be reported for every key that it did not give.
+        // If a connection could not be read, skip the checks that would report each of its keys as missing.
         const bool connections_read = faults_.size() == faults_before;
         apply(writer.all());
         if (connections_read) {
@@ -139,7 +139,7 @@ public:
 
 private:
     void apply(const std::map<std::string, Written>& all) {
-        // The profile first: it is a set of defaults that everything else stands above.
+        // Apply the profile first, because all other values override it.
         if (const auto profile = all.find("profile"); profile != all.end()) {
             put(profile->first, profile->second);
             for (const auto& [key, value] : profile_values(settings_.defaults.profile)) {
@@ -203,7 +203,7 @@ private:
                   {"cannot be combined with the origin \"*\"", "list the origins in http.cors.allowed-origins"});
     }
 
-    // A relative path counts from the working directory, so a start from another folder makes a second record file.
+    // A relative path starts at the working directory, so running from another folder creates a second record file.
     void warn_about_sqlite_paths() {
         namespace fs = std::filesystem;
         if (!is_file_) return;
@@ -225,7 +225,7 @@ private:
         }
     }
 
-    // What `<name>` of the row stands for in this path.
+    // The value of the row's `<name>` in this path.
     static std::string_view name_in(const Written& written) {
         const auto place = written.row->path.find("<name>");
         if (place == std::string_view::npos) return {};
@@ -241,7 +241,7 @@ private:
                        : written.path[0] == "locks" ? settings_.locks[written.path[1]]
                                                     : settings_.data_sources[written.path[1]];
         source.values.insert_or_assign(written.path.back(), written.value.items[0]);
-        // Masked until the driver's declaration shows that the key is no secret.
+        // Masked until the driver's declaration shows that the key is not a secret.
         settings_.shown.insert_or_assign(path,
                                          ShownValue{yaml_text({.path = {}, .kind = Kind::secret}, {}), written.value});
     }
@@ -257,7 +257,7 @@ private:
                           {"has no driver", "write driver: sqlite, or another one"});
                     continue;
                 }
-                // The default data source with some keys of its own.
+                // The configuration overrides only some keys of the default data source.
                 source.driver = known->second.driver;
                 if (!settings_.where.contains("datasources." + name + ".create-schema"))
                     source.create_schema = known->second.create_schema;
@@ -274,7 +274,7 @@ private:
                       {"has no driver", "write driver: redis, or another one"});
     }
 
-    // A driver that has to make a file before it can open it must know.
+    // Passes `create-schema` on, because a driver may have to create its file before it can open it.
     static void tell_driver(DataSource& source) {
         if (source.create_schema) source.values.insert_or_assign(std::string(create_schema_key), "true");
     }
@@ -305,7 +305,7 @@ private:
                 list += (list.empty() ? "" : ", ") + name;
             }
             const std::string has = "available drivers: " + (list.empty() ? "none" : list);
-            // The starter names those that it was built without, too: with neither factory nor keys.
+            // The starter lists a driver that it was built without, with no factory and an empty list of keys.
             if (const auto known = keys.find(source.driver); known != keys.end() && known->second.empty())
                 return blame(place(section + ".driver"), section + ".driver",
                              {"Nebis was built without the " + std::string(what) + " driver '" + source.driver + "'",
@@ -318,7 +318,7 @@ private:
         const auto declared = keys.find(source.driver);
         if (declared == keys.end()) return;
         for (auto& [key, value] : source.values) {
-            if (key == create_schema_key) continue;  // a row of the table
+            if (key == create_schema_key) continue;  // already checked by the key table
             const auto path = section + "." + key;
             const auto found = std::ranges::find(declared->second, key, &DriverKey::name);
             if (found == declared->second.end()) {

@@ -4,11 +4,11 @@
 
 #include <type_traits>
 
-/// The rows that hold for every operation and may be overridden under `operations.<name>`.
+/// The keys that apply to every operation and may be overridden under `operations.<name>`.
 namespace nebis::config {
 namespace {
 
-// An enum of one byte may be reached through unsigned char; its enumerators are numbered like the row's choices.
+// A one-byte enum may be accessed as unsigned char. Its enumerators are numbered like the row's choices.
 template <class E>
 unsigned char* choice(E& field) {
     static_assert(std::is_enum_v<E> && sizeof(E) == 1);
@@ -49,7 +49,7 @@ std::vector<Row> operation_rows() {
          .about = "`observe` runs every request, stores nothing, and counts the requests that would have been rejected "
                   "or replayed. `off` passes requests through unchanged."},
 
-        // ---- which request is it
+        // ---- identifying a request
         {.path = "key-expression",
          .field = key_field<KeyRule::Kind::expression>,
          .kind = Kind::text,

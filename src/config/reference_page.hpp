@@ -5,13 +5,13 @@
 
 #include <string>
 
-/// Pages made of the tables, so that they can't fall behind; golden tests compare them with what is committed.
+/// Generates the reference pages from the key and metric tables. Golden tests compare them with the committed files.
 namespace nebis::config {
 
-/// docs/reference/configuration.md. `drivers`: whose own keys are listed too.
+/// docs/reference/configuration.md, including the keys that `drivers` declare.
 std::string reference_page(const Drivers& drivers);
 
-/// docs/nebis.schema.json, JSON Schema 2020-12: editors check a configuration while it is typed.
+/// docs/nebis.schema.json (JSON Schema 2020-12), which editors use to validate a configuration.
 std::string json_schema(const Drivers& drivers);
 
 /// docs/reference/metrics.md.

@@ -20,7 +20,7 @@ std::string word(E value, const std::array<const char*, N>& words) {
 std::string flag(bool value) { return value ? "true" : "false"; }
 std::string number(std::chrono::milliseconds value) { return std::to_string(value.count()); }
 
-// A policy as if its values had been written under their keys, so that the same rows check them.
+// Converts a policy to configuration values, so that the same rows validate both.
 Overrides values_of(const Policy& p) {
     Overrides out;
     const auto put = [&out](const char* key, const auto& field, auto to_value) {
@@ -69,7 +69,7 @@ Location place_in_code(std::string_view operation) {
     return {.source = "operation '" + std::string(operation.substr(0, 80)) + "'"};
 }
 
-// The settings that one operation gets, layer by layer.
+// Computes the settings of one operation, layer by layer.
 class Resolver {
 public:
     Resolver(const Settings& settings, const Policy& policy)
@@ -79,8 +79,8 @@ public:
         if (own != settings.operations.end()) own_ = &own->second;
     }
 
-    // What is written about this operation and contradicts itself; values that code may still replace are left for
-    // `run`.
+    // Finds contradictions among the values written for this operation. Those that involve a built-in default are left
+    // for `run`, because a policy may still replace it.
     std::vector<Diagnostic> check_written() {
         apply_profile();
         apply_own();
@@ -111,8 +111,7 @@ public:
     }
 
 private:
-    // An operation's own profile replaces what the general profile set, but nothing that was written for all
-    // operations.
+    // An operation's own profile overrides the general profile, but not the values written for all operations.
     void apply_profile() {
         if (!own_ || !own_->contains("profile")) return;
         put("profile", own_->at("profile"), Layer::operation);
@@ -164,7 +163,7 @@ private:
         }
         if (layer != Layer::built_in) layers_.insert_or_assign(std::string(key), layer);
         auto noise = key == "noise" ? op_.noise : std::vector<std::string>{};
-        // The table's accessors want a Settings to reach into; rows of an operation never do.
+        // The accessors take a Settings object, but the rows of an operation never use it.
         if (auto complaint = assign(*row, {unused_, op_, {}}, value)) {
             blame(key, std::string(key) + ": " + complaint->what, complaint->hint);
         }
@@ -185,7 +184,7 @@ private:
             blame(found.keys.front(), found.complaint.what, found.complaint.hint);
     }
 
-    // General values that don't fit what was said about this operation more precisely give way.
+    // Adjusts general values that conflict with this operation's more specific ones.
     void bend() {
         op_.lease_max = std::max(op_.lease_max, op_.lease);
         op_.renew_interval = std::max(std::chrono::milliseconds{1}, std::min(op_.renew_interval, op_.lease / 3));
@@ -199,7 +198,7 @@ private:
     }
 
     void blame(std::string_view key, std::string what, std::string hint) {
-        // What code says replaces what is written for all operations: that place isn't to blame.
+        // A policy overrides the value for all operations, so report the error at the policy and not at that value.
         auto at = layer(key) == Layer::policy ? place_in_code(policy_.operation)
                                               : place_of(settings_, policy_.operation, key);
         if (layer(key) == Layer::general) what += " for operation '" + policy_.operation + "'";
@@ -226,8 +225,8 @@ const Overrides& profile_values(Profile profile) {
         {"retryable-exceptions", std::vector<std::string>{}},
         {"final-exceptions", std::vector<std::string>{}},
     };
-    // The original component's own lists, in the nearest C++ types: remote access and time-out may run again, illegal
-    // arguments may not.
+    // The exception lists of the original component, in the closest C++ types: remote access errors and timeouts may
+    // run again, and illegal arguments may not.
     static const Overrides article{
         {"on-unknown", "retry"},
         {"unlisted", "fail"},

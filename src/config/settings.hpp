@@ -27,7 +27,7 @@ struct Location {
     friend bool operator==(const Location&, const Location&) = default;
 };
 
-/// A value as it was written: one text or a list of texts. What the table turns into the fields below.
+/// A value as it was written: one text or a list of texts. The key table converts it to a typed field.
 struct Value {
     Value() = default;
     Value(const char* text) : items{text} {}                                        // NOLINT: implicit on purpose
@@ -42,13 +42,13 @@ struct Value {
 /// Values by key ("lock-renew.enabled"), as under `operations.<name>`.
 using Overrides = std::map<std::string, Value, std::less<>>;
 
-/// A record table by its names.
+/// Identifies a record table.
 struct TableName {
     std::string data_source;
     std::string table;
     friend bool operator==(const TableName&, const TableName&) = default;
 };
-/// Those that hold an operation's records, in the order of their shares.
+/// The tables that hold an operation's records, in shard order.
 std::vector<TableName> record_tables_of(const OperationSettings& operation);
 
 /// A written value as `nebis config show` prints it.
@@ -64,11 +64,11 @@ struct ShownValue {
 class KeyTree;
 
 struct Settings {
-    std::string instance;                            ///< empty: the engine makes one
+    std::string instance;                            ///< empty: the engine generates a name
     std::map<std::string, DataSource> data_sources;  ///< never empty after loading
     DataSource lock{.driver = "local"};
-    std::map<std::string, DataSource> locks;  ///< further lock services, for operations that name one
-    std::string key_prefix;                   ///< before every name in a shared lock service
+    std::map<std::string, DataSource> locks;  ///< additional lock services, selected by `lock-name`
+    std::string key_prefix;                   ///< prefix of every name in a shared lock service
     bool key_rule_guard = true;
     std::optional<std::size_t> request_hash_scheme;  ///< of new records; empty: the newest
     SchedulerSettings scheduler;
@@ -82,7 +82,7 @@ struct Settings {
     ReportingSettings reporting;
     MessageSettings messages;
 
-    OperationSettings defaults;  ///< built-in < profile < what the configuration says for all operations
+    OperationSettings defaults;  ///< built-in < profile < the configuration's values for all operations
     std::map<std::string, Overrides, std::less<>> operations;  ///< `operations.<name>.*`
 
     std::shared_ptr<const KeyTree> keys;                                      ///< set by the loader
@@ -91,7 +91,7 @@ struct Settings {
     std::set<std::string> adapter_operations;  ///< operations whose keys are written in a section of an adapter
 
     std::map<std::string, ShownValue, std::less<>> shown;
-    std::map<std::string, Location, std::less<>> where;  ///< by dotted path: each value that was written
+    std::map<std::string, Location, std::less<>> where;  ///< the location of each written value, by dotted path
     std::vector<std::string> warnings;                   ///< "file:line:column: …"
 };
 
@@ -101,27 +101,27 @@ TokenKeys token_keys(const TokenSettings& token);
 /// The keys that seal, as KeyRing::make takes them.
 std::vector<payload::RingKey> seal_keys(const SealSettings& seal);
 
-/// Where an operation's value of this key was written: for the operation itself, else for all; a value of code has the
-/// operation for its source.
+/// Where this key is set for the operation or, failing that, for all operations. If it is in neither place, the
+/// location names the operation.
 Location place_of(const Settings& settings, std::string_view operation, std::string_view key);
 
 /// The value at a path below nebis.idempotent ("http.documentation-url") as text; lists joined with ", "; empty when
 /// unset, unknown or secret.
 std::string setting_text(const Settings& settings, std::string_view path);
 
-/// What is used when no file is given: one SQLite file `nebis.db` in the working directory, in-process lock, profile
-/// strict.
+/// The settings without a file: the SQLite file `nebis.db` in the working directory, an in-process lock, and the
+/// profile `strict`.
 Settings default_settings();
 
-/// The names and values that a profile sets, below everything that is written.
+/// The keys and values that a profile sets. Any written value overrides them.
 const Overrides& profile_values(Profile profile);
 
-/// All layers of one operation put together: built-in default < profile < configuration for all operations < `policy` <
+/// Merges the layers of one operation: built-in default < profile < configuration for all operations < `policy` <
 /// `operations.<name>.*`.
 /// **Errors**: `misconfigured`, naming each value that is out of range and each pair that contradicts, with a hint.
 Result<OperationSettings> resolve(const Settings& settings, const Policy& policy);
 
-/// True for names of exception types that leave open whether the effect happened (time-outs, lost connections).
+/// True if the name suggests an exception that does not show whether the effect happened (timeout, lost connection).
 bool leaves_outcome_open(std::string_view exception_type);
 
 }  // namespace nebis::config

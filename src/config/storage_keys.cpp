@@ -79,7 +79,7 @@ std::vector<Row> storage_rows() {
          .unset = "none",
          .about = "The registered name of the Redactor, which removes secrets from snapshots before they are stored."},
 
-        // ---- where records live
+        // ---- where records are stored
         {.path = "datasource-name",
          .field = [](T& t) -> Field { return &t.operation.data_source; },
          .kind = Kind::text,

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
-/// Texts of the configuration to typed fields, and back.
+/// Converts configuration values to typed fields and back.
 namespace nebis::config {
 namespace {
 
@@ -29,7 +29,7 @@ std::string_view unit_of(Kind kind) {
 std::string range_text(const Row& row) { return std::to_string(row.min) + " to " + std::to_string(row.max); }
 
 std::string in_quotes(std::string_view text) {
-    constexpr std::size_t shown = 80;  // an error line stays a line
+    constexpr std::size_t shown = 80;  // keeps the error message short
     return "'" + std::string(text.substr(0, shown)) + (text.size() > shown ? "…'" : "'");
 }
 
@@ -116,7 +116,7 @@ Value value_of_rule(const KeyRule& rule, KeyRule::Kind kind) {
     return items;
 }
 
-// One overload for each kind of field: store a checked value.
+// Stores a validated value, with one overload for each field type.
 struct Store {
     const Row& row;
     const Target& target;
@@ -141,7 +141,7 @@ struct Store {
     }
 };
 
-// And read it back. A value in milliseconds that isn't whole hours is not shown by the key in hours.
+// Reads a field back. For a key in hours, the result is empty unless the duration is a whole number of hours.
 struct Read {
     const Row& row;
 

@@ -33,7 +33,7 @@ std::optional<Complaint> check_key_expression(std::string_view text) {
     return Complaint{"is not a valid key expression: " + error.message, error.hint, error.offset};
 }
 
-// Table names travel into SQL text, so nothing but a plain identifier is let through.
+// Table names are inserted into SQL text, so only plain identifiers are allowed.
 std::optional<Complaint> check_table_name(std::string_view text) {
     const bool good = !text.empty() && (is_letter(text[0]) || text[0] == '_') &&
                       std::ranges::all_of(text, [](char c) { return is_alnum(c) || c == '_'; });
@@ -62,7 +62,7 @@ std::optional<Complaint> check_plain_name(std::string_view text) {
 }
 
 std::optional<Complaint> check_digest_start(std::string_view text) {
-    constexpr std::size_t telling = 16;  // as many as the refusal shows
+    constexpr std::size_t telling = 16;  // the number of digits that the error for a changed rule shows
     if (text.size() >= telling &&
         std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); }))
         return std::nullopt;
@@ -136,7 +136,7 @@ std::optional<Complaint> check_cron(std::string_view text) {
 }
 
 std::optional<Complaint> check_key_prefix(std::string_view text) {
-    // Braces would move a Redis Cluster hash tag; blanks and control bytes make keys that nobody can type.
+    // Braces would change the Redis Cluster hash tag. Spaces and control bytes would make keys hard to type.
     if (std::ranges::all_of(text, [](char c) { return is_alnum(c) || is_one_of(c, "._:-/"); })) return std::nullopt;
     return plain("is not a valid key prefix", "use letters, digits, . _ : - and /, such as \"prod:\"");
 }

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-/// What a text of the configuration may look like.
+/// Syntax checks for text values in the configuration.
 namespace nebis::config {
 
 std::optional<Complaint> check_table_name(std::string_view text);

@@ -79,7 +79,7 @@ private:
               {"contradicts '" + dotted(other.path) + "'", "keep one of them; the other is at " + other.at.text()});
     }
 
-    /// Sets `key` as if it stood where `origin` stands.
+    /// Sets `key`, with the source and location of `origin`.
     void set(const std::string& key, const std::string& value, const Written& origin) {
         if (const Written* other = find(key)) {
             if (other->source > origin.source) return;
@@ -189,7 +189,7 @@ private:
     std::vector<Diagnostic>& faults_;
     std::vector<Diagnostic>& warnings_;
     std::string driver_;                   ///< empty until a key or a URL names it
-    std::vector<Endpoint> url_endpoints_;  ///< if `address` was made of a URL: without the default ports
+    std::vector<Endpoint> url_endpoints_;  ///< set if `address` came from a URL; without the default ports
 };
 
 }  // namespace

@@ -9,9 +9,9 @@
 
 namespace nebis::config {
 
-/// Rewrites `url`, `host`, `port`, `user` and other names of drivers into the keys that the built-in drivers take, in
-/// every data source and lock service. A value from a higher source wins; two different values from one source are a
-/// fault. Names and keys that a program's own driver uses are left alone. `drivers` may be null.
+/// Translates `url`, `host`, `port`, `user` and aliases of driver names into the keys of the built-in drivers, in every
+/// data source and lock service. The source with the higher precedence wins; two different values from one source are
+/// an error. Names and keys that a program's own driver uses are not changed. `drivers` may be null.
 void translate_connections(std::map<std::string, Written>& all, const Drivers* drivers, std::vector<Diagnostic>& faults,
                            std::vector<Diagnostic>& warnings);
 

@@ -76,7 +76,7 @@ void SourceMerger::read_below_root(const Node& key, const Node& value) {
 void SourceMerger::check_application_key(const Node& key, const Node& value, bool has_section) {
     const auto name = first_part(key.text);
     const std::string shown = "'" + key.text.substr(0, 80) + "'";
-    // A line that is indented with these looks nested, but is at the top level.
+    // A line that is indented with these spaces looks nested, but is at the top level.
     if (name.starts_with("\u00a0") || name.starts_with("\u3000"))
         return blame(key.at, "a no-break or full-width space in the indentation", "indent with plain spaces");
     if (resembles(name, "nebis") ||

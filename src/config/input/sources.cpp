@@ -33,7 +33,7 @@ Slot& child(Slot& slot, std::string_view part) {
 
 std::string shown(std::string_view text) { return "'" + std::string(text.substr(0, 80)) + "'"; }
 
-// A row that stands elsewhere under the same last part.
+// The path of a row in another section that ends with this key.
 std::optional<std::string_view> same_key_elsewhere(std::string_view key) {
     for (const auto& row : table()) {
         if (row.path.ends_with(key) && row.path.size() > key.size() &&
@@ -49,7 +49,7 @@ std::string as_kebab(std::string_view environment_part) {
     return out;
 }
 
-// "[a, b]" or "a,b", as people type lists into a shell.
+// Parses "[a, b]" or "a,b".
 std::vector<std::string> list_of(std::string_view text) {
     text = base::trim(text);
     if (text.starts_with("[") && text.ends_with("]") && text.size() >= 2)
@@ -60,13 +60,13 @@ std::vector<std::string> list_of(std::string_view text) {
     return items;
 }
 
-// Numbers and flags.
+// True for numbers and flags.
 bool is_plain(const Row* row) {
     return row && row->kind != Kind::text && row->kind != Kind::secret && row->kind != Kind::list &&
            row->kind != Kind::choice;
 }
 
-// A text that some reader takes for a number, flag or date.
+// True if the row expects a string, but some YAML parsers would read the scalar as a number, flag or date.
 bool means_another_type(const Node& scalar, const Row* row) {
     if (row && row->adapter && row->kind == Kind::list) return false;  // such as a list of statuses
     if (row && row->path.ends_with(".<key>")) return false;            // its type is not declared
@@ -74,13 +74,13 @@ bool means_another_type(const Node& scalar, const Row* row) {
     if (row)
         return row->kind != Kind::choice ||
                std::ranges::find(row->choices, lower_case(scalar.text)) == row->choices.end();
-    // A driver's flag is a flag, whichever driver it is.
+    // The type of a driver's key is not known yet, so flags are accepted.
     const auto flag = standard_spelling({.path = {}, .kind = Kind::flag}, scalar.text);
     return flag != "true" && flag != "false";
 }
 
-// Splits a dotted key into the keys that it stands for: a value if `leaf`, else a section. Names may hold dots
-// themselves, so every split is tried; the shortest name wins.
+// Splits a dotted key into the path of a value (if `leaf`) or of a section. Names may contain dots themselves, so every
+// split is tried; the shortest name wins.
 bool split_dotted(const Slot& slot, std::string_view rest, bool leaf, std::vector<std::string>& parts) {
     constexpr std::size_t longest_key = 512;
     if (rest.size() > longest_key) return false;
@@ -329,7 +329,8 @@ bool SourceMerger::good_name(const std::vector<std::string>& path, const std::st
 
 // ---- environment and flags
 
-// A name that the file gave (or that every configuration has), spelled as the environment spells it.
+// Matches a part of a variable's name to a name that is already set or built in, ignoring case and punctuation. Returns
+// `part` if no name matches, and nothing if several do.
 std::optional<std::string> SourceMerger::known_name(const std::vector<std::string>& path, std::string_view part) const {
     std::vector<std::string> names;
     if (dotted(path) == "datasources") names.emplace_back("primary");
@@ -446,7 +447,7 @@ void SourceMerger::add(Written written) {
     auto path = dotted(written.path);
     if (written.row && !written.value.list)
         written.value.items[0] = standard_spelling(*written.row, written.value.items[0]);
-    // The YAML reader reports a key that stands twice in one map; dotted keys can reach one path from two maps.
+    // The YAML reader reports a key that occurs twice in one map, but dotted keys can set one path from two maps.
     if (const auto first = all_.find(path);
         first != all_.end() && written.source == Source::file &&
         std::ranges::none_of(faults_, [&](const Diagnostic& fault) { return fault.at.line == written.at.line; }))

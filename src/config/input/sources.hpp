@@ -13,15 +13,15 @@
 #include <string_view>
 #include <vector>
 
-/// From three sources (file, environment, flags) to one set of values by path.
+/// Merges the file, the environment and the flags into one set of values, indexed by path.
 namespace nebis::config {
 
-/// The table as a tree: what may stand under what.
+/// A node in the tree of allowed keys, which is built from the key table.
 struct Slot {
     std::map<std::string, std::unique_ptr<Slot>, std::less<>> children;
-    std::unique_ptr<Slot> named;  ///< under any name the user chooses
-    const Row* row = nullptr;     ///< a value
-    bool driver = false;          ///< takes the keys of a driver too
+    std::unique_ptr<Slot> named;  ///< the child for a name that the user chooses
+    const Row* row = nullptr;     ///< set if this key holds a value
+    bool driver = false;          ///< also accepts the keys of a driver
 
     std::vector<std::string_view> names() const;
 };
@@ -33,20 +33,20 @@ void plant_table(Slot& root);
 
 enum class Source : std::uint8_t { file, environment, flag };
 
-/// One value that was written.
+/// One value from the file, the environment or a flag.
 struct Written {
     const Row* row = nullptr;       ///< null: a driver's own key
     std::vector<std::string> path;  ///< below nebis.idempotent
     Value value;
     Location at;
     Source source = Source::file;
-    bool quoted = false;       ///< the text begins one column behind `at`
+    bool quoted = false;       ///< the text begins one column after `at`
     bool expanded = false;     ///< a part of the value came from a `${NAME}`: messages must not quote it
-    std::string section = {};  ///< the adapter's section, such as "gateway.routes", if an operation's key stood there
+    std::string section = {};  ///< the adapter's section, such as "gateway.routes", if an operation's key was set there
 };
 
-/// Collects what was written. A higher source replaces what a lower one said; two spellings of one value in the same
-/// source are a fault.
+/// Collects the values of all sources. A source with higher precedence replaces a lower one's value. Setting one value
+/// through two keys in the same source is an error.
 class SourceMerger {
 public:
     /// `variables`: where placeholders are looked up before the environment of the process.
@@ -87,7 +87,7 @@ private:
     std::map<std::string, Written> all_;  // by dotted path
 };
 
-/// Parts with dots between them.
+/// Joins the parts with dots.
 std::string dotted(const std::vector<std::string>& path);
 
 }  // namespace nebis::config

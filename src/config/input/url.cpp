@@ -26,7 +26,7 @@ constexpr std::array url_schemes{Scheme{"postgres", "postgres"}, Scheme{"postgre
                                  Scheme{"valkey", "redis"},      Scheme{"valkeys", "redis", true},
                                  Scheme{"sqlite", "sqlite"},     Scheme{"sqlite3", "sqlite"}};
 
-/// A query parameter that is a driver's key under another name. An empty driver stands for all.
+/// Maps a query parameter to a driver's key. An empty `driver` means all drivers.
 struct Parameter {
     std::string_view driver;
     std::string_view name;  ///< in lower case, without `-` and `_`
@@ -198,13 +198,13 @@ private:
         url_.driver = scheme->driver;
         if (scheme->tls) url_.values["tls"] = "true";
         text.remove_prefix(colon + 1);
-        // Nebis always picks the first host that can be written to.
+        // These JDBC modes are ignored, because Nebis always picks the first writable host.
         for (const std::string_view mode : {"loadbalance:", "replication:", "sequential:", "failover:", "aurora:"})
             if (jdbc_ && url_.driver == "mysql" && text.starts_with(mode)) text.remove_prefix(mode.size());
         return std::nullopt;
     }
 
-    // Libraries disagree on whether sqlite:///a.db is relative or absolute, and a wrong guess is an empty database.
+    // Libraries disagree on whether sqlite:///a.db is relative or absolute. A wrong guess would open an empty database.
     std::optional<Complaint> read_file_name(std::string_view text) {
         if (text.empty() || text.starts_with("//") || text.starts_with("file:") || text.find('?') != not_found)
             return Complaint{"does not name the SQLite file unambiguously", "write the file name under the key 'path'"};
@@ -255,7 +255,7 @@ private:
         } else if (name == "port") {
             ports_ = value;
         } else if (name == "connecttimeout") {
-            // It counts seconds, except in the JDBC drivers for MySQL. 0 means no limit: the default applies.
+            // The unit is seconds, except in the JDBC drivers for MySQL. For 0 (no limit), the default applies.
             const bool millis = url_.driver == "mysql" && written == "connectTimeout";
             const bool bare = value.find_first_not_of("0123456789") == std::string::npos;
             if (value != "0") url_.values["connect-timeout-millis"] = value + (bare && !millis ? "000" : "");
@@ -301,7 +301,7 @@ private:
         return mode == "verify-full" ? "verify-identity" : mode;
     }
 
-    // The older switches count only without a mode, and mean what they mean to the library that the URL was made for.
+    // Flags such as `useSSL` apply only if no TLS mode is set. They mean the same as in the library the URL is for.
     void apply_tls_switches() {
         const bool use = switches_["ssl"];
         const bool require = switches_["requiressl"];

@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-/// Connection URLs. General URL parsers refuse their lists of hosts, so the syntax is read here.
+/// Parses connection URLs. They may list several hosts, which general URL parsers reject.
 namespace nebis::config {
 
 struct Endpoint {

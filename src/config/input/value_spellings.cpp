@@ -135,7 +135,7 @@ std::string standard_spelling(const Row& row, std::string_view text) {
     } else if (row.kind == Kind::hours) {
         number = duration_in(millis_per_hour, word);
     } else if (row.kind == Kind::millis || row.kind == Kind::count) {
-        // The numbers of drivers are all counts; their unit is in the key.
+        // All numeric keys of drivers have the kind `count`, so the unit comes from the key's name.
         if (row.path.ends_with("-millis")) number = duration_in(1, word);
         if (row.path.ends_with("-days")) number = duration_in(millis_per_day, word);
     }

@@ -16,8 +16,8 @@ std::string lower_case(std::string_view text);
 /// and "yes" become "true", and a choice gets the case of the table. Any other text is returned unchanged.
 std::string standard_spelling(const Row& row, std::string_view text);
 
-/// For a name in `retryable-exceptions` and its sibling lists that is probably a misspelling of a type of the standard
-/// library, Boost or Nebis: what to warn about.
+/// Returns a warning if a name in an exception list is probably a misspelled type of the standard library, Boost or
+/// Nebis.
 std::optional<Complaint> check_exception_spelling(std::string_view name);
 
 }  // namespace nebis::config

@@ -15,7 +15,7 @@
 namespace nebis::config {
 namespace {
 
-// Thrown from a handler to leave the parser; what is wrong has been noted already.
+// Thrown from a handler to stop the parser, after the error has been recorded.
 struct Enough {};
 
 constexpr std::size_t most_documents = 64;
@@ -94,7 +94,7 @@ public:
     }
 
 private:
-    // A map that waits for the value of its newest key has one key more than values.
+    // An unfinished list or map. `key_waits` is true while the map's last key has no value yet.
     struct Open {
         Node node;
         bool key_waits = false;
@@ -183,7 +183,7 @@ public:
     }
 };
 
-// What must be seen in the bytes, before a parser makes the best of them.
+// Checks the encoding, control characters and tabs first, because the parser would tolerate some of these errors.
 bool check_bytes(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults) {
     const auto before = faults.size();
     if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) {
@@ -278,7 +278,7 @@ Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagn
             {{name, 0, 0}, "the file is larger than 1 MiB", "check that the path names the configuration file"});
         return {};
     }
-    if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // some editors put a byte order mark there
+    if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // a byte order mark
     // YAML counts a lone CR as a line break, but the parser does not: a first comment would hide the whole file.
     std::string with_line_feeds(text);
     for (std::size_t at = 0; at < text.size(); ++at)

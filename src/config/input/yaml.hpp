@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-/// The YAML that a configuration may be written in: maps, lists and scalars. In the settings of Nebis, anchors,
-/// aliases, merge keys, tags and repeated keys are refused, since each of them says something else than a reader sees.
-/// The sections of the application may use them.
+/// The subset of YAML that a configuration may use: maps, lists and scalars. In the settings of Nebis, anchors,
+/// aliases, merge keys, tags and repeated keys are rejected, because they hide which value applies. The sections of the
+/// application may use them.
 namespace nebis::config {
 
 struct Node {
@@ -20,10 +20,10 @@ struct Node {
     Kind kind = Kind::nothing;
     Location at;
     std::string text;         ///< scalar
-    bool quoted = false;      ///< scalar: in quotes or a block, so surely meant as text
+    bool quoted = false;      ///< scalar: in quotes or a block, so it is always a string
     std::vector<Node> items;  ///< list
     struct Member;
-    std::vector<Member> members;  ///< map, in order; keys are scalars, each once
+    std::vector<Member> members;  ///< map, in order; the keys are unique scalars
 };
 
 struct Node::Member {
@@ -37,8 +37,8 @@ constexpr std::size_t deepest_nesting = 16;
 /// True if the map has the key `nebis` or `forgeadmin.idempotent`, nested or dotted.
 bool holds_settings(const Node& root);
 
-/// The top-level keys of all documents as one root. Only one document may hold settings. It adds what is wrong to
-/// `faults` and reads on as far as it can. An empty document is a Node of kind `nothing`.
+/// Merges the top-level keys of all documents into one root. Only one document may hold settings. Appends errors to
+/// `faults` and continues as far as it can. An empty document is a Node of kind `nothing`.
 Node read_yaml(std::string_view text, const std::string& name, std::vector<Diagnostic>& faults);
 
 }  // namespace nebis::config
