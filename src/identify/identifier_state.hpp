@@ -19,7 +19,7 @@ struct Identifier::State {
     NoiseFilter body_noise;
     NoiseFilter argument_noise;
     HashOptions hash_options;
-    std::optional<Identifier> other_noise;  ///< made of `rules.previous` if its noise differs from ours
+    std::optional<Identifier> other_noise;  ///< built from `rules.previous` if its default noise differs
 
     Result<void> prepare();
     Result<void> prepare_key();
@@ -31,7 +31,7 @@ struct Identifier::State {
     Result<std::string> trace_id(const Request& request, std::string_view key) const;
     Result<void> check_caller(const Request& request) const;
 
-    // A key, or empty text when the request brings none.
+    // A key, or empty text if the request has none.
     using Key = Result<std::string>;
     Key from_header(const Request& request, std::string_view name) const;
     Key from_token(const Request& request, Body& body, std::string_view name) const;

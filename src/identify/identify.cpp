@@ -69,7 +69,7 @@ RequestHash with_binding(RequestHash hash, const Request& request) noexcept {
     return hash;
 }
 
-/// The rule with its defaults written out.
+/// The rule with the default header name filled in.
 KeyRule completed(const KeyRule& rule) {
     if (!rule.text().empty()) return rule;
     if (rule.kind() == Kind::header) return {Kind::header, key_header};
@@ -208,7 +208,7 @@ Result<std::string> Identifier::State::from_header(const Request& request, std::
         rules.scope == Scope::shared ? std::max(rules.key_min, rules.public_key_min) : rules.key_min;
     auto key = parse_key_field(**value, rules.strict_key_header, {.min = min, .max = rules.key_max});
     if (key) return key;
-    // Who sends a malformed key learns where it stood and what one looks like.
+    // Add the header's name and the expected format to the error.
     const Error& fault = key.error();
     return Error(fault.kind(),
                  "header " + std::string(name) + ": " + fault.message() + " (expected " + std::to_string(min) + " to " +
@@ -258,7 +258,7 @@ Result<std::string> Identifier::State::from_generator(const Request& request) co
         }
         return key;
     } catch (...) {
-        // What it threw may hold the key.
+        // The exception's text is dropped, because it may contain the key.
         return Error(ErrorKind::unavailable, "the key generator failed with an exception")
             .with_code("key-generator-failed");
     }
@@ -352,7 +352,7 @@ base::Digest Identification::verbatim() const { return verbatim_digest(request_,
 std::vector<std::string> Identification::look_for_noise(NoiseWatch& watch, const Identity& identity) {
     const bool hashed_key = identity.source == Kind::all_parameters;
     if (!hashed_key && state_.rules.compare == Compare::key) return {};
-    // Requests with different keys of their own are different on purpose.
+    // Unless the key is the request hash, requests with different keys are meant to differ, so they are not compared.
     return watch.examine(request_, body_, state_.noise(request_), hashed_key ? request_.principal : identity.trace_id);
 }
 
@@ -420,8 +420,8 @@ std::string request_id_for(const Request& request, const Identity& identity) {
         !given.empty() && given.size() <= longest && base::is_printable(given) && given.find(' ') == given.npos;
     if (sane) return given;
     if (!identity.keyed) return {};
-    // A name for traces, not a secret and never identity: two lanes of multiply and fold do, and cost a small part of a
-    // digest on every call.
+    // The id is only for tracing and need not be secret or unique. Two multiply-and-shift hashes are enough, and cost
+    // much less than SHA-256.
     constexpr std::uint64_t primes[2] = {0x9e3779b185ebca87, 0xc2b2ae3d27d4eb4f};
     std::uint64_t lanes[2] = {identity.trace_id.size(), ~identity.trace_id.size()};
     const auto mix = [&](std::uint64_t word) {

@@ -18,7 +18,7 @@
 #include <string_view>
 #include <vector>
 
-/// Step 1 of the protocol: who is this request? Decided once, here, and carried from then on.
+/// The first step of the protocol: computes a request's key, trace id and hash, which all later steps use.
 namespace nebis::identify {
 
 /// The noise with which an operation's older records may have been written; see upgrade.hpp.
@@ -34,30 +34,30 @@ struct IdentifyRules {
     KeyRule key = {};
     bool key_required = true;             ///< false: a request without a key is not protected (`Identity::keyed`)
     bool strict_key_header = false;       ///< only quoted Structured Field Strings
-    std::vector<std::string> noise = {};  ///< further JSON pointers
+    std::vector<std::string> noise = {};  ///< JSON pointers, in addition to the default noise
     DefaultNoise default_noise = DefaultNoise::client_time;
     Scope scope = Scope::caller;
-    bool caller_required = false;  ///< refuse a request that lacks what the scope is made of
+    bool caller_required = false;  ///< reject a request without the principal or tenant that its scope needs
     HashLimits limits = {};
     std::uint8_t hash_scheme = current_scheme;  ///< of new records
-    std::size_t key_min = 1;                    ///< characters of a key from a header
+    std::size_t key_min = 1;                    ///< minimum length of a key from a header
     std::size_t key_max = 255;
-    std::size_t public_key_min = 2;  ///< the same where everybody shares one scope and short keys are guessed
+    std::size_t public_key_min = 2;  ///< the minimum in the public scope, where short keys are easy to guess
     std::shared_ptr<const KeyGenerator> generator = {};       ///< for KeyRule::Kind::generator
-    std::shared_ptr<const TokenService> tokens = {};          ///< for tokens; without it `automatic` looks for none
+    std::shared_ptr<const TokenService> tokens = {};          ///< if null, `automatic` does not look for a token
     std::optional<std::chrono::milliseconds> retention = {};  ///< tokens must not outlive it
     Compare compare = Compare::request;
     std::vector<std::string> hash_headers = {};
     std::string scope_header = {};  ///< identifies the caller of a request without a principal
     std::string caller_rule = {};
 
-    std::uint8_t key_scheme = current_scheme;    ///< of keys that are made of the request's content
+    std::uint8_t key_scheme = current_scheme;    ///< for keys that are derived from the request's content
     std::optional<PreviousRules> previous = {};  ///< empty: the operation has no records of an older release
     bool check_previous_keys = true;             ///< see `Identification::previous_identities`
 };
 
-/// Hex SHA-256 of all that decides which requests meet: key rule, scope rule and noise. It covers nothing else, so that
-/// instances of different releases agree.
+/// Hex SHA-256 of the settings that decide which requests share a record: key rule, scope rule and noise. Unrelated
+/// settings are left out, so that instances of different releases agree.
 std::string rule_digest(const IdentifyRules& rules);
 
 /// What identifies one request.
@@ -65,13 +65,13 @@ struct Identity {
     std::string key = {};       ///< as the client gave it or the rule made it. Never log it.
     std::string trace_id = {};  ///< stored form of scope, operation and key
     RequestHash hash = {};
-    bool keyed = true;  ///< false: there is no key and none is required; the rest is empty
+    bool keyed = true;  ///< false: there is no key and none is required; the other members are empty
     KeyRule::Kind source = KeyRule::Kind::automatic;  ///< where the key came from; never `automatic` if keyed
 };
 
 class Identification;
 
-/// **Threads**: safe, it never changes. Copies share their state.
+/// **Threads**: safe, because it is immutable. Copies share their state.
 class Identifier {
 public:
     /// **Errors**: `misconfigured`: an operation name outside [A-Za-z0-9._:/{} -]{1,64}, a key expression that doesn't
@@ -80,30 +80,31 @@ public:
     static Result<Identifier> make(IdentifyRules rules);
 
     /// **Errors**: `rejected_input`, by code: "key-missing", "key-invalid", "body-invalid", "body-too-large",
-    /// "caller-missing", "token-unknown", "token-forged", "token-foreign", "token-expired"; whatever a KeyGenerator
-    /// answers ("key-invalid" when it throws). Never holds key, token or body.
+    /// "caller-missing", "token-unknown", "token-forged", "token-foreign", "token-expired". Also any error that a
+    /// KeyGenerator returns, or `unavailable` with "key-generator-failed" if it throws. Errors never quote the key,
+    /// token or body.
     Result<Identity> identify(const Request& request) const;
 
     /// The request hash under another scheme, for a record written with it. **Errors**: `unsupported`, code
     /// "scheme-unknown". Under `no_scheme` all requests are equal.
     Result<RequestHash> hash(const Request& request, std::uint8_t scheme = current_scheme) const;
 
-    /// The hash to compare with a record's: `stored` itself if the record may have been written for this request, under
-    /// whichever scheme and noise, and otherwise a different hash of its scheme. **Errors**: as `hash`.
+    /// The hash to compare with a record's hash. Returns `stored` if the record may belong to this request under any
+    /// scheme or noise, and otherwise a different hash of the same scheme. **Errors**: as `hash`.
     Result<RequestHash> hash_like(const Request& request, const RequestHash& stored) const;
     /// True if records of the current scheme may have been written with other noise, so that a hash which differs from
     /// ours needs `hash_like` before it counts as a mismatch.
     bool has_other_noise() const noexcept;
     /// The request's hash with that other noise; empty if there is none.
     std::optional<RequestHash> hash_with_other_noise(const Request& request, std::uint8_t scheme) const;
-    /// For a record under one of `Identification::previous_identities`: the hash with which the request goes on under
-    /// that key. Empty if the record only reserves the key, or is another request's own.
+    /// For a record found under one of `Identification::previous_identities`: the hash that the request uses with that
+    /// key. Empty if the record only reserves the key, or has the current scheme and belongs to another request.
     std::optional<RequestHash> hash_under_previous_key(const Request& request, const Record& record) const;
 
     std::string rule_digest() const { return identify::rule_digest(rules()); }
 
-    /// Fields of the key rule that look like time or chance, and other rules that look unstable. For `nebis lint`
-    /// and the start.
+    /// Warnings about fields and headers in the key rule that probably change with each retry. Used by `nebis lint` and
+    /// at start-up.
     std::vector<std::string> warnings() const;
 
     /// Names after '#' in the key expression ("request"); empty for other rules. See `check_roots`.
@@ -118,28 +119,28 @@ private:
     std::shared_ptr<const State> state_;
 };
 
-/// `Identifier::identify` in its two steps, for callers who may know the hash already when they know the key.
-/// **Lifetime**: views; identifier and request must outlive it.
+/// `Identifier::identify` split into two steps, for callers that may be able to skip the hash once they have the key.
+/// **Lifetime**: the identifier and the request must outlive it.
 class Identification {
 public:
     Identification(const Identifier& identifier, const Request& request);
 
-    /// All but the hash. **Errors**: as `Identifier::identify`.
+    /// Computes the identity without its hash. **Errors**: as `Identifier::identify`.
     Result<Identity> key();
-    /// After `key`. **Errors**: as `Identifier::identify`.
+    /// Call it after `key`. **Errors**: as `Identifier::identify`.
     Result<RequestHash> hash();
-    /// The hash was made on the way to the key: to ask for it costs nothing.
+    /// True if the hash is already computed, for example by `key`, so `hash` costs nothing.
     bool hashed() const noexcept { return made_.has_value() && made_->hash.scheme == scheme(); }
-    /// That of `hash`.
+    /// The scheme that `hash` uses.
     std::uint8_t scheme() const noexcept;
     /// See `verbatim_digest`.
     base::Digest verbatim() const;
 
-    /// After `key`: the other keys that release 0.1.0, or this one with the previous noise, gives this request. Empty
-    /// for most requests. They have no hash.
+    /// The other keys that this request has in release 0.1.0, or in this release with the previous noise. Empty for
+    /// most requests. The identities have no hash. Call it after `key`.
     std::vector<Identity> previous_identities(const Identity& current) const;
 
-    /// After `key`: see `NoiseWatch::examine`.
+    /// See `NoiseWatch::examine`. Call it after `key`.
     std::vector<std::string> look_for_noise(NoiseWatch& watch, const Identity& identity);
 
 private:
@@ -156,17 +157,17 @@ private:
     std::optional<CanonicalHash> made_ = {};
 };
 
-/// `request.request_id` when it is sane (1–128 visible ASCII characters), else one derived from the trace id, the
-/// same on every retry. For tracing; never identity.
+/// Returns `request.request_id` if it has 1 to 128 visible ASCII characters. Otherwise derives an id from the trace id,
+/// which is the same for every retry. The id is only for tracing and never identifies a record.
 std::string request_id_for(const Request& request, const Identity& identity);
 
-/// A name after '#' that no request has, and those that one may have.
+/// An unknown name after '#' in a key expression, and the names that are allowed.
 struct UnknownRoot {
     std::string name;
     std::vector<std::string_view> known;
 };
-/// Looks at the key expression before any request comes. `arguments`: of a wrapped callable; null: its requests are no
-/// calls. **Lifetime**: `known` refers to `arguments`.
+/// Checks the variable names in the key expression before any request arrives. `arguments` names the arguments of a
+/// wrapped callable, and is null if the requests are not function calls. **Lifetime**: `known` refers to `arguments`.
 std::optional<UnknownRoot> check_roots(const Identifier& identifier, const std::vector<std::string>* arguments);
 
 }  // namespace nebis::identify

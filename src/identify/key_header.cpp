@@ -12,7 +12,7 @@ Error bad_key(std::string why) {
     return Error(ErrorKind::rejected_input, "the idempotency key " + std::move(why)).with_code("key-invalid");
 }
 
-/// RFC 8941's fields have only these two around a value.
+/// Trims only spaces and tabs, as RFC 8941 allows no other whitespace around a value.
 std::string_view trim_field(std::string_view text) noexcept {
     const auto blank = [](char c) { return c == ' ' || c == '\t'; };
     while (!text.empty() && blank(text.front())) text.remove_prefix(1);
@@ -20,7 +20,7 @@ std::string_view trim_field(std::string_view text) noexcept {
     return text;
 }
 
-/// Takes a quoted string off `rest`; false when it has no end or a wrong escape.
+/// Removes a quoted string from the front of `rest`. Returns false if it is unterminated or has an invalid escape.
 bool take_string(std::string_view& rest, std::string& out) {
     for (std::size_t i = 1; i < rest.size(); ++i) {
         char c = rest[i];
@@ -58,7 +58,8 @@ bool is_unquoted_item(std::string_view text) {
     return !date && digits(text.substr(0, point), 12) && digits(text.substr(point + 1), 3);
 }
 
-/// RFC 8941 §3.1.2, `;key=value` …. Unless `strict`, a value is anything without the characters that end it.
+/// Validates `;key=value` parameters (RFC 8941 §3.1.2). Unless `strict`, an unquoted value is any text up to a
+/// delimiter.
 bool are_parameters(std::string_view rest, bool strict) {
     while (!rest.empty()) {
         if (rest.front() != ';') return false;

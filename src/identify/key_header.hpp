@@ -17,8 +17,8 @@ struct KeyLength {
 /// The key in one `Idempotency-Key` field value.
 ///
 /// A Structured Field String (RFC 8941 §3.3.3: `"k"`, printable ASCII, `\"` and `\\` the only escapes). Parameters
-/// after it are ignored. Unless `strict`, bare text (`k`) is taken as it stands, blanks around it cut off; a comma in
-/// bare text is a list and refused. The quoted and the bare spelling of a text are one key.
+/// after it are ignored. Unless `strict`, unquoted text (`k`) is also accepted and trimmed, but a comma in it means a
+/// list and is rejected. The quoted and the unquoted form of a text are the same key.
 /// **Errors**: `rejected_input`, code "key-invalid". Never quotes the value.
 Result<std::string> parse_key_field(std::string_view value, bool strict, KeyLength length = {});
 

@@ -11,28 +11,28 @@
 
 namespace nebis::identify {
 
-/// Which parts of a body don't count: exact JSON pointers, where the segment "*" matches any one member or
-/// element. A field of the same name elsewhere is kept: dropping by bare name anywhere would drop business data.
+/// Selects the parts of a body that are excluded from the hash, by exact JSON pointers in which "*" matches any one
+/// member or element. A field of the same name elsewhere is kept, because it may be business data.
 class NoiseFilter {
 public:
-    /// Positions of the paths that still fit on the way down to some value: a bit for each.
+    /// One bit for each path that still matches at the current position in the document.
     using Candidates = std::uint64_t;
     static constexpr std::size_t max_paths = 64;
 
     NoiseFilter() = default;
-    /// **Errors**: `misconfigured` for something that is no JSON pointer, for "" (everything), and for too many paths.
+    /// **Errors**: `misconfigured` for an invalid JSON pointer, for "" (the whole body), and for too many paths.
     /// `query_parameters`: the names of the query parameters to leave out.
     static Result<NoiseFilter> make(std::span<const std::string> pointers,
                                     std::vector<std::string> query_parameters = {});
 
-    /// `name` is the name as it stands in the query, percent-encoded or not.
+    /// `name` is spelled as in the query, so it may be percent-encoded.
     bool drops_query_parameter(std::string_view name) const;
 
     Candidates root() const noexcept { return root_; }
 
     struct Step {
-        Candidates inside = 0;  ///< candidates for what lies inside
-        bool noise = false;     ///< this very value is left out
+        Candidates inside = 0;  ///< candidates for the value's children
+        bool noise = false;     ///< the value itself is excluded
     };
     /// Goes `depth` → `depth` + 1, to the member `name` or the element `index`.
     Step member(Candidates candidates, std::size_t depth, std::string_view name) const noexcept {
@@ -49,7 +49,7 @@ private:
     template <class Matches>
     Step step(Candidates candidates, std::size_t depth, Matches matches) const noexcept;
 
-    /// Those that "*" or a segment beginning with this byte keeps at this depth: most names are done with here.
+    /// The paths whose segment at `depth` is "*" or begins with this byte. This rules out most names quickly.
     Candidates& by_first(std::size_t depth, unsigned char first) noexcept { return by_first_[depth * 256 + first]; }
     Candidates by_first(std::size_t depth, unsigned char first) const noexcept {
         return by_first_[depth * 256 + first];
@@ -69,7 +69,7 @@ enum class DefaultNoise : std::uint8_t {
     all,          ///< `default-noise: true`: also `requestTime`, `timestamp`, `nonce`, `traceId` and `requestId`
 };
 std::span<const std::string_view> default_noise_names(DefaultNoise which) noexcept;
-/// As pointers into a body.
+/// The built-in noise fields as JSON pointers into a body.
 std::vector<std::string> default_noise(DefaultNoise which = DefaultNoise::client_time);
 
 }  // namespace nebis::identify

@@ -23,7 +23,7 @@ Result<const std::string*> Request::header(std::string_view name) const {
 }
 
 Result<std::string> Request::text(std::string_view json_pointer) const {
-    // Whoever filled the request has bounded its body.
+    // The code that built the request has already limited the size of its body.
     static const identify::HashLimits limits{.max_bytes = std::numeric_limits<std::size_t>::max(),
                                              .max_decoded_bytes = 16 << 20};
     const auto path = identify::split_pointer(json_pointer);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A token is the base64url of:  version (1 byte) · length of the key id (1) · key id · expiry in ms since the epoch (8,
-// big endian) · random id (16) · binding (16) · HMAC-SHA-256 of all before (32). The binding is a keyed hash of
-// operation, tenant and principal, apart from the signature so that somebody else's good token can be told from a
-// forged one, and keyed so that nobody reads the caller out of it.
+// A token is the base64url of: version (1 byte) · length of the key id (1) · key id · expiry in ms since the epoch (8,
+// big endian) · random id (16) · binding (16) · HMAC-SHA-256 of all preceding bytes (32). The binding is a hash of the
+// operation, tenant and principal. It is separate from the signature, to distinguish another caller's valid token from
+// a forged one. It is keyed, so that the token does not reveal the caller.
 #include "nebis/token.hpp"
 
 #include "base/ascii.hpp"
@@ -39,7 +39,7 @@ bool is_key_id(std::string_view id) noexcept {
     });
 }
 
-/// A label in front keeps the two uses of one secret apart.
+/// The label `use` separates the two uses of one secret: binding and signature.
 std::string keyed_hash(const TokenKey& key, std::string_view use, std::initializer_list<std::string_view> parts) {
     std::string framed;
     base::append_framed(framed, use);
@@ -60,7 +60,7 @@ std::int64_t to_millis(TokenService::Clock::time_point time) noexcept {
     return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
 }
 
-/// A token taken apart; views into its bytes.
+/// The fields of a token, as views into its bytes.
 struct Parsed {
     std::string_view key_id, id, binding, mac, signed_part;
     std::int64_t expiry = 0;

@@ -10,7 +10,7 @@ namespace {
 constexpr char separator = '|';
 
 bool is_clean(std::string_view text) noexcept {
-    // A blank at the end is where databases and people stop looking.
+    // Some databases ignore trailing spaces, and readers overlook spaces at either end.
     if (text.starts_with(' ') || text.ends_with(' ')) return false;
     return base::is_printable(text);
 }

@@ -9,15 +9,14 @@ namespace nebis::identify {
 
 /// Width of the column `trace_id`.
 inline constexpr std::size_t max_trace_id = 128;
-/// Begins every hashed trace id, and no other.
+/// The prefix of every hashed trace id. No readable trace id begins with it.
 inline constexpr std::string_view hashed_tag = "sha256:";
 
-/// The stored form of (tenant, principal, operation, key). Two quadruples never have the same one (Z20, Z21):
-///  · readable, `tenant|principal|operation|key`, when that is at most 128 bytes of printable ASCII, the first three
-///  hold no '|', nothing
-///    begins or ends with a blank, and neither it nor the key begins with the tag;
-///  · else the tag and the hex SHA-256 of the four, each with its length. A key that looks like a stored hash is hashed
-///  again.
+/// The stored form of (tenant, principal, operation, key). Different tuples never have the same trace id.
+///
+/// The readable form is `tenant|principal|operation|key`. It is used if it is at most 128 bytes of printable ASCII, the
+/// first three parts contain no '|', no part begins or ends with a space, and neither the tenant nor the key begins
+/// with `hashed_tag`. Otherwise the trace id is `hashed_tag` and the hex SHA-256 of the parts, each with its length.
 std::string make_trace_id(std::string_view tenant, std::string_view principal, std::string_view operation,
                           std::string_view key);
 

@@ -50,7 +50,7 @@ RuleAgreement rules_for_new_operation(const IdentifyRules& configured, bool nois
 RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored) {
     if (stored.ends_with(new_operation_suffix)) return not_inherited(configured);
     RuleAgreement agreed = inherited(configured, noise_chosen);
-    // Giving up the long noise list needs no acceptance, as long as the keys made with that list are still looked up.
+    // Dropping the long noise list needs no `accept-key-rule` while the keys made with that list are still looked up.
     if (agreed.digest == stored || configured.default_noise != DefaultNoise::none || !configured.check_previous_keys)
         return agreed;
     for (const IdentifyRules& before :
@@ -116,7 +116,7 @@ Result<RequestHash> Identifier::hash_like(const Request& request, const RequestH
     const Identifier& previous = state_->other_noise ? *state_->other_noise : *this;
     if (matches(previous, request)) return stored;
     if (!request.previous_body.empty() && matches(previous, in_current_form(request))) return stored;
-    // The record's hash covers bytes that change with every try, so it cannot tell a retry from another request.
+    // If the record's hash covers bytes that change with every retry, a difference proves nothing, so assume a match.
     Body body(request, state_->rules.limits);
     return varied_before_scheme_3(request, body, state_->noise(request)) ? stored : *own;
 }

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-/// Decides how an operation identifies requests, given the key rule that its store remembers.
+/// Decides how an operation identifies requests, given the key rule that is saved in its store.
 ///
 /// The store holds one digest for each operation. Release 0.1.0 wrote the bare digest; operations that a later release
 /// registered carry a suffix. An operation with a bare digest is "inherited": it may have records of 0.1.0, and
@@ -20,13 +20,13 @@ struct RuleAgreement {
     bool inherits_noise = false;
 };
 
-/// For an operation that its store does not know yet. `noise_chosen`: the configuration sets `default-noise`.
+/// For an operation that has no digest in its store yet. `noise_chosen`: the configuration sets `default-noise`.
 RuleAgreement rules_for_new_operation(const IdentifyRules& configured, bool noise_chosen);
 
 /// For an operation whose store holds `stored`. If the result's digest differs from that, the key rule has changed.
 RuleAgreement rules_for_known_operation(const IdentifyRules& configured, bool noise_chosen, std::string_view stored);
 
-/// Without the key-rule guard the store remembers nothing, so it may hold records of 0.1.0.
+/// Without `key-rule-guard` no digest is stored, so any operation may have records of 0.1.0.
 RuleAgreement rules_without_guard(const IdentifyRules& configured, bool noise_chosen);
 
 }  // namespace nebis::identify

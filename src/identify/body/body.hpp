@@ -16,7 +16,7 @@ namespace nebis::identify {
 /// How a body enters the request hash.
 enum class BodyKind : char { empty = 'e', json = 'j', form = 'f', raw = 'r', multipart = 'p' };
 
-/// The part of a Content-Type before its parameters, without blanks around it; case as it came.
+/// The part of a Content-Type before its parameters, trimmed and in its original case.
 std::string_view media_type(std::string_view content_type) noexcept;
 /// A parameter's value without quotes; empty when absent.
 std::string_view media_parameter(std::string_view content_type, std::string_view name) noexcept;
@@ -24,7 +24,7 @@ std::string_view media_parameter(std::string_view content_type, std::string_view
 bool is_json(std::string_view media_type) noexcept;
 bool is_form(std::string_view media_type) noexcept;
 bool is_multipart(std::string_view media_type) noexcept;
-/// Content-Encoding says something other than "identity".
+/// True if Content-Encoding has a value other than "identity".
 bool is_compressed(const Request& request) noexcept;
 
 /// The body of one request: decompressed, and parsed at most once, on demand.
@@ -33,17 +33,17 @@ class Body {
 public:
     Body(const Request& request, const HashLimits& limits);
 
-    /// By its Content-Type. A body that turns out to be malformed is hashed as bytes all the same.
+    /// Determined by the Content-Type. A body that turns out to be malformed is hashed as raw bytes.
     BodyKind kind() const noexcept { return kind_; }
     std::string_view bytes() const noexcept { return decoded_ ? *decoded_ : request_.body; }
     /// True if `bytes` is the decompressed body.
     bool decoded() const noexcept { return decoded_.has_value(); }
-    /// The values inside: the fields of a form or multipart body, the elements of XML, else JSON whatever the content
-    /// type says (messages often have none). **Errors**: `rejected_input` with the place and the cause.
+    /// Parses the body as a form, multipart or XML, and otherwise as JSON whatever its content type (messages often
+    /// have none). **Errors**: `rejected_input` with the position and the cause.
     Result<const JsonTape*> document();
     /// The parts of a multipart body, once `document` has succeeded.
     const std::vector<Part>& parts() const noexcept { return parts_; }
-    /// The scalar at a path as text; see `Request::text`. `pointer` is the path as the rule has it, for messages.
+    /// The scalar at `path` as text; see `Request::text`. `pointer` is the rule's spelling of the path, for messages.
     Result<std::string> text(std::span<const std::string> path, std::string_view pointer);
 
 private:

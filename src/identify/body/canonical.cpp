@@ -20,7 +20,7 @@ struct Member {
     std::uint32_t index = 0;
 };
 
-/// Kept by the thread, so that writing allocates nothing.
+/// Per-thread buffers, reused to avoid allocations.
 struct Scratch {
     std::vector<std::string_view> pieces;  ///< of the query
     std::vector<const Header*> headers;
@@ -35,7 +35,7 @@ public:
         if (used_ == sizeof buffer_) flush();
         buffer_[used_++] = c;
     }
-    /// A tag and a framed text: most of what is written, and short.
+    /// Writes a tag and a length-prefixed text. Most output is of this form, so short texts have a fast path.
     void tagged(char tag, std::string_view text) noexcept {
         if (text.size() >= 0x80 || sizeof buffer_ - used_ < 0x80 + 2) {
             byte(tag);
@@ -74,7 +74,7 @@ public:
     }
 
 private:
-    /// memcpy of a length unknown to the compiler is a call; two overlapping moves are not.
+    /// Copies short texts with two overlapping moves, which avoids a call to memcpy.
     static void copy_short(char* out, std::string_view text) noexcept {
         const char* in = text.data();
         const std::size_t size = text.size();
@@ -145,7 +145,7 @@ void write_content_type(Sink& sink, std::string_view content_type, BodyKind kind
     if (kind == BodyKind::raw) sink.framed_lower(media_parameter(content_type, "charset"));
 }
 
-/// Headers that change what a request means: an answer to an older precondition is no answer to this one.
+/// True for headers that change the meaning of a request, such as preconditions, and for those in `chosen`.
 bool counts(std::string_view name, std::span<const std::string> chosen) noexcept {
     return base::equal_ignoring_case(name.substr(0, 3), "if-") || base::equal_ignoring_case(name, "range") ||
            base::equal_ignoring_case(name, "content-encoding") ||
@@ -178,7 +178,7 @@ void write_headers(Sink& sink, const std::vector<Header>& headers, std::span<con
 std::uint64_t prefix_of(std::string_view name) noexcept {
     if (name.size() >= 8) return base::load_big_endian<std::uint64_t>(name.data());
     if (name.size() >= 4) {
-        // Two loads that overlap; the second one's upper bytes are there already.
+        // Two overlapping loads. The mask drops the bytes that the first load already has.
         const std::uint64_t tail = base::load_big_endian<std::uint32_t>(name.data() + name.size() - 4);
         return base::load_big_endian<std::uint32_t>(name.data()) << 32 |
                ((tail << (8 * (8 - name.size()))) & 0xffffffff);
@@ -241,7 +241,7 @@ private:
         return true;
     }
 
-    // Out of line: else each scalar would save and restore the registers that these two need.
+    // `array` and `object` are not inlined. Otherwise every scalar would save and restore the registers that they need.
     [[gnu::noinline]] Fault array(std::uint32_t index, NoiseFilter::Candidates candidates, std::size_t depth) {
         sink_.byte('[');
         std::size_t position = 0;
@@ -275,9 +275,9 @@ private:
         return Fault::none;
     }
 
-    /// By name; equal names as they came. Returns their end.
+    /// Writes the members to `first`, sorted stably by name, and returns the end of the range.
     Member* sort_members(std::uint32_t object, Member* const first) const {
-        constexpr std::ptrdiff_t few = 24;  // so many are put in place one by one
+        constexpr std::ptrdiff_t few = 24;  // insertion sort is used up to this many members
         Member* last = first;
         for (std::uint32_t i = object + 1, end = tape_[object].end; i < end; i = tape_[i].end, ++last) {
             const Member member{prefix_of(tape_[i].name_view()), i};
@@ -309,7 +309,7 @@ private:
     bool skips_null_arguments_ = false;
     bool skipped_null_argument_ = false;
     std::size_t values_ = 0;
-    Member* free_;  ///< behind those of the objects that are open; there is room for every node
+    Member* free_;  ///< the first slot after the members of the open objects; there is one slot for every node
     std::string& number_ = PerThread<Scratch>::get().number;
 };
 
@@ -463,7 +463,7 @@ Result<base::Digest> subtree_digest(const Subtree& value, const NoiseFilter& noi
 base::Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options) {
     Sink sink;
     sink.byte(static_cast<char>(kind));
-    sink.byte(request.arguments ? 'a' : 'b');  // they have their own noise
+    sink.byte(request.arguments ? 'a' : 'b');  // function calls use other noise paths
     sink.framed(request.method);
     sink.framed(request.path);
     sink.framed(request.query);

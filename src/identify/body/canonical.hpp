@@ -32,46 +32,46 @@
 /// Scheme 2 differs in these points: it hashes compressed and multipart bodies as bytes, keeps noise in the query,
 /// knows no `hash-headers`, and counts empty optional arguments. Scheme 1 also keeps the query in the order sent.
 ///
-/// Everything is written with lengths or tags before it reaches SHA-256, so that no two requests meet by concatenation.
-/// The bytes depend on no locale, platform or build. The caller is not part of it: that is the scope, in the trace id.
+/// Every part is hashed with its length or a tag, so different requests cannot concatenate to the same bytes. The bytes
+/// do not depend on the locale, platform or build. The caller is not hashed: it is part of the scope, in the trace id.
 namespace nebis::identify {
 
-/// Of records that are compared by their key alone: `compare: key`, and rows taken over from a table without hashes.
+/// The scheme of records that are compared only by key: `compare: key`, and rows adopted from a table without hashes.
 inline constexpr std::uint8_t no_scheme = 0;
 inline constexpr std::uint8_t first_scheme = 1;
 inline constexpr std::uint8_t previous_scheme = 2;
 inline constexpr std::uint8_t current_scheme = 3;
 
-/// The hash of a MARKED record that reserves the key which release 0.1.0 gives a request, while its real record has
-/// another key. No release knows this scheme, so an instance that meets such a record answers "try again later".
+/// The hash of a MARKED record that reserves a request's key of release 0.1.0, while the real record has another key.
+/// No release supports this scheme, so an instance that finds such a record answers "try again later".
 inline constexpr RequestHash reserved_key_hash{.scheme = 255};
 
-/// What only scheme 3 looks at.
+/// Options that apply only to scheme 3.
 struct HashOptions {
     std::vector<std::string> headers = {};  ///< `hash-headers`
-    /// Keys are made of digests. If set, a request that both schemes treat alike has the same digest in schemes 2 and
-    /// 3, and so keeps its key. If not set, no digest of scheme 3 equals one of scheme 2, so that a key made with a
-    /// short noise list is never the key that another request has with the long list.
+    /// This matters because keys are derived from digests. If true, a request that schemes 2 and 3 treat alike has the
+    /// same digest in both, and so keeps its key. If false, the two schemes never share a digest, so a key made with
+    /// the short noise list never equals another request's key made with the long list.
     bool digest_like_scheme_2 = true;
 };
 
 struct CanonicalHash {
     RequestHash hash;
-    /// Route parameters, query pieces, and values of the body that are neither null nor noise.
+    /// The number of route parameters, query pieces, and body values that are neither null nor noise.
     std::size_t parameters = 0;
-    bool same_as_scheme_2 = false;  ///< the digest is known to be the one that scheme 2 makes
+    bool same_as_scheme_2 = false;  ///< the digest is known to equal that of scheme 2
 };
 
 /// **Errors**: `rejected_input` with code "body-invalid" (a repeated member) or "body-too-large"; `unsupported` with
 /// code "scheme-unknown" for a scheme of a later release: that record cannot be compared and is never a mismatch.
-/// Nothing of the request is ever quoted. **Time**: about 1 µs for 300 bytes of JSON, without allocations once a thread
-/// is warm.
+/// Errors never quote the request. **Time**: about 1 µs for 300 bytes of JSON, with no allocations once the thread's
+/// buffers have grown.
 Result<CanonicalHash> canonical_hash(const Request& request, Body& body, const NoiseFilter& noise,
                                      const HashLimits& limits, std::uint8_t scheme = current_scheme,
                                      const HashOptions& options = {});
 
-/// True if the hash of scheme 1 or 2 covers bytes that a client changes with each try: a multipart boundary, the time
-/// stamp of gzip, or noise in the query.
+/// True if the hash of scheme 1 or 2 covers bytes that a client changes with each retry: a multipart boundary, the gzip
+/// timestamp, or noise in the query.
 bool varied_before_scheme_3(const Request& request, const Body& body, const NoiseFilter& noise);
 
 /// A value inside a document, with the state of the noise filter at that place.
@@ -86,9 +86,9 @@ struct Subtree {
 Result<base::Digest> subtree_digest(const Subtree& value, const NoiseFilter& noise, const HashLimits& limits,
                                     const HashOptions& options);
 
-/// SHA-256 of everything the request hash is made of, byte for byte as it came: equal for two requests only if they are
-/// the same text, so that their request hashes are equal, too. A client's retry usually is, and this costs half as
-/// much. Never stored, never compared between processes.
+/// SHA-256 of the inputs of the request hash, exactly as they were sent. If two requests have the same verbatim digest,
+/// they have the same request hash. Retries are usually byte-identical, and this costs half as much as that hash. It is
+/// never stored or compared between processes.
 base::Digest verbatim_digest(const Request& request, BodyKind kind, const HashOptions& options = {});
 
 Result<RequestHash> hash_request(const Request& request, const NoiseFilter& noise, const HashLimits& limits,

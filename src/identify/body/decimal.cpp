@@ -16,7 +16,7 @@ std::size_t digits_at(std::string_view text, std::size_t from) noexcept {
     return at - from;
 }
 
-/// A number taken apart: ± 0.d₁d₂… × 10^point, d₁ ≠ 0, the last digit ≠ 0. The digits are `whole` followed by
+/// A parsed number: ± 0.d₁d₂… × 10^point, d₁ ≠ 0, the last digit ≠ 0. The digits are `whole` followed by
 /// `fraction`.
 struct Decimal {
     bool negative = false;
@@ -59,7 +59,7 @@ bool parse(std::string_view text, const DecimalLimits& limits, Decimal& out) noe
     }
     out.point = static_cast<long>(out.whole.size()) + exponent;
 
-    // Zeros at both ends say nothing.
+    // Remove leading and trailing zeros.
     while (out.fraction.ends_with('0')) out.fraction.remove_suffix(1);
     if (out.fraction.empty()) {
         while (out.whole.ends_with('0')) out.whole.remove_suffix(1);
@@ -77,7 +77,7 @@ bool parse(std::string_view text, const DecimalLimits& limits, Decimal& out) noe
     return true;
 }
 
-/// Digits `from` … `to`, with zeros behind the last one.
+/// Appends the digits in [from, to), padded with zeros after the last digit.
 void append_digits(std::string& out, const Decimal& number, std::size_t from, std::size_t to) {
     const std::size_t whole = number.whole.size(), count = number.count();
     if (from < whole) out.append(number.whole.substr(from, to - from));
@@ -127,7 +127,7 @@ bool append_decimal(std::string& out, std::string_view number, const DecimalLimi
 }
 
 std::strong_ordering compare_decimals(std::string_view a, std::string_view b) {
-    // Canonical texts keep the limits they were made under, and may be longer by a few zeros.
+    // The limits were checked when the texts were made, and a canonical text may exceed them by a few zeros.
     constexpr DecimalLimits any{.max_digits = SIZE_MAX, .max_exponent = 1'000'000'000};
     Decimal x, y;
     parse(a, any, x);

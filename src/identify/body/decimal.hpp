@@ -6,17 +6,17 @@
 #include <string>
 #include <string_view>
 
-/// Decimal numbers as text: compared and canonicalised exactly, never through `double` (reliability N10:
-/// 9007199254740993 and …992 are two numbers, 1, 1.0, 1e0 and 10e-1 are one, −0 is 0).
+/// Compares and canonicalises decimal numbers as text, never through `double`. 9007199254740993 and 9007199254740992
+/// are different; 1, 1.0, 1e0 and 10e-1 are equal; −0 equals 0.
 namespace nebis::identify {
 
 struct DecimalLimits {
     std::size_t max_digits = 1000;  ///< written digits, zeros included
-    int max_exponent = 1000;        ///< of the exponent as written, either sign
+    int max_exponent = 1000;        ///< limits the absolute value of the exponent as written
 };
 
-/// Most numbers are short and plain, as 2 and 129.90: their canonical text is their own without the zeros at the end of
-/// a fraction. Empty for any other number, which `append_decimal` looks at closely.
+/// Fast path for short, plain numbers such as 2 and 129.90: returns the text without trailing zeros in the fraction.
+/// Returns an empty view for any other number; use `append_decimal` for those.
 constexpr std::string_view plain_decimal(std::string_view number) noexcept {
     const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
     if (number.empty() || number.size() > 21 || number[0] == '0') return {};
@@ -32,9 +32,10 @@ constexpr std::string_view plain_decimal(std::string_view number) noexcept {
     return number.substr(0, end);
 }
 
-/// Appends the canonical text of a JSON number: an optional '-', then plain digits with at most one '.', no needless
-/// zero; or, when the point would stand more than 21 digits from the first digit or 6 zeros before it, d.ddde±x. Equal
-/// numbers have equal texts. False (and nothing appended) when `number` isn't a JSON number or breaks a limit.
+/// Appends the canonical text of a JSON number: an optional '-', then digits with at most one '.' and no redundant
+/// zeros. The form d.ddde±x is used if there would be more than 21 digits before the point or more than 5 leading zeros
+/// after it. Equal numbers have equal texts. Returns false and appends nothing if `number` is not a JSON number or
+/// exceeds a limit.
 bool append_decimal(std::string& out, std::string_view number, const DecimalLimits& limits = {});
 
 /// The order of two canonical texts.

@@ -15,7 +15,7 @@
 
 namespace nebis::identify {
 
-/// What Boost.JSON's event parser calls. It hands over the text of numbers, which is all we want of them.
+/// The handler for Boost.JSON's event parser. It keeps the text of each number and ignores the converted value.
 struct TapeWriter {
     static constexpr std::size_t max_array_size = std::numeric_limits<std::size_t>::max();
     static constexpr std::size_t max_object_size = std::numeric_limits<std::size_t>::max();
@@ -30,7 +30,7 @@ struct TapeWriter {
     std::size_t max_depth = 0;
     std::vector<std::uint32_t> open;  ///< arrays and objects not yet closed
     std::string_view name;            ///< of the member whose value comes next
-    std::size_t part_start = 0;       ///< in the arena: text that comes in parts
+    std::size_t part_start = 0;       ///< arena offset of the text that is arriving in parts
     bool in_parts = false;
 
     void start(JsonTape& target, std::string_view text, std::size_t depth) {
@@ -87,7 +87,7 @@ private:
     }
     bool part(View text) {
         auto& arena = tape->arena_;
-        // Unescaping never lengthens, so this room is enough and the views already handed out stay valid.
+        // Unescaping never makes text longer, so the arena never has to grow and earlier views stay valid.
         if (arena.capacity() < body.size()) arena.reserve(body.size());
         if (!in_parts) part_start = arena.size();
         in_parts = true;
@@ -95,8 +95,8 @@ private:
         return true;
     }
     std::string_view whole(View text) {
-        // The body holds unescaped text itself; the last piece of an escaped one lies in a buffer of the parser that
-        // soon is gone.
+        // Text without escapes points into the body. The last piece of an escaped text is in a temporary buffer of the
+        // parser and must be copied.
         const std::string_view last(text.data(), text.size());
         const std::less_equal<const char*> before;
         const bool lasting =
@@ -114,7 +114,8 @@ Error invalid_body(std::string message) {
     return Error(ErrorKind::rejected_input, std::move(message)).with_code("body-invalid");
 }
 
-/// The parser recurses, and its own limit can't be changed later: it guards the thread's stack, ours is the setting.
+/// The parser's own depth limit is fixed at construction and only protects the stack. `TapeWriter` enforces
+/// `HashLimits::max_depth`.
 boost::json::parse_options stack_safe(JsonTape::Strings strings) {
     boost::json::parse_options options;
     options.max_depth = 512;
@@ -171,7 +172,7 @@ bool append_decoded(std::string& arena, std::string_view text) {
 }  // namespace
 
 void JsonTape::add(JsonKind kind, std::string_view name, std::string_view text) {
-    // Filled in place: a node copied right after its members were written would wait for them.
+    // Filled in place, because copying a node right after writing its members would stall the CPU.
     JsonNode& node = nodes_.emplace_back();
     node.name = name.data();
     node.text = text.data();
@@ -207,7 +208,7 @@ void JsonTape::close_as_text(std::uint32_t object, std::string_view text) {
 Result<void> JsonTape::start(std::string_view body, const HashLimits& limits, std::size_t kept_bytes) {
     nodes_.clear();
     arena_.clear();
-    // Nodes count in 32 bits.
+    // Node indexes and sizes have 32 bits.
     const auto limit = std::min<std::size_t>(limits.max_bytes, std::numeric_limits<std::uint32_t>::max() - 1);
     if (body.size() > limit)
         return Error(ErrorKind::rejected_input, "the body is larger than " + std::to_string(limit) + " bytes")

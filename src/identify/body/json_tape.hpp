@@ -29,16 +29,16 @@ struct JsonNode {
 };
 
 /// A parsed document as one flat array in document order: the first child of node i is i + 1, its next sibling is
-/// nodes()[i].end. Names and texts are views: into the body where it needs no unescaping, else into the tape. Both must
-/// outlive their use. A tape is meant to be used again and again: then parsing allocates nothing.
+/// nodes()[i].end. Names and texts are views into the body or, if they were unescaped, into the tape, so both must
+/// outlive them. Reuse a tape to parse without allocating.
 class JsonTape {
 public:
     /// What strings may hold. The strings of C++ arguments and results are bytes in any encoding.
     enum class Strings : std::uint8_t { utf8, bytes };
 
-    /// JSON as RFC 8259 has it: no byte order mark, no lone surrogates, nothing after the value. Members may repeat
-    /// here; the code that reads them refuses that.
-    /// **Errors**: `rejected_input`, code "body-invalid" or "body-too-large". Names the place, never quotes the body.
+    /// Parses JSON as in RFC 8259: no byte order mark, no lone surrogates, nothing after the value. Repeated members
+    /// are accepted here and rejected by the code that reads them.
+    /// **Errors**: `rejected_input`, code "body-invalid" or "body-too-large". Gives the position, never the content.
     Result<void> parse_json(std::string_view body, const HashLimits& limits, Strings strings = Strings::utf8);
 
     /// application/x-www-form-urlencoded as an object of strings, in the order sent.
@@ -48,18 +48,17 @@ public:
     std::span<const JsonNode> nodes() const noexcept { return nodes_; }
     const JsonNode& operator[](std::uint32_t index) const noexcept { return nodes_[index]; }
 
-    /// The member or element of node `parent` with that name or index; 0 when there is none (the root is nobody's
-    /// child).
+    /// The member or element of node `parent` with that name or index, or 0 (the root's index) if there is none.
     /// **Errors**: `rejected_input` when an object has the member twice.
     Result<std::uint32_t> child(std::uint32_t parent, std::string_view segment) const;
 
-    /// What it keeps for the next document.
+    /// The bytes of memory that the tape retains for the next document.
     std::size_t footprint() const noexcept { return nodes_.capacity() * sizeof(JsonNode) + arena_.capacity(); }
 
     // For readers of other formats.
-    /// Empties the tape and makes room for `kept_bytes` of `keep`. **Errors**: "body-too-large".
+    /// Clears the tape and reserves `kept_bytes` for `keep`. **Errors**: "body-too-large".
     Result<void> start(std::string_view body, const HashLimits& limits, std::size_t kept_bytes = 0);
-    /// Copies text into the room that `start` made.
+    /// Copies text into the space that `start` reserved.
     std::string_view keep(std::string_view text);
     void add(JsonKind kind, std::string_view name, std::string_view text);
     std::uint32_t open_object(std::string_view name);
@@ -71,11 +70,11 @@ private:
     friend struct TapeWriter;
 
     std::vector<JsonNode> nodes_;
-    std::string arena_;  ///< unescaped text; reserved before use so that views into it stay
+    std::string arena_;  ///< unescaped text; reserved in advance so that views into it stay valid
 };
 
-/// A tape for the time being, from a per-thread spare. May be nested. A tape that grew large isn't kept for the life of
-/// the thread.
+/// Borrows the thread's spare tape, or creates one if that is in use. A tape that grew large is freed instead of being
+/// kept as the spare.
 class TapeLease {
 public:
     TapeLease();
@@ -90,8 +89,8 @@ private:
     std::unique_ptr<JsonTape> tape_;
 };
 
-/// A scalar as text: strings as they are, numbers canonical, true and false. False for null, arrays, objects and
-/// numbers out of bounds.
+/// Appends a scalar as text: a string unchanged, a number in canonical form, or true or false. Returns false for null,
+/// arrays, objects, and numbers beyond the limits.
 bool append_scalar(std::string& out, const JsonNode& node, const DecimalLimits& limits);
 
 }  // namespace nebis::identify

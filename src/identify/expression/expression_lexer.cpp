@@ -48,7 +48,7 @@ void Lexer::read_string(Token& token, char quote) {
     for (++at_; at_ < text_.size(); ++at_) {
         if (text_[at_] == quote) {
             ++at_;
-            if (at_ >= text_.size() || text_[at_] != quote) return;  // doubled: the quote itself
+            if (at_ >= text_.size() || text_[at_] != quote) return;  // a doubled quote is a literal quote
         }
         token.text.push_back(text_[at_]);
     }

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-/// The words of key expressions. For the parser only.
+/// The lexer for key expressions. Only the parser uses it.
 namespace nebis::identify {
 
 struct Token {
@@ -22,7 +22,7 @@ struct Token {
     bool is(std::string_view symbol) const noexcept { return kind == Kind::symbol && text == symbol; }
 };
 
-/// Thrown by lexer and parser, caught by `parse_expression`: an error ends it from any depth.
+/// Thrown by the lexer and the parser to stop at any depth. `parse_expression` catches it.
 struct ExpressionFailure {
     ParseError error;
 };
@@ -33,7 +33,7 @@ class Lexer {
 public:
     explicit Lexer(std::string_view text, std::size_t start = 0) : text_(text), at_(start) {}
 
-    /// The next word; at the end for ever `Token::Kind::end`.
+    /// The next token. At the end of the text, every call returns `Token::Kind::end`.
     Token next();
 
 private:

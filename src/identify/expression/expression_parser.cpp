@@ -13,7 +13,7 @@ namespace {
 
 using Op = Expression::Op;
 
-/// A function or method by name; arguments count the receiver of a method.
+/// A function or method. The argument counts include the receiver of a method.
 struct Callable {
     std::string_view name;
     bool method;
@@ -39,7 +39,7 @@ public:
     explicit Parser(std::string_view text) : text_(text), lexer_(text) {}
 
     Expression whole() {
-        // In a plain expression "#{" can only stand inside quotes.
+        // The text is a template if "#{" occurs before the first quote.
         if (const std::size_t open = text_.find("#{"); open != text_.npos && open <= text_.find_first_of("'\""))
             return whole_template();
         advance();
@@ -350,7 +350,7 @@ private:
         return result;
     }
 
-    /// format('%s-%s', a, b) is a join: a, '-', b. So its pieces stay apart too.
+    /// Rewrites format('%s-%s', a, b) as a join of a, '-' and b, so that its pieces stay separate.
     std::vector<Expression> formatted(std::vector<Expression> arguments) {
         const Expression pattern = std::move(arguments.front());
         if (pattern.op != Op::string) fail(pattern.begin, "the pattern of format must be a quoted string");
@@ -431,7 +431,7 @@ private:
         return result;
     }
 
-    /// SpEL spells its words in any case.
+    /// Keywords are case-insensitive, as in SpEL.
     bool is_word(std::string_view word) const noexcept {
         return token_.kind == Token::Kind::name && base::equal_ignoring_case(token_.text, word);
     }

@@ -11,8 +11,7 @@
 /// The syntax tree of a key expression and its parser.
 namespace nebis::identify {
 
-/// Why a text is no key expression, and where. The offset counts bytes from 0, so that whoever knows the file can name
-/// line and column.
+/// A syntax error in a key expression. `offset` counts bytes from 0, so that the caller can compute a line and column.
 struct ParseError {
     std::size_t offset = 0;
     std::string message;
@@ -28,7 +27,7 @@ struct Expression {
         variable,     // #text
         property,     // child.text, child['text']
         element,      // child[position]
-        join,         // children one after the other: `+` and format
+        join,         // concatenates the children: `+` and format
         conditional,  // children: condition, then, else
         elvis,        // children: value, substitute
         equal,
@@ -49,20 +48,20 @@ struct Expression {
         is_empty,
     };
     Op op = Op::null;
-    std::size_t begin = 0;  ///< its source text
+    std::size_t begin = 0;  ///< `begin` and `end` are its range in the source text
     std::size_t end = 0;
-    bool null_safe = false;  ///< property, element, methods: null of null is null
+    bool null_safe = false;  ///< property, element, methods: returns null if the receiver is null
     std::string text = {};   ///< literal, variable or member name
     std::size_t from = 0;    ///< element: position; substring: first character
-    std::size_t to = 0;      ///< substring: behind the last one
+    std::size_t to = 0;      ///< substring: one past the last character
     std::vector<Expression> children = {};
 };
 
 inline constexpr std::size_t max_expression_bytes = 2048;
 inline constexpr std::size_t max_expression_nodes = 256;
-inline constexpr std::size_t max_expression_depth = 64;  // of the parser's recursion; parentheses take two
+inline constexpr std::size_t max_expression_depth = 64;  // of the parser's recursion; parentheses use two levels
 
-/// Empty when `text` is no key expression; then `error` says why.
+/// Returns nothing and sets `error` if `text` is not a valid key expression.
 std::optional<Expression> parse_expression(std::string_view text, ParseError& error);
 
 }  // namespace nebis::identify

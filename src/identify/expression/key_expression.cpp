@@ -14,7 +14,7 @@ namespace {
 
 using Op = Expression::Op;
 
-/// No text of a request that is longer can be part of a key, so nothing longer is copied.
+/// Longer values in the body or query are rejected before they are copied.
 constexpr std::size_t max_text_bytes = 64 * 1024;
 
 struct Value {
@@ -26,7 +26,7 @@ struct Value {
     Subtree inner = {};               ///< inner: an array or object
 
     bool is_null() const noexcept { return kind == Kind::null; }
-    /// Something that holds values and is none.
+    /// True for containers: an array, an object, the headers or the route parameters.
     bool is_group() const noexcept { return kind == Kind::inner || kind == Kind::headers || kind == Kind::parameters; }
     bool is_text() const noexcept { return kind == Kind::text || kind == Kind::joined; }
 };
@@ -115,7 +115,7 @@ private:
     static Value text(std::string value) { return {.kind = Value::Kind::text, .text = std::move(value)}; }
     static Value text_or_null(std::string_view value) { return value.empty() ? Value{} : text(std::string(value)); }
 
-    // ---- what a request has -----------------------------------------------------------------------------------------
+    // ---- values from the request
 
     Value variable(const Expression& e) {
         if (request_.arguments) {
@@ -208,7 +208,7 @@ private:
         return json({of.inner.tape, found, step.inside, of.inner.depth + 1, of.inner.may_repeat}, e);
     }
 
-    // ---- pieces -----------------------------------------------------------------------------------------------------
+    // ---- key pieces
 
     std::vector<KeyPart> parts(Value value, const Expression& e) const {
         if (value.is_null()) refuse_null(e);
@@ -231,7 +231,7 @@ private:
         return joined;
     }
 
-    // ---- decisions --------------------------------------------------------------------------------------------------
+    // ---- conditions and comparisons
 
     bool condition(const Expression& e) {
         const Value value = evaluate(e);
@@ -259,7 +259,7 @@ private:
         refuse(e, "key-invalid", "compares values that cannot be ordered");
     }
 
-    // ---- functions --------------------------------------------------------------------------------------------------
+    // ---- functions
 
     Value function(const Expression& e) {
         const Expression& argument = e.children[0];
@@ -284,7 +284,7 @@ private:
         }
     }
 
-    /// Letters change piece by piece, so the pieces stay apart.
+    /// Maps the characters of each piece, so that the pieces stay separate.
     template <class Map>
     static Value mapped(Value value, Map map) {
         if (value.kind != Value::Kind::joined) value.kind = Value::Kind::text;
@@ -300,7 +300,7 @@ private:
             cut(value.text, nebis::base::trim(value.text));
             return value;
         }
-        // The ends of the whole are the front of the first piece and the back of the last.
+        // Trim only the start of the first piece and the end of the last.
         std::string& first = value.parts.front().text;
         cut(first, std::string_view(first).substr(std::min(first.size(), first.find_first_not_of(" \t\n\v\f\r"))));
         std::string& last = value.parts.back().text;
@@ -334,7 +334,7 @@ private:
     TapeLease query_;
 };
 
-// ---- what can be known before any request
+// ---- static analysis
 
 void add_once(std::vector<std::string>& names, const std::string& name) {
     if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
@@ -346,7 +346,7 @@ void collect_names(const Expression& e, std::vector<std::string>& roots, std::ve
     if (e.op == Op::property) add_once(members, e.text);
 }
 
-/// The fixed text among the pieces of the key, in every branch; tells whether there are branches.
+/// Collects the literal text that any branch can put into the key. Returns true if the expression has branches.
 bool collect_fixed(const Expression& e, std::string& fixed) {
     switch (e.op) {
         case Op::string:

@@ -17,7 +17,8 @@
 
 namespace nebis::identify {
 
-/// What may follow '#': of every request, and of one that is no function call. A call has its arguments instead.
+/// The names allowed after '#'. Every request has `caller_roots`. A function call also has its arguments, and any other
+/// request has `request_roots`.
 inline constexpr std::array<std::string_view, 2> caller_roots{"principal", "tenant"};
 inline constexpr std::array<std::string_view, 7> request_roots{"request",    "body", "headers", "query",
                                                                "parameters", "path", "method"};
@@ -26,27 +27,29 @@ inline constexpr std::array<std::string_view, 7> request_roots{"request",    "bo
 /// body.
 std::optional<std::size_t> argument_position(std::string_view variable) noexcept;
 
-/// For a key made of a whole argument when `Request::partial_arguments` is set.
+/// The error for a key made of a whole argument when `Request::partial_arguments` is set.
 Error partial_arguments_error();
 
-/// A key expression in the article's (SpEL's) spelling, parsed once: `#request.orderId + ':' + #request.userId`.
+/// A parsed key expression, in a subset of Spring's SpEL: `#request.orderId + ':' + #request.userId`.
 ///
-///  · variables: `#name`, `#p0`, `#a0`, `#root.args[0]`; see request.hpp for which there are;
-///  · templates: `#{#request.id}`, `order-#{#request.id}`;
-///  · an object or list in the key stands for its hash, without noise;
-///  · `.name`, `['name']`, `[0]`, and null-safe `?.name`; a member that isn't there is null; `.name` of null is an
-///  error; · literals: 'text' ('' is a quote) or "text", numbers, true, false, null; · `+` joins texts, always (a sum
-///  of ids identifies nothing), and remembers the pieces: see `join_key`; · `c ? a : b`; `a ?: b` (b when a is null or
-///  empty text); == != < <= > >= or eq ne lt le gt ge; and or not && || !; parentheses; · functions lower, upper, trim,
-///  sha256, substring, length, format('%s-%s', a, b), also as #lower(x) and as methods: x.toLowerCase(),
-///    .toUpperCase(), .trim(), .substring(0, 8), .length(), .isEmpty(), .equals(x), .concat(x), .toString(), .getName()
-///    for .name. Case and blanks are ASCII's, characters are Unicode code points; sha256 is lower-case hex.
+/// - Variables: `#name`, `#p0`, `#a0`, `#root.args[0]`. request.hpp lists them.
+/// - Templates: `#{#request.id}`, `order-#{#request.id}`.
+/// - Access: `.name`, `['name']`, `[0]`, and the null-safe `?.name`. A missing member is null, and `.name` of null is
+///   an error. An object or list in the key is replaced by its hash, without noise.
+/// - Literals: 'text' ('' is a quote) or "text", numbers, true, false, null.
+/// - `+` always concatenates, because a sum of ids identifies nothing. It keeps the pieces apart; see `join_key`.
+/// - Operators: `c ? a : b`; `a ?: b` (b if a is null or empty text); == != < <= > >= or eq ne lt le gt ge;
+///   and or not && || !; parentheses.
+/// - Functions: lower, upper, trim, sha256, substring, length, format('%s-%s', a, b), also written as #lower(x).
+/// - Methods: x.toLowerCase(), .toUpperCase(), .trim(), .substring(0, 8), .length(), .isEmpty(), .equals(x),
+///   .concat(x), .toString(), and .getName() for .name.
 ///
-/// Numbers compare by value, exactly; texts by bytes; things of different kinds are unequal and have no order. A
+/// Case and whitespace follow ASCII, positions count Unicode code points, and sha256 returns lower-case hex. Numbers
+/// are compared exactly by value, and texts by bytes. Values of different kinds are unequal and have no order. A
 /// condition must be a boolean. Evaluation visits each node at most once, and there are no loops.
 class KeyExpression {
 public:
-    /// Empty for a text that doesn't parse, or names nothing of a request; `error` says why and where.
+    /// Returns nothing and sets `error` if the text does not parse or does not refer to the request.
     static std::optional<KeyExpression> parse(std::string_view text, ParseError& error);
 
     /// **Errors**: `rejected_input`. "key-missing" when the key or one of its pieces is null or blank, else
@@ -66,7 +69,7 @@ private:
         Expression root;
         std::vector<std::string> roots;
         std::vector<std::string> members;
-        std::string further;  ///< for `join_key`: all fixed text, when the pieces vary from request to request
+        std::string further;  ///< for `join_key`: all literal text, if the expression has branches
     };
     explicit KeyExpression(std::shared_ptr<const Parsed> parsed) : parsed_(std::move(parsed)) {}
     std::shared_ptr<const Parsed> parsed_;

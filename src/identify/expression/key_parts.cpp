@@ -11,14 +11,14 @@ namespace {
 
 constexpr char framed_mark = '~';
 
-/// Could other pieces give the same plain text?
+/// True if other pieces could give the same plain text.
 bool is_ambiguous(const std::vector<KeyPart>& parts, std::string_view further) {
     std::bitset<256> reserved;
     const auto reserve = [&reserved](std::string_view text) {
         for (const char c : text) reserved.set(static_cast<unsigned char>(c));
     };
     reserve(further);
-    std::string between;  // fixed text since the last taken piece
+    std::string between;  // fixed text since the last request value
     bool taken_before = false;
     for (const KeyPart& part : parts) {
         if (part.fixed) {

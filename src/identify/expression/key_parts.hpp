@@ -16,17 +16,17 @@ struct KeyPart {
     bool fixed = false;
 };
 
-/// Natural keys longer than this are a mistake, not a key.
+/// The maximum length of a key that a rule or a generator computes.
 inline constexpr std::size_t max_key_bytes = 4096;
 
-/// The pieces as one key, so that different pieces never make the same key (Z21: "1:2" + ":" + "3" against "1" + ":" +
-/// "2:3").
+/// Joins the pieces into one key, so that different pieces never give the same key ("1:2" + ":" + "3" differs from
+/// "1" + ":" + "2:3").
 ///
-/// Usually that is the plain text, "7:3". It is unambiguous when no taken piece holds a character of a fixed piece that
-/// stands between two taken ones (or of `further`, for rules whose pieces vary), taken pieces never touch, and it
-/// doesn't begin with '~'. Otherwise each piece is written with its length, behind a '~': "~3:1:21=:1:3".
-/// **Errors**: `rejected_input`: "key-missing" when a taken piece is blank or nothing is taken at all (such a key would
-/// be shared by strangers); "key-invalid" when the key gets longer than `max_key_bytes`.
+/// The key is usually the plain text, such as "7:3". That text is unambiguous if it does not begin with '~', no two
+/// request values are adjacent, and no request value contains a character of a fixed piece between two values (or of
+/// `further`, for rules whose pieces vary). Otherwise the key is '~' and each piece with its length: "~3:1:21=:1:3".
+/// **Errors**: `rejected_input`. "key-missing" if a request value is blank or there is none, because unrelated requests
+/// would share such a key. "key-invalid" if the key is longer than `max_key_bytes`.
 Result<std::string> join_key(const std::vector<KeyPart>& parts, std::string_view further = {});
 
 }  // namespace nebis::identify

@@ -11,12 +11,12 @@
 namespace nebis::identify {
 namespace {
 
-/// Words that name what differs from one try to the next.
+/// Words in the names of values that usually change with each retry.
 constexpr std::array<std::string_view, 14> unstable_words{"time",    "timestamp", "ts",   "date",     "now",
                                                           "nonce",   "random",    "rand", "trace",    "span",
                                                           "traceid", "salt",      "sign", "signature"};
 
-/// The words of clientRequestTime, client_request_time and client-request-time, in lower case.
+/// Splits a name such as clientRequestTime, client_request_time or client-request-time into lower-case words.
 std::vector<std::string> words_of(std::string_view name) {
     std::vector<std::string> words(1);
     bool after_small = false;
