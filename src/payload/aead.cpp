@@ -17,13 +17,13 @@ struct Free {
 };
 using Context = std::unique_ptr<EVP_CIPHER_CTX, Free>;
 
-/// Looked up once: that takes longer than to seal a small body.
+/// Cached, because the lookup takes longer than sealing a small body.
 const EVP_CIPHER* aes_256_gcm() {
     static const EVP_CIPHER* const cipher = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
     return cipher;
 }
 
-/// One for each thread. Whoever used it leaves no key in it.
+/// Borrows the thread's cipher context, and resets it afterwards so that no key remains in it.
 class Lent {
 public:
     Lent() {
@@ -80,7 +80,7 @@ bool aead_open(const AeadKey& key, std::string_view nonce, std::string_view boun
     const std::string_view text = sealed.substr(0, sealed.size() - tag_bytes);
     std::string tag(sealed.substr(text.size()));
     const Lent context;
-    out.resize(text.size() + 1);  // never a null pointer, which would mean bound bytes
+    out.resize(text.size() + 1);  // OpenSSL treats the input as associated data if the output pointer is null
     int done = 0;
     int rest = 0;
     const bool good = context.get() != nullptr &&
@@ -89,7 +89,7 @@ bool aead_open(const AeadKey& key, std::string_view nonce, std::string_view boun
                       EVP_DecryptUpdate(context.get(), raw(out), &done, raw(text), length(text)) == 1 &&
                       EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_AEAD_SET_TAG, tag_bytes, raw(tag)) == 1 &&
                       EVP_DecryptFinal_ex(context.get(), raw(out) + done, &rest) == 1;
-    // What was deciphered before its tag was looked at is nobody's to read.
+    // Erase plaintext that failed authentication.
     if (!good) OPENSSL_cleanse(out.data(), out.size());
     out.resize(good ? text.size() : 0);
     return good;

@@ -13,9 +13,9 @@
 
 // Format 2 of a snapshot:
 //   0xE7 2 | length of the key's id, 1 | key's id | salt, 16 | nonce, 12 | AES-256-GCM of the snapshot | tag, 16
-// The key of one snapshot is HMAC-SHA-256(secret, "nebis seal 2" | salt): with a random nonce alone, one key could seal
-// 2^32 snapshots before two nonces may meet, a matter of days for a busy fleet. All bytes before the ciphertext are
-// bound along with what the caller binds.
+// Each snapshot has its own key, HMAC-SHA-256(secret, "nebis seal 2" | salt). With only a random nonce, one key would
+// be safe for 2^32 snapshots, which a busy service can reach in days. The associated data is all bytes before the
+// ciphertext, followed by the caller's `bound`.
 namespace nebis::payload {
 namespace {
 
@@ -48,7 +48,7 @@ bool parse(std::string_view sealed, Head& head) noexcept {
     return is_key_id(head.id);
 }
 
-/// The key of one snapshot, for as long as it is used.
+/// The derived key of one snapshot. The destructor erases it.
 class MessageKey {
 public:
     MessageKey(const RingKey& key, std::string_view salt)

@@ -8,22 +8,23 @@
 #include <string_view>
 #include <vector>
 
-/// Bodies sealed for rest: in rows, in caches, wherever others may read or write them.
+/// Seals (encrypts and authenticates) bodies that are stored where others may read or write them: rows and caches.
 namespace nebis::payload {
 
-/// One secret and the name that sealed bytes carry.
+/// A secret and its id. The id is stored with the data that the secret seals.
 struct RingKey {
     std::string id;      ///< 1 to 16 letters, digits, _ or -
-    std::string secret;  ///< at least 32 bytes from a random generator, in any spelling
+    std::string secret;  ///< at least 32 random bytes, in any encoding
 };
 
-/// In place of the current key's id: all keys open, none seals. So a fleet learns to read before anybody writes.
+/// As the current key id, this means that all keys open and none seals. It lets every instance get the first key before
+/// any instance uses it.
 inline constexpr std::string_view no_key = "none";
 
-/// The keys of a fleet: one seals, all open. **Threads**: safe once made.
+/// The keys that all instances share. The current key seals, and every key opens. **Threads**: safe after construction.
 class KeyRing {
 public:
-    /// Without keys: opens nothing and seals nothing. `current` may be empty when there is one key.
+    /// A ring without keys can neither seal nor open. `current` may be empty if there is only one key.
     /// **Errors**: `misconfigured`, naming the key, never its secret.
     static Result<KeyRing> make(std::vector<RingKey> keys, std::string current);
     KeyRing() = default;
@@ -36,11 +37,11 @@ public:
     bool seals() const noexcept { return find(current_) != nullptr; }
     const std::string& current() const noexcept { return current_; }
 
-    /// `bound` isn't kept: whoever opens must bring the same bytes. Each call gives other bytes.
-    /// **Errors**: `unavailable`: no randomness or no memory now.
+    /// `bound` is authenticated but not stored, so `open` needs the same bytes. The output differs on every call.
+    /// **Errors**: `unavailable` if the random number generator or OpenSSL fails; `misconfigured` if no key seals.
     Result<std::string> seal(std::string_view plain, std::string_view bound) const;
-    /// **Errors**: `corrupt`, code `snapshot-key-missing` (no such key here) or `snapshot-damaged` (altered, or moved
-    /// to where something else is bound). Never a part of the answer.
+    /// **Errors**: `corrupt`, code `snapshot-key-missing` (the key is not in this ring) or `snapshot-damaged` (the data
+    /// was altered, or `bound` differs). No plaintext is revealed on an error.
     Result<std::string> open(std::string_view sealed, std::string_view bound) const;
 
 private:
@@ -51,9 +52,9 @@ private:
     std::string current_;
 };
 
-/// Whether bytes are, or were once, what KeyRing::seal gives; by their beginning.
+/// True if the bytes begin like the output of KeyRing::seal. The rest is not checked.
 bool is_sealed(std::string_view bytes) noexcept;
-/// The id of the key that sealed these bytes; empty when they are no sealed ones.
+/// The id of the key that sealed these bytes, or empty if they are not sealed.
 std::string_view key_id_of(std::string_view sealed) noexcept;
 
 }  // namespace nebis::payload

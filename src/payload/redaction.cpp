@@ -11,7 +11,7 @@ using identify::JsonKind;
 using identify::JsonNode;
 using identify::NoiseFilter;
 
-/// Writes the values of a tape; as deep as the tape allows.
+/// Writes a tape as JSON and masks the selected paths. The tape's depth limit bounds the recursion.
 class RedactingWriter {
 public:
     RedactingWriter(const identify::JsonTape& tape, const NoiseFilter& paths) : tape_(tape), paths_(paths) {}

@@ -10,9 +10,9 @@
 
 namespace nebis::payload {
 
-/// A JSON body with "***" in place of the values at these paths ("*" fits any member or element), everything else as it
-/// was but for blanks. Empty: it isn't JSON, or deeper or larger than requests may be, so nobody can say what stands
-/// where; such a body isn't kept.
+/// Returns the JSON body with "***" in place of the values at `paths` ("*" matches any member or element), and without
+/// whitespace. Returns nothing if the body is not JSON, or is too deep or too large. Such a body must not be stored,
+/// because it cannot be redacted.
 std::optional<std::string> redacted_json(std::string_view body, const identify::NoiseFilter& paths,
                                          std::size_t max_bytes);
 

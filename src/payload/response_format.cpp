@@ -10,23 +10,23 @@
 #include <cstring>
 #include <limits>
 
-// Format 1, all numbers unsigned LEB128 unless said:
+// Format 1 (numbers are unsigned LEB128 unless noted):
 //   0xE7 1 | flags (1: tombstone) | status, zigzag | header count | (name length, name, value length, value)* | body
 //   length, body | CRC-32C of all that, 4 bytes, little endian
-// Format 2: sealed, see seal/key_ring.cpp; what is sealed is format 1.
-// Format 254: 0xE7 254 | body. What SQL can make of a table that kept bodies alone, when it is taken over; it has
-// no checksum, and neither status nor headers were kept: 200 and JSON, as the component that wrote them answered.
+// Format 2: a sealed blob of format 1; see key_ring.cpp.
+// Format 254: 0xE7 254 | body. Plain SQL can produce this when a table that stored only bodies is adopted. It has no
+// checksum, status or headers. It is read as status 200 with JSON, as the original component answered.
 namespace nebis::payload {
 namespace {
 
 constexpr unsigned char format_magic = 0xE7;
 constexpr unsigned char format = 1;
-constexpr std::string_view bare_body("\xE7\xFE");  // no single bit turns a checked format into it
+constexpr std::string_view bare_body("\xE7\xFE");  // one flipped bit cannot turn format 1 or 2 into this
 constexpr unsigned char tombstone_flag = 1;
 constexpr std::size_t checksum_bytes = 4;
 
 #ifdef __x86_64__
-/// The processor has this very polynomial.
+/// SSE 4.2 has an instruction for CRC-32C.
 [[gnu::target("sse4.2")]] std::uint32_t checksum_by_instruction(std::string_view bytes) {
     std::uint64_t crc = 0xFFFFFFFF;
     while (bytes.size() >= sizeof crc) {
@@ -50,10 +50,10 @@ std::uint32_t checksum(std::string_view bytes) {
     return crc.checksum();
 }
 
-/// Writes into room that is there: each record is written by it, and most of its parts are a byte or two.
+/// Writes into a preallocated buffer without bounds checks. It runs for every record, and most fields are tiny.
 class Writer {
 public:
-    /// What a number may take.
+    /// The maximum size of an encoded number, in bytes.
     static constexpr std::size_t longest = 10;
 
     explicit Writer(char* out) noexcept : at_(out) {}
@@ -172,7 +172,7 @@ Result<Response> decode_response(std::string_view blob) {
         return damaged("status out of range");
     response.status = static_cast<int>(status);
     const std::uint64_t headers = reader.number();
-    if (headers > content.size() / 2) return damaged("header count out of range");  // each takes two bytes at least
+    if (headers > content.size() / 2) return damaged("header count out of range");  // each needs at least two bytes
     response.headers.reserve(headers);
     for (std::uint64_t i = 0; i < headers && reader.good(); ++i) {
         std::string name = reader.text();

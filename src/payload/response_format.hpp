@@ -9,17 +9,17 @@
 
 namespace nebis::payload {
 
-/// A response as one blob: the same bytes in every store and every cache, readable by every later version.
+/// Encodes a response as one blob. All stores and caches use this format, and every later version can read it.
 std::string encode_response(const Response& response);
 
-/// The blob of a body whose status and headers nobody kept: of a table that was taken over.
+/// Encodes a body from an adopted table that stored neither status nor headers.
 std::string bare_response(std::string_view body);
 
-/// The status of a Response whose body is a sealed snapshot (Sealer): its blob is that body as it is, for it has a tag
-/// of its own. No handler's status is this one.
+/// The status of a Response whose body is a sealed snapshot (see Sealer). Its blob is the unchanged body, which already
+/// has a format tag. No handler uses this status.
 constexpr int sealed_status = -0x5EA1ED;
 
-/// **Errors**: `corrupt` when the blob is cut, altered, or of a format this version doesn't know. Never guesses.
+/// **Errors**: `corrupt` if the blob is truncated, altered, or in a format that this version does not support.
 Result<Response> decode_response(std::string_view blob);
 
 }  // namespace nebis::payload

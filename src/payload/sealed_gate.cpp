@@ -31,7 +31,7 @@ public:
             if (!one.result) continue;
             auto sealed = sealing_->seal(one.result->response, one.result->trace_id, one.result->version);
             CachedResult& result = results.emplace_back(*one.result);
-            one.result = sealed ? &result : nullptr;  // then the lock is dropped, and nothing is kept
+            one.result = sealed ? &result : nullptr;  // on failure, release the lock and cache nothing
             if (sealed) result.response = *std::move(sealed);
         }
         inner_->leave(requests, out, deadline);

@@ -8,9 +8,8 @@
 
 namespace nebis::payload {
 
-/// A gate whose kept results are sealed. One that doesn't open (another ring sealed it, or it was tampered with) is
-/// dropped, and the request enters as if none had stood there: the store knows the answer. A gate in this process's
-/// memory is handed back as it is.
+/// Wraps a gate so that its cached results are sealed. A result that cannot be opened (unknown key, or altered data) is
+/// evicted and treated as a cache miss, because the store still has it. An in-process gate is returned unwrapped.
 std::shared_ptr<Gate> sealed(std::shared_ptr<Gate> gate, std::shared_ptr<const Sealer> sealing);
 
 }  // namespace nebis::payload

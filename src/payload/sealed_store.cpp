@@ -10,8 +10,8 @@
 namespace nebis::payload {
 namespace {
 
-/// The requests as the driver gets them, and the sealed bodies they point at. Most calls seal nothing, and then it
-/// costs nothing.
+/// Copies of the requests for the driver, and the sealed bodies that they point to. Both stay empty, with no
+/// allocation, if a call has no bodies to process.
 template <class Request, class Body>
 struct Prepared {
     std::vector<Request> requests;
@@ -19,11 +19,11 @@ struct Prepared {
 
     void take(std::span<const Request> in) {
         requests.assign(in.begin(), in.end());
-        bodies.reserve(in.size());  // the requests point at them: none may move
+        bodies.reserve(in.size());  // the requests point into this vector, so it must not reallocate
     }
 };
 
-/// Nothing was sent.
+/// Fails every request of a batch that was not sent to the store.
 template <class Outcome>
 void fill(std::span<Result<Outcome>> out, const Error& error) {
     for (Result<Outcome>& one : out) one = error;
@@ -76,7 +76,7 @@ public:
 
     Result<std::vector<Record>> recover(const RecoverRequest& request, Deadline deadline) override {
         auto rows = inner_->recover(request, deadline);
-        // What doesn't open is moved like any other row, but nobody may act on it; its next duplicate is told.
+        // A row that cannot be opened is recovered but not returned. Its next duplicate gets the error.
         if (rows) std::erase_if(*rows, [this](Record& row) { return !sealing_->open(row); });
         return rows;
     }
@@ -98,7 +98,7 @@ public:
     }
 
 private:
-    /// `in` is left alone when there is nothing to seal; else it shows the prepared ones.
+    /// Seals the responses and points `in` at the prepared copies. Leaves `in` unchanged if there is nothing to seal.
     Result<void> prepare(std::span<const FinishRequest>& in, Prepared<FinishRequest, Response>& prepared) const {
         if (!sealing_->on() || std::ranges::none_of(in, [](const auto& one) { return one.response; })) return {};
         prepared.take(in);

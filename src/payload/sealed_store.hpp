@@ -8,12 +8,11 @@
 
 namespace nebis::payload {
 
-/// A store whose bodies are sealed on their way in and opened on their way out, whatever driver it is. A row whose body
-/// doesn't open is the error of that row alone. Without keys it does one thing: a sealed body is an error too, never an
-/// answer.
+/// Wraps any store so that bodies are sealed when written and opened when read. A body that cannot be opened is an
+/// error for its row only. Without keys, the wrapper only reports sealed bodies as errors, so they are never replayed.
 std::shared_ptr<Store> sealed(std::shared_ptr<Store> store, std::shared_ptr<const Sealer> sealing);
 
-/// The driver's own store behind a sealed one; else the same.
+/// The driver's store inside a `sealed` wrapper, or `store` itself if it is not wrapped.
 const Store& without_seals(const Store& store) noexcept;
 
 }  // namespace nebis::payload

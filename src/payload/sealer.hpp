@@ -10,15 +10,15 @@
 
 namespace nebis::payload {
 
-/// What goes into stores and caches in place of bodies, and back. A sealed response is bound to its record and that
-/// record's version; a sealed request to its record and the request's hash, because a store decides on the version
-/// while it writes. On its way through a driver a sealed response is a Response too: one that only `open` reads, and
-/// that a driver of an older version takes for damage. **Threads**: safe.
+/// Seals bodies for stores and caches, and opens them again. A sealed response is bound to its record and that record's
+/// version. A sealed request is bound to its record and the request hash instead, because the store chooses the version
+/// during the write. Drivers get a sealed response as a Response that only `open` can read; a driver of an older
+/// version reports it as damaged. **Threads**: safe.
 class Sealer {
 public:
-    /// Without keys: seals nothing, and refuses what was sealed.
+    /// A sealer without keys. It seals nothing and rejects sealed data.
     Sealer() = default;
-    /// `required`: what isn't sealed is refused.
+    /// If `required` is true, data that is not sealed is rejected.
     Sealer(KeyRing ring, bool required) : ring_(std::move(ring)), required_(required) {}
 
     bool on() const noexcept { return ring_.seals(); }
@@ -27,21 +27,21 @@ public:
     Result<Response> seal(const Response& response, std::string_view trace_id, std::uint64_t version) const;
     Result<std::string> seal_request(std::string_view body, std::string_view trace_id, const RequestHash& hash) const;
 
-    /// In place. **Errors**: `corrupt`, as KeyRing::open, or code `snapshot-unsealed`: required, and it isn't. Then
-    /// nothing has changed.
+    /// Opens the response in place; it is unchanged on an error. **Errors**: `corrupt`, as KeyRing::open, or with code
+    /// `snapshot-unsealed` if sealing is required and the response is not sealed.
     Result<void> open(Response& response, std::string_view trace_id, std::uint64_t version) const;
-    /// Both bodies of a row, or none.
+    /// Opens the request body and the response. On an error, neither is changed.
     Result<void> open(Record& record) const;
 
-    /// An answer that lies in a file (SpillFiles), bound to the file's name. **Errors**: as `seal` and `open`.
+    /// For a response in a file (SpillFiles). The data is bound to the file's name. **Errors**: as `seal` and `open`.
     Result<std::string> seal_file(std::string_view bytes, std::string_view name) const;
     Result<std::string> open_file(std::string_view bytes, std::string_view name) const;
-    /// As `outdated`.
+    /// True if the file's content is not sealed with the current key.
     bool outdated_file(std::string_view bytes) const { return key_id_of(bytes) != ring_.current(); }
 
-    /// The same record, its open bodies sealed. **Errors**: as KeyRing::seal.
+    /// A copy of an opened record, with its bodies sealed with the current key. **Errors**: as KeyRing::seal.
     Result<Record> resealed(const Record& open) const;
-    /// False when both bodies stand as this ring would seal them now: nothing to do for a re-sealing.
+    /// True if the request body or the response is not sealed with the current key, so the record needs resealing.
     bool outdated(const Record& stored) const;
 
 private:
@@ -51,9 +51,9 @@ private:
     bool required_ = false;
 };
 
-/// Whether it is one that only Sealer::open reads.
+/// True if the response came from Sealer::seal.
 bool is_sealed(const Response& response) noexcept;
-/// What is kept of a request body when nothing seals: what looks sealed could never be read again.
+/// The request body to store if sealing is off. A body that looks sealed is dropped, because it could not be read back.
 inline std::string_view kept_unsealed(std::string_view body) noexcept {
     return is_sealed(body) ? std::string_view() : body;
 }

@@ -62,7 +62,7 @@ bool is_hex(std::string_view text) {
     return std::ranges::all_of(text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
-/// "until-chance"; what is still being written has something more behind it.
+/// The file name, "<expiry>-<random>" in hex. A file that is still being written has an additional suffix.
 std::string name_until(SpillFiles::Wall until, const std::string& chance) {
     std::array<char, time_digits + 1> digits{};
     const auto millis = std::chrono::duration_cast<milliseconds>(until.time_since_epoch()).count();
@@ -70,7 +70,7 @@ std::string name_until(SpillFiles::Wall until, const std::string& chance) {
     return std::string(digits.data()) + "-" + chance;
 }
 
-/// Nothing: not a file of ours.
+/// The expiry time in a file name, or nothing if this is not the name of a spill file.
 std::optional<SpillFiles::Wall> until_of(std::string_view name) {
     if (name.size() < name_size || name[time_digits] != '-' || !is_hex(name.substr(0, time_digits))) return {};
     std::int64_t millis = 0;
@@ -94,7 +94,7 @@ Result<std::string> bytes_of(const std::string& path, std::size_t longest) {
     return bytes;
 }
 
-/// 0: done; else errno.
+/// Writes the bytes and syncs the file. Returns 0 or an errno value.
 int write_all(int file, std::string_view bytes) {
     while (!bytes.empty()) {
         const ssize_t put = ::write(file, bytes.data(), bytes.size());
@@ -107,11 +107,11 @@ int write_all(int file, std::string_view bytes) {
 
 }  // namespace
 
-/// What a record says about a file.
+/// The reference to a file that is stored in a tombstone.
 struct SpillFiles::Place {
     std::string name;
     std::size_t size = 0;
-    std::string digest;  ///< of the answer as it is encoded, before it is sealed
+    std::string digest;  ///< of the encoded response, before sealing
 
     static std::optional<Place> in(const Response& kept) {
         if (!is_spilled(kept)) return {};
@@ -121,7 +121,7 @@ struct SpillFiles::Place {
         Place place{std::string(text.substr(0, first)), 0, std::string(text.substr(second + 1))};
         const char* const end = text.data() + second;
         const auto read = std::from_chars(text.data() + first + 1, end, place.size);
-        // A name leads nowhere but into the folder.
+        // Validate the name, so that it cannot point outside the folder.
         if (read.ptr != end || !until_of(place.name) || !is_hex(place.name.substr(time_digits + 1))) return {};
         return place;
     }

@@ -15,40 +15,40 @@
 
 namespace nebis::payload {
 
-/// S53: answers too large for their record, in files of a folder that all instances share. The record is a tombstone
-/// then, whose body names the file, its length and its SHA-256; without that file it is a tombstone like any other,
-/// also for instances that don't know of files.
+/// Stores responses that are too large for their record as files, in a folder that all instances share. The record then
+/// holds a tombstone whose body has the file's name, length and SHA-256. If the file is missing, or an instance does
+/// not support files, it acts as an ordinary tombstone.
 ///
-/// A name begins with the time after which nobody needs the file. So clean-up asks no store, takes no file whose record
-/// is still on its way, and needs no agreement between instances.
+/// A file's name begins with its expiry time. Clean-up therefore needs no store and no coordination between instances,
+/// and does not delete a file whose record has not been written yet.
 ///
-/// **Threads**: safe. **Time**: that of the folder; nothing bounds a file system that hangs.
+/// **Threads**: safe. **Time**: there is no timeout, so a file system that hangs blocks the call.
 class SpillFiles {
 public:
     using Wall = std::chrono::system_clock::time_point;
     using Trouble = std::function<void(const Error&)>;
 
-    /// `folder` empty: writes nothing and reads nothing. `trouble` hears why an answer became a tombstone.
+    /// If `folder` is empty, no files are used. `trouble` gets the reason when a file cannot be written or read.
     SpillFiles(std::string folder, std::size_t files_max, std::shared_ptr<const Sealer> sealing, Trouble trouble = {})
         : folder_(std::move(folder)),
           files_max_(files_max),
           sealing_(std::move(sealing)),
           trouble_(std::move(trouble)) {}
 
-    /// **Errors**: `misconfigured` when it can't be written to.
+    /// **Errors**: `misconfigured` if the folder is not readable and writable.
     Result<void> verify() const;
 
-    /// What the record holds in place of this answer: once it returns, the file is durable. A bare tombstone when the
-    /// folder is full or can't be written. The file is kept for `retention`, and two hours for an attempt that ends
-    /// later and for clocks that differ.
+    /// Writes the response durably to a file and returns the tombstone to store in its record. Returns a plain
+    /// tombstone if the folder is full or the write fails. The file is kept for `retention` plus two hours, to allow
+    /// for an attempt that finishes later and for clock differences.
     Response keep(const Response& answer, std::chrono::milliseconds retention);
-    /// The answer that was kept; a bare tombstone when its file is missing or isn't what was written.
+    /// Reads the response back. Returns a plain tombstone if the file is missing or damaged.
     Response whole(const Response& kept) const;
-    /// Whoever removes a record removes its file.
+    /// Deletes the file. Call it when removing the record.
     void drop(const Response& kept) const;
-    /// Brings the file under the current key. False: it doesn't open.
+    /// Seals the file with the current key. Returns false if it is damaged or undecryptable, or no folder is set.
     Result<bool> reseal(const Response& kept) const;
-    /// Removes at most `limit` files whose time was over at `now`. How many.
+    /// Deletes at most `limit` files that have expired at `now`, and returns their number.
     std::size_t clean(std::size_t limit, Wall now = std::chrono::system_clock::now()) const;
 
 private:
@@ -63,12 +63,12 @@ private:
     const std::size_t files_max_;
     const std::shared_ptr<const Sealer> sealing_;
     const Trouble trouble_;
-    std::mutex mutex_;  ///< of the two below
+    std::mutex mutex_;  ///< guards the two members below
     std::size_t files_ = 0;
     std::chrono::steady_clock::time_point counted_{};
 };
 
-/// Whether a record's answer lies in a file.
+/// True if the record's response is stored in a file.
 bool is_spilled(const Response& kept) noexcept;
 
 }  // namespace nebis::payload

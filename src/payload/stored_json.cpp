@@ -20,7 +20,7 @@ StoredValue stored_value(const identify::JsonTape& tape, std::uint32_t index) {
     return value;
 }
 
-/// Boost.JSON's own parser rounds the last digit of some doubles.
+/// Converts the number here, because Boost.JSON's parser rounds the last digit of some doubles.
 boost::json::value exact_number(std::string_view text) {
     if (long long number = 0; read_number(text, number)) return number;
     if (unsigned long long number = 0; read_number(text, number)) return number;
