@@ -9,7 +9,7 @@ namespace nebis::redis {
 namespace {
 
 constexpr std::string_view unix_word = "unix:";
-constexpr std::size_t longest_path = 107;  // what a sockaddr_un holds
+constexpr std::size_t longest_path = 107;  // the capacity of sockaddr_un
 constexpr std::size_t longest_host = 255;
 
 Error bad(std::string_view why) {

@@ -20,9 +20,9 @@ struct Address {
     friend auto operator<=>(const Address&, const Address&) = default;
 };
 
-/// "host:port", "host" (port 6379), "[v6]:port" or "unix:/path". **Errors**: `misconfigured`.
+/// Parses "host:port", "host" (port 6379), "[v6]:port" or "unix:/path". **Errors**: `misconfigured`.
 Result<Address> parse_address(std::string_view text);
-/// Host and port as servers send them apart.
+/// Validates a host and a port that arrive as separate fields, as in a server's reply.
 Result<Address> make_address(std::string_view host, std::string_view port);
 
 }  // namespace nebis::redis

@@ -11,8 +11,8 @@
 
 namespace nebis::redis {
 
-/// Keeps a storm of reconnects from a server that is down: after each failure its address is left alone for a pause
-/// that doubles, with jitter. Nobody sleeps: within the pause a connection is refused at once. **Threads**: safe.
+/// Limits reconnects to a server that is down. After each failure, its address is skipped for a pause that doubles,
+/// with jitter. No thread sleeps: during the pause, connecting fails at once. **Threads**: safe.
 class Backoff {
 public:
     using Clock = std::chrono::steady_clock;
@@ -28,7 +28,7 @@ public:
     }
     void failed(const Address& address, Clock::time_point now) {
         const std::lock_guard lock(mutex_);
-        if (pauses_.size() > most_addresses) pauses_.clear();  // a Cluster that sends us all over the world
+        if (pauses_.size() > most_addresses) pauses_.clear();  // a Cluster may redirect to any number of nodes
         Pause& pause = pauses_[address];
         pause.length = std::clamp(pause.length * 2, shortest, longest);
         std::uniform_int_distribution<std::int64_t> jitter(pause.length.count() / 2, pause.length.count());

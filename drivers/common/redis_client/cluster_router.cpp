@@ -16,19 +16,19 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-/// How often a call is sent on before its last answer counts. A slot that moves is met two or three times.
+/// The maximum number of tries for one call. A call to a migrating slot needs two or three.
 constexpr int most_rounds = 6;
-/// Between two tries for a slot that is just being moved.
+/// The pause before a retry on a slot that is being migrated.
 constexpr milliseconds moving_pause{4};
 
-/// A call on its way.
+/// The routing state of one call.
 struct Trip {
     std::size_t row = 0;
     std::uint16_t slot = 0;
-    std::optional<Address> to{};  ///< where the Cluster sent it; empty: where the map says
+    std::optional<Address> to{};  ///< the redirection target; empty: use the slot map
     bool asking = false;
     bool with_text = false;
-    std::optional<Address> down{};  ///< who couldn't be reached: there is no second try at the same one
+    std::optional<Address> down{};  ///< a node that was unreachable and is not tried again
 };
 
 class ClusterRouter final : public Router {
@@ -61,8 +61,8 @@ private:
         std::optional<Error> lost;
     };
 
-    /// One round: every node gets its part, then every node's replies are read. Returns what must be sent on; what
-    /// isn't, has its answer. Each row of those that go on has its last error in `out`.
+    /// Runs one round: sends each node its calls, then reads all replies. Returns the calls to retry and leaves their
+    /// last error in `out`. All other calls have their final result.
     std::vector<Trip> go(std::vector<Trip> trips, std::span<const Call> calls, std::span<Result<Reply>> out,
                          Deadline deadline, bool again) {
         paused_ = false;
@@ -82,7 +82,7 @@ private:
                 servers_->doubt_slots();
                 continue;
             }
-            if (trip.down == *owner) continue;  // `out` says why
+            if (trip.down == *owner) continue;  // `out` already holds the error
             Group& group = groups[*owner];
             if (trip.asking) group.commands.add({"ASKING"});
             append(group.commands, calls[trip.row], trip.with_text);
@@ -126,7 +126,7 @@ private:
             }
             if (group.lost) {
                 out[trip.row] = *group.lost;
-                // Surely not applied; and perhaps the map is old, and somebody else has the slot by now.
+                // Retry only a call that was not applied. The map may be stale, and another node may own the slot.
                 if (!again || group.lost->kind() != ErrorKind::unavailable) continue;
                 trip.down = node;
                 trip.to.reset();
@@ -150,7 +150,7 @@ private:
         if (!confirmed) group.lost = std::move(confirmed).error();
     }
 
-    /// True: another try may bring the answer; the server has surely done nothing.
+    /// Returns true, and updates `trip`, if the server did nothing and a retry may succeed.
     bool send_on(Trip& trip, const Reply& reply, const Address& teller) {
         if (reply.error_word() == "NOSCRIPT" && !trip.with_text) {
             trip.with_text = true;
@@ -165,7 +165,7 @@ private:
             return true;
         }
         if (reply.error_word() == "TRYAGAIN") {
-            // Some of the call's names have moved, others haven't; soon all have.
+            // Only some of the call's keys have been migrated. The rest will follow soon.
             paused_ = true;
             trip.to.reset();
             trip.asking = false;
@@ -175,7 +175,7 @@ private:
         return false;
     }
 
-    /// Nodes come and go; those that went need no connection.
+    /// Closes the connections to nodes that have left the slot map, once there are too many.
     void forget_others(const std::vector<Address>& nodes) {
         constexpr std::size_t slack = 8;
         if (connections_.size() <= nodes.size() + slack) return;

@@ -15,7 +15,7 @@ Result<std::string> password_of(const Credentials& who) {
     return driver::read_password(who.password_file, "Redis", "redis-password-file");
 }
 
-/// The server's own words may be needed for the reason, but a lost reply stays a lost reply.
+/// Turns `unavailable` into `maybe_applied` and keeps the message, detail, hint and code.
 Error as_lost(Error why) {
     if (why.kind() != ErrorKind::unavailable) return why;
     return Error(ErrorKind::maybe_applied, why.message(), why.detail(), why.hint()).with_code(why.code());
@@ -48,7 +48,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Address& address, con
     auto stream = Stream::open(address, how.tls.get(), deadline);
     if (!stream) return std::move(stream).error();
     std::unique_ptr<Connection> made(new Connection(address, *std::move(stream), how.limits));
-    // Nothing of the caller's was sent.
+    // None of the caller's commands has been sent, so a failed login is never `maybe_applied`.
     if (auto in = made->log_in(how, deadline); !in) {
         if (closed_at_login) *closed_at_login = in.error().code() == "redis-closed";
         return of_a_read(std::move(in).error());
@@ -77,7 +77,7 @@ Result<void> Connection::log_in(const Opening& how, Deadline deadline) {
         auto reply = receive(deadline);
         if (!reply) return std::move(reply).error();
         if (!reply->is_error()) continue;
-        // The name is for people who look at CLIENT LIST; a user without that right does without.
+        // The name only helps readers of CLIENT LIST, so a refusal to set it is ignored.
         const bool naming = i == (authenticates ? 1U : 0U);
         if (naming && (reply->error_word() == "NOPERM" || reply->error_word() == "ERR")) continue;
         return error_of(*reply, "logging in");

@@ -13,11 +13,11 @@
 
 namespace nebis::redis {
 
-/// Commands in the form they are sent in, one after the other.
+/// A sequence of commands in wire format.
 class Commands {
 public:
     void add(std::initializer_list<std::string_view> words);
-    /// A command whose number of words is known only now: `begin(n)`, then n times `word`.
+    /// Starts a command whose length is known only at run time. Call `word` once for each of its words.
     void begin(std::size_t words);
     void word(std::string_view bytes);
 
@@ -29,17 +29,17 @@ private:
     std::size_t count_ = 0;
 };
 
-/// How to open a connection, whoever it is to.
+/// The settings for opening a connection to any address.
 struct Opening {
     Credentials credentials;
     int database = 0;
-    std::shared_ptr<const TlsContext> tls;  ///< null: none
+    std::shared_ptr<const TlsContext> tls;  ///< null: no TLS
     ReplyLimits limits;
     bool set_name = true;  ///< send CLIENT SETNAME
 };
 
-/// One connection that is logged in. Once it failed, or while it owes a reply, it must not be used again: what comes
-/// next could be the answer to somebody else's question. **Threads**: one at a time.
+/// One logged-in connection. Do not reuse it after a failure or while a reply is outstanding, because the next reply
+/// could belong to an earlier command. **Threads**: one at a time.
 class Connection {
 public:
     /// **Errors**: `unavailable`, `overloaded`, `misconfigured`.
@@ -47,15 +47,15 @@ public:
     static Result<std::unique_ptr<Connection>> open(const Address& address, const Opening& how, Deadline deadline,
                                                     bool* closed_at_login = nullptr);
 
-    /// False: throw it away. Asked before each use.
+    /// Call this before each use, and discard the connection if it returns false.
     bool usable();
-    /// **Errors**: `unavailable` when not a byte went out; `maybe_applied`.
+    /// **Errors**: `unavailable` if nothing was sent, otherwise `maybe_applied`.
     Result<void> send(const Commands& commands, Deadline deadline);
-    /// The next reply, which may be an error of the server. **Errors**: `maybe_applied`.
+    /// Returns the next reply, which may be an error reply. **Errors**: `maybe_applied`.
     Result<Reply> receive(Deadline deadline);
-    /// What a subscriber is told; empty: nothing until the deadline.
+    /// Returns the next message for a subscriber, or nothing if none arrives before the deadline.
     Result<std::optional<Reply>> listen(Deadline deadline);
-    /// One command, one reply.
+    /// Sends one command and returns its reply.
     Result<Reply> ask(const Commands& command, Deadline deadline);
 
     const Address& address() const noexcept { return address_; }

@@ -10,14 +10,14 @@ namespace nebis::redis {
 namespace {
 
 struct Known {
-    std::string_view begins;  ///< of the reply
+    std::string_view begins;  ///< the prefix of the reply
     ErrorKind kind;
     std::string_view message;
     std::string_view hint;
     bool other_server = false;
 };
 
-// The first that fits counts.
+// The first match wins.
 constexpr std::array known{
     Known{"LOADING", ErrorKind::unavailable, "Redis is still loading its data", "wait until loading has finished",
           true},
@@ -94,7 +94,7 @@ const Known* find(std::string_view text) {
     return at == known.end() ? nullptr : &*at;
 }
 
-/// Foreign words, made fit for a log line.
+/// Truncates text from the server and replaces unprintable characters, so that it is safe to log.
 std::string shortened(std::string_view text) {
     constexpr std::size_t longest = 200;
     std::string line(text.substr(0, longest));

@@ -8,15 +8,14 @@
 
 namespace nebis::redis {
 
-/// An error reply, sorted by what to do about it. Our scripts meet refusals before their first write, so whatever Redis
-/// is known to refuse with is surely not applied. What it isn't known for is `maybe_applied`, and so is a script that
-/// ended for want of a right: it had those for what came before.
+/// Classifies an error reply. Known refusals come before a script's first write, so they count as not applied.
+/// Unknown errors are `maybe_applied`. So is a missing privilege inside a script, whose earlier commands have run.
 Error error_of(const Reply& reply, std::string_view doing);
 
-/// A read changes nothing, so a lost reply leaves nobody in doubt: `maybe_applied` becomes `unavailable`.
+/// Turns `maybe_applied` into `unavailable`, because a read changes nothing.
 Error of_a_read(Error error);
 
-/// True when the server isn't the one to write to just now: look for another before the next try.
+/// True if this server cannot take the write, so the client should look up the master before it retries.
 bool wants_another_server(const Reply& reply) noexcept;
 
 }  // namespace nebis::redis

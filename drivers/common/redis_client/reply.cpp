@@ -9,21 +9,21 @@
 namespace nebis::redis {
 namespace {
 
-/// What the parser's callbacks know of the reply under way.
+/// The limits and counters for the reply being parsed, shared by the parser's callbacks.
 struct Budget {
     ReplyLimits limits;
     std::size_t elements = 0;
-    const char* broken = nullptr;  ///< the limit that was met
+    const char* broken = nullptr;  ///< describes the limit that was exceeded
 };
 
-/// Where the value of this task goes: a new root, or a place in the array around it.
+/// Returns the place for this task's value: a new root, or an element of the enclosing array.
 Reply* place_of(const redisReadTask* task) {
     if (!task->parent) return new Reply;
     auto* const around = static_cast<Reply*>(task->parent->obj);
     return &around->elements[static_cast<std::size_t>(task->idx)];
 }
 
-/// The parser is C: nothing may be thrown through it. Null stops it for good.
+/// No exception may pass through the C parser. Returning null stops it permanently.
 template <class Fill>
 void* made(const redisReadTask* task, Fill fill) noexcept {
     Reply* reply = nullptr;
@@ -77,7 +77,7 @@ void* make_nil(const redisReadTask* task) {
     return made(task, [](Reply&, Budget&) {});
 }
 
-/// Asked for roots only; what lies in an array goes with it.
+/// hiredis calls this only for roots. An array owns its elements.
 void drop(void* root) { delete static_cast<Reply*>(root); }
 
 redisReplyObjectFunctions callbacks{make_text, make_array, make_integer, make_nil, drop};
@@ -98,8 +98,8 @@ std::string_view Reply::error_word() const noexcept {
 struct ReplyReader::State {
     Budget budget;
     redisReader* reader = nullptr;
-    std::uint64_t fed = 0;       ///< bytes since the beginning
-    std::uint64_t finished = 0;  ///< of these, bytes of complete replies
+    std::uint64_t fed = 0;       ///< all bytes fed so far
+    std::uint64_t finished = 0;  ///< those that belong to complete replies
     bool spent = false;
 
     std::uint64_t parsed() const noexcept { return fed - (reader->len - reader->pos); }
@@ -135,7 +135,7 @@ Result<std::optional<Reply>> ReplyReader::next() {
     if (!state.spent && redisReaderGetReply(state.reader, &root) != REDIS_OK) state.spent = true;
     const std::unique_ptr<Reply> reply(static_cast<Reply*>(root));
     if (state.spent) {
-        // The parser's own words may quote foreign bytes; they are few, and printable.
+        // The parser's message may quote a few bytes from the server, in printable form.
         return broken(state.budget.broken ? state.budget.broken : state.reader->errstr);
     }
     if (!reply) {

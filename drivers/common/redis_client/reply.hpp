@@ -15,29 +15,29 @@ struct redisReader;
 
 namespace nebis::redis {
 
-/// What a server said.
+/// A parsed reply from a server.
 struct Reply {
     enum class Kind : std::uint8_t { nil, status, text, error, integer, array };
     Kind kind = Kind::nil;
     std::int64_t integer = 0;
-    std::string text;  ///< status, text, error
+    std::string text;  ///< for status, text and error
     std::vector<Reply> elements;
-    bool unconfirmed = false;  ///< fewer replicas than asked for had everything up to it (Confirm)
+    bool unconfirmed = false;  ///< too few replicas confirmed it; see `Confirm`
 
     bool is_error() const noexcept { return kind == Kind::error; }
-    /// "MOVED" of "MOVED 42 127.0.0.1:7001"; empty when it is no error.
+    /// The first word of an error, such as "MOVED" in "MOVED 42 127.0.0.1:7001". Empty for other replies.
     std::string_view error_word() const noexcept;
 };
 
-/// Bounds against a server that isn't what it should be. All are far above what Redis sends us.
+/// Limits that protect against a faulty or hostile server. All are far above the size of normal replies.
 struct ReplyLimits {
-    std::size_t depth = 4;                       ///< arrays in arrays
-    std::size_t elements = 100'000;              ///< of all arrays of one reply
-    std::size_t text_bytes = 16 * 1024 * 1024;   ///< of one text
-    std::size_t reply_bytes = 32 * 1024 * 1024;  ///< of one reply on the wire
+    std::size_t depth = 4;                       ///< nesting of arrays
+    std::size_t elements = 100'000;              ///< total over all arrays of one reply
+    std::size_t text_bytes = 16 * 1024 * 1024;   ///< size of one string
+    std::size_t reply_bytes = 32 * 1024 * 1024;  ///< size of one reply on the wire
 };
 
-/// Cuts the bytes of a connection into replies: hiredis' parser behind our limits. After an error it is spent.
+/// Parses a byte stream into replies with hiredis and enforces `ReplyLimits`. It is unusable after an error.
 class ReplyReader {
 public:
     explicit ReplyReader(ReplyLimits limits = {});
@@ -46,9 +46,9 @@ public:
     ReplyReader& operator=(ReplyReader&&) noexcept;
 
     void feed(std::string_view bytes);
-    /// Empty: the next reply isn't complete yet. **Errors**: `corrupt`, when this can't be Redis.
+    /// Returns nothing while the next reply is incomplete. **Errors**: `corrupt` for an invalid or oversized reply.
     Result<std::optional<Reply>> next();
-    /// True when nothing of a further reply has come.
+    /// True if no error occurred and no byte of a further reply has arrived.
     bool at_rest() const noexcept;
 
 private:

@@ -12,7 +12,7 @@
 namespace nebis::redis {
 namespace {
 
-/// One server takes all: a single one, or the master that Sentinels name.
+/// Sends all calls to one server: the single server, or the master that the Sentinels report.
 class MasterRouter final : public Router {
 public:
     MasterRouter(std::shared_ptr<ServerTopology> servers, Confirm confirm)
@@ -36,7 +36,7 @@ public:
         std::vector<std::size_t> rows(calls.size());
         std::iota(rows.begin(), rows.end(), std::size_t{0});
         rows = pass(calls, rows, out, deadline, false);
-        // Redis forgot the scripts (restart, failover, SCRIPT FLUSH): these were surely not run.
+        // These calls did not run because Redis lost their scripts (restart, failover, SCRIPT FLUSH). Send the text.
         if (!rows.empty()) pass(calls, rows, out, deadline, true);
     }
 
@@ -100,7 +100,7 @@ void append(Commands& out, const Confirm& confirm, const Call& last, Deadline de
         "redis.call('DEL', KEYS[1]) redis.call('SET', KEYS[1], '') return redis.call('DEL', KEYS[1])";
     out.add({"EVAL", write_marker, "1", confirm.marker_prefix + '{' + std::string(tag_of(last.keys.front())) + '}'});
     using std::chrono::milliseconds;
-    // The answer must be here in time; and 0 would mean for ever.
+    // WAIT must reply before the deadline. Its timeout must not be 0, which means no limit.
     const auto rest = std::chrono::floor<milliseconds>(deadline - std::chrono::steady_clock::now()) * 3 / 4;
     const auto timeout = std::max(milliseconds(1), std::min(confirm.timeout, rest));
     out.add({"WAIT", std::to_string(confirm.replicas), std::to_string(timeout.count())});

@@ -17,7 +17,7 @@ namespace nebis::redis {
 /// Since Redis 7.2, WAIT covers only the writes of its own connection, so it confirms nothing after a read. A marker
 /// key is therefore written and deleted first: a replica that has the marker has everything that the calls saw.
 struct Confirm {
-    int replicas = 0;  ///< 0: the master alone
+    int replicas = 0;  ///< 0: do not wait for replicas
     std::chrono::milliseconds timeout{0};
     std::string marker_prefix = {};  ///< the marker's name up to its hash tag
 };
@@ -28,20 +28,20 @@ Result<bool> receive_confirmation(Connection& connection, const Confirm& confirm
 /// Marks the replies of `rows` as unconfirmed.
 void mark_unconfirmed(std::span<const std::size_t> rows, std::span<Result<Reply>> out);
 
-/// Takes calls to the server that serves their keys and brings the replies, pipelined. Opens connections when they are
-/// needed, and anew when they broke. **Threads**: one at a time.
+/// Sends calls in a pipeline to the server that holds their keys and collects the replies. It connects on demand and
+/// reconnects after a failure. **Threads**: one at a time.
 class Router {
 public:
     virtual ~Router() = default;
-    /// Each element of `out` is set: the reply, or why there is none. Errors of the server are errors here.
+    /// Sets each element of `out` to a reply or an error. An error reply from the server becomes an `Error`.
     virtual void run(std::span<const Call> calls, std::span<Result<Reply>> out, Deadline deadline) = 0;
-    /// Makes sure that there is somebody to talk to.
+    /// Connects to the master or, in a Cluster, loads the slot map, unless that is already done.
     virtual Result<void> prepare(Deadline deadline) = 0;
 };
 
 std::unique_ptr<Router> make_line(std::shared_ptr<ServerTopology> servers, Confirm confirm = {});
 
-/// For a Cluster; `make_line` knows when.
+/// Creates the router for a Cluster. `make_line` calls it for that topology.
 std::unique_ptr<Router> make_cluster_line(std::shared_ptr<ServerTopology> servers, Confirm confirm);
 
 }  // namespace nebis::redis

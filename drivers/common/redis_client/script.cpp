@@ -13,7 +13,7 @@ namespace nebis::redis {
 Script::Script(std::string text) : text(std::move(text)) {
     std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
     unsigned size = 0;
-    // Redis' choice of a name, not a protection.
+    // Redis names scripts by SHA-1. The hash is not used for security.
     ::EVP_Digest(this->text.data(), this->text.size(), digest.data(), &size, ::EVP_sha1(), nullptr);
     sha1 = base::to_hex({digest.data(), size});
 }

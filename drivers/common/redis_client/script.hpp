@@ -9,25 +9,25 @@
 
 namespace nebis::redis {
 
-/// A fixed script; Redis knows it by the SHA-1 of its text.
+/// A fixed script. Redis identifies it by the SHA-1 of its text.
 struct Script {
     std::string text;
     std::string sha1;
     explicit Script(std::string text);
 };
 
-/// One call of a script. All names have the same hash tag: they lie in one slot of a Cluster.
+/// One call of a script. All its keys have the same hash tag, so they are in one Cluster slot.
 struct Call {
     const Script* script = nullptr;
     std::vector<std::string> keys;  ///< KEYS; at least one
     std::vector<std::string> arguments;
 };
 
-/// What a Cluster's slots go by: what is between the first brace of a name and the next one, else the whole name.
+/// Returns the part of a key that selects its slot: the text between the first braces, if any, or else the whole key.
 /// Source: Redis Cluster specification, "Hash tags".
 std::string_view tag_of(std::string_view name) noexcept;
 
-/// As EVALSHA or, where the server didn't know the script, with its text, which it then remembers.
+/// Appends the call as EVALSHA or, if `with_text` is set, as EVAL, which also makes the server cache the script.
 void append(Commands& out, const Call& call, bool with_text);
 
 }  // namespace nebis::redis

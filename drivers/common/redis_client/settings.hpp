@@ -6,13 +6,13 @@
 
 #include <vector>
 
-/// The keys of a driver that talks to Redis, in the configuration.
+/// The configuration keys that the Redis drivers share.
 namespace nebis::redis {
 
-/// Everything but what is of the gate alone.
+/// Reads all options except those that apply only to the gate.
 void read_servers(driver::SettingsReader& read, Options& into);
 
-/// Those that `read_servers` reads, but for the key prefix, which is everybody's.
+/// Describes the keys that `read_servers` reads, except `key-prefix`, which is described separately.
 std::vector<DriverKey> server_keys();
 
 }  // namespace nebis::redis

@@ -44,7 +44,7 @@ std::optional<SlotMap> SlotMap::from(const Reply& reply, const Address& teller) 
     if (reply.kind != Kind::array) return std::nullopt;
     SlotMap map;
     for (const Reply& range : reply.elements) {
-        // first, last, master (host, port, …), replicas …
+        // Each range is: first slot, last slot, master (host, port, …), replicas …
         if (range.kind != Kind::array || range.elements.size() < 3) return std::nullopt;
         const Reply &first = range.elements[0], &last = range.elements[1], &master = range.elements[2];
         if (first.kind != Kind::integer || last.kind != Kind::integer || master.kind != Kind::array ||

@@ -18,13 +18,13 @@ constexpr std::size_t slot_count = 16384;
 std::uint16_t crc16(std::string_view bytes) noexcept;
 inline std::uint16_t slot_of(std::string_view tag) noexcept { return crc16(tag) % slot_count; }
 
-/// Which master serves which slot.
+/// Maps each slot to the master that serves it.
 class SlotMap {
 public:
-    /// Of CLUSTER SLOTS, told by `teller`. Empty: it can't be that.
+    /// Parses the reply to CLUSTER SLOTS that the node `teller` sent. Returns nothing if it is malformed.
     static std::optional<SlotMap> from(const Reply& reply, const Address& teller);
 
-    /// Null: nobody serves it.
+    /// Returns null if no node serves the slot.
     const Address* owner(std::uint16_t slot) const noexcept;
     void set(std::uint16_t slot, const Address& owner);
     const std::vector<Address>& nodes() const noexcept { return nodes_; }
@@ -35,12 +35,12 @@ private:
     std::uint16_t number_of(const Address& node);
 
     std::vector<Address> nodes_;
-    std::array<std::uint16_t, slot_count> owners_{};  ///< index of `nodes_`
+    std::array<std::uint16_t, slot_count> owners_{};  ///< indexes into `nodes_`
 };
 
-/// Where a MOVED or an ASK points to. An empty host means the one that said it.
+/// The target of a MOVED or ASK reply. An empty host in the reply means the host that sent it.
 struct Redirection {
-    bool moved = false;  ///< else ASK: this once
+    bool moved = false;  ///< false for ASK, which redirects only this call
     std::uint16_t slot = 0;
     Address to;
 };

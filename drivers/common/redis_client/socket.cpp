@@ -37,7 +37,7 @@ Error failed(std::string_view doing, int code) {
         .with_code("redis-unreachable");
 }
 
-/// False: the deadline passed.
+/// Returns false if the deadline passed.
 bool wait_for(int fd, short what, Deadline deadline) {
     for (;;) {
         const auto rest = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
@@ -45,7 +45,7 @@ bool wait_for(int fd, short what, Deadline deadline) {
         const int ready = ::poll(&watched, 1, static_cast<int>(std::clamp<std::int64_t>(rest, 0, 60'000)));
         if (ready > 0) return true;
         if (ready == 0 && rest <= 60'000) return false;
-        if (ready < 0 && errno != EINTR) return true;  // the call that follows says what is wrong
+        if (ready < 0 && errno != EINTR) return true;  // the next socket call reports the error
     }
 }
 
@@ -54,7 +54,7 @@ struct Place {
     socklen_t size = 0;
 };
 
-/// What a look-up leaves behind. Shared with its thread, because the resolver can't be told to stop.
+/// The result of a name lookup. Its thread shares ownership, because getaddrinfo cannot be cancelled.
 struct Lookup {
     std::mutex mutex;
     std::condition_variable done;
@@ -116,7 +116,7 @@ Place place_of_path(const Address& address) {
     return place;
 }
 
-/// A server whose machine vanished is noticed within half a minute, also by who only listens.
+/// Keep-alive detects a dead host within 30 seconds, even on a connection that only listens.
 void keep_alive(int fd) {
     const auto set = [fd](int level, int name, int value) { ::setsockopt(fd, level, name, &value, sizeof value); };
     set(IPPROTO_TCP, TCP_NODELAY, 1);
@@ -126,7 +126,7 @@ void keep_alive(int fd) {
     set(IPPROTO_TCP, TCP_KEEPCNT, 3);
 }
 
-/// 0, or what went wrong; empty: the deadline passed.
+/// Returns 0 on success, an errno value on failure, or nothing if the deadline passed.
 std::optional<int> connect_to(int fd, const Place& place, Deadline deadline) {
     if (::connect(fd, reinterpret_cast<const sockaddr*>(&place.bytes), place.size) == 0) return 0;
     if (errno != EINPROGRESS && errno != EINTR) return errno;

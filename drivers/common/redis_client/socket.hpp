@@ -18,14 +18,14 @@ public:
     Socket(Socket&& other) noexcept;
     Socket& operator=(Socket&& other) noexcept;
 
-    /// TCP without delay and with keep-alive, or a Unix socket. Each address of a name gets its share of the time.
+    /// Opens a Unix socket, or TCP with TCP_NODELAY and keep-alive. Each address of a host gets a share of the time.
     static Result<Socket> connect(const Address& address, Deadline deadline);
 
-    /// How many bytes went out before an error is told by `sent`, also then.
+    /// Sets `sent` to the number of bytes sent, even on an error.
     Result<void> send(std::string_view bytes, std::size_t& sent, Deadline deadline);
-    /// At least one byte; 0: the other side closed.
+    /// Returns the number of bytes received, or 0 if the peer closed the connection.
     Result<std::size_t> receive(char* out, std::size_t size, Deadline deadline);
-    /// True when a byte, or the end, is there to be received.
+    /// True if data or the end of the stream is ready to be read.
     bool has_something() const noexcept;
 
 private:
@@ -33,7 +33,7 @@ private:
     int fd_ = -1;
 };
 
-/// `unavailable`: the deadline passed while `doing`.
+/// Returns the `unavailable` error for a deadline that passed during `doing`.
 Error took_too_long(std::string_view doing);
 
 }  // namespace nebis::redis

@@ -92,7 +92,7 @@ Result<void> Stream::shake_hands(const Address& address, const TlsContext& tls, 
     ::ERR_clear_error();
     ssl_ = ::SSL_new(tls.get());
     if (!ssl_) throw std::bad_alloc();
-    // OpenSSL sees memory only: waiting, deadlines and SIGPIPE stay the socket's business.
+    // OpenSSL uses only memory buffers, so that `Socket` handles waiting, deadlines and SIGPIPE.
     ::SSL_set_bio(ssl_, ::BIO_new(::BIO_s_mem()), ::BIO_new(::BIO_s_mem()));
     const std::string name = tls.server_name().empty() ? address.host : tls.server_name();
     if (is_numeric(name)) {
@@ -128,7 +128,7 @@ Result<void> Stream::shake_hands(const Address& address, const TlsContext& tls, 
     }
 }
 
-/// What OpenSSL wants to be sent.
+/// Sends OpenSSL's pending output.
 Result<void> Stream::flush(std::size_t& sent, Deadline deadline) {
     sent = 0;
     char* bytes = nullptr;
@@ -139,7 +139,7 @@ Result<void> Stream::flush(std::size_t& sent, Deadline deadline) {
     return out;
 }
 
-/// False: the other side closed.
+/// Passes received bytes to OpenSSL. Returns false if the peer closed the connection.
 Result<bool> Stream::fill(Deadline deadline) {
     std::array<char, chunk> bytes;  // NOLINT: filled by receive
     auto got = socket_.receive(bytes.data(), bytes.size(), deadline);
@@ -174,7 +174,7 @@ Result<std::size_t> Stream::receive(char* out, std::size_t size, Deadline deadli
         const int why = ::SSL_get_error(ssl_, got);
         if (why == SSL_ERROR_ZERO_RETURN) return std::size_t{0};
         if (why != SSL_ERROR_WANT_READ) return hung_up("while receiving: " + last_words());
-        std::size_t sent = 0;  // a key update asks for an answer
+        std::size_t sent = 0;  // a TLS key update may require a response
         if (auto flushed = flush(sent, deadline); !flushed) return std::move(flushed).error();
         auto more = fill(deadline);
         if (!more) return std::move(more).error();
@@ -185,7 +185,7 @@ Result<std::size_t> Stream::receive(char* out, std::size_t size, Deadline deadli
 bool Stream::quiet() {
     if (!ssl_) return !socket_.has_something();
     ::ERR_clear_error();
-    // What TLS itself sends (session tickets) is no reply.
+    // TLS's own messages, such as session tickets, do not count as data.
     while (socket_.has_something()) {
         auto more = fill(std::chrono::steady_clock::now());
         if (!more || !*more) return false;

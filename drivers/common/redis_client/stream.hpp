@@ -13,7 +13,7 @@ struct ssl_st;
 
 namespace nebis::redis {
 
-/// Authorities and our own certificate, read once. **Threads**: safe.
+/// The CA certificates and the client certificate, loaded once. **Threads**: safe.
 class TlsContext {
 public:
     /// **Errors**: `misconfigured` when a file can't be used.
@@ -40,10 +40,10 @@ public:
     Stream(Stream&& other) noexcept;
     Stream& operator=(Stream&& other) noexcept;
 
-    /// `sent` is 0 only when not a byte of it can have reached the server.
+    /// `sent` is 0 only if no byte can have reached the server.
     Result<void> send(std::string_view bytes, std::size_t& sent, Deadline deadline);
-    Result<std::size_t> receive(char* out, std::size_t size, Deadline deadline);  ///< as Socket's
-    /// True while the connection stands and nothing has come that nobody asked for.
+    Result<std::size_t> receive(char* out, std::size_t size, Deadline deadline);  ///< see `Socket::receive`
+    /// True if the connection is open and no unexpected data has arrived.
     bool quiet();
 
 private:

@@ -14,7 +14,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
-/// While a Cluster is in trouble its map is asked for no more often than this.
+/// The minimum time between two refreshes of a stale slot map.
 constexpr milliseconds shortest_look{50};
 constexpr milliseconds sentinel_poll_pause{250};
 
@@ -91,7 +91,7 @@ Result<std::unique_ptr<Connection>> ServerTopology::open(const Address& address,
     }
     if (made)
         backoff_.succeeded(address);
-    else if (now < deadline)  // who came too late has learnt nothing about the server
+    else if (now < deadline)  // a deadline that had already passed says nothing about the server
         backoff_.failed(address, Clock::now());
     return made;
 }
@@ -205,15 +205,15 @@ Result<ServerTopology::Named> ServerTopology::named_by(const Address& sentinel, 
     return named;
 }
 
-/// All are asked, and the one of the newest configuration is tried first, then the one that most of them name: a
-/// Sentinel that was cut off still names the master of before, which may still believe to be one.
+/// Asks all Sentinels and tries the masters with the highest configuration epoch, most votes first. A Sentinel that was
+/// cut off still reports the old master, which may still act as one.
 Result<std::unique_ptr<Connection>> ServerTopology::ask_sentinels(Deadline deadline) {
     std::map<Address, Votes> votes;
     std::optional<Error> last;
     for (std::size_t i = 0; i < addresses_.size(); ++i) {
         const auto now = Clock::now();
         if (now >= deadline) break;
-        // Those that don't answer leave time for the rest, and for the master.
+        // A Sentinel that does not respond must leave time for the others and for the master.
         const auto share = (deadline - now) / static_cast<int>(addresses_.size() - i + 1);
         std::unique_ptr<Connection> sentinel;
         auto named = named_by(addresses_[i], sentinel, now + share);
@@ -308,7 +308,7 @@ Result<std::shared_ptr<const SlotMap>> ServerTopology::slots(Deadline deadline) 
         slots_read_ = Clock::now();
         return slots_;
     }
-    if (before) return before;  // better than nothing: a node that is back says what is true now
+    if (before) return before;  // use the stale map: a node that recovers will redirect calls
     if (last->kind() == ErrorKind::maybe_applied)
         return Error(ErrorKind::unavailable, last->message(), last->detail(), last->hint()).with_code(last->code());
     return *std::move(last);
@@ -321,7 +321,7 @@ void ServerTopology::doubt_slots() {
 
 void ServerTopology::slot_moved(std::uint16_t slot, const Address& owner) {
     const std::lock_guard lock(mutex_);
-    slots_doubted_ = true;  // seldom is it one alone
+    slots_doubted_ = true;  // slots usually move in groups
     if (!slots_) return;
     SlotMap next = *slots_;
     next.set(slot, owner);

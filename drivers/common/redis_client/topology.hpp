@@ -16,7 +16,7 @@
 
 namespace nebis::redis {
 
-/// What all sessions of a gate or store share: how to open connections, and who is the master of what just now.
+/// The state that all sessions of a gate or store share: the connection settings and the current masters.
 /// **Threads**: safe.
 class ServerTopology {
 public:
@@ -27,17 +27,17 @@ public:
     /// True once a server has closed a connection during login, as proxies do on a command that they do not know.
     bool may_be_proxy() const noexcept { return may_be_proxy_; }
 
-    /// A connection to one very server.
+    /// Connects to exactly this address.
     Result<std::unique_ptr<Connection>> connect(const Address& address, Deadline deadline);
-    /// A connection to the master: the server, the one Sentinels name, or any node of a Cluster.
+    /// Connects to the single server, to the master that the Sentinels report, or to any node of a Cluster.
     Result<std::unique_ptr<Connection>> connect_master(Deadline deadline);
-    /// The master of before may be none any more.
+    /// Forgets the cached master, so that the next `connect_master` asks the Sentinels.
     void doubt_master();
     /// True if the Sentinels name another master than `address`. After a planned failover the old master accepts
     /// writes for about ten seconds and then drops them, so a background thread polls the Sentinels.
     bool is_replaced(const Address& address);
 
-    /// The Cluster's map; asked for anew when there is none or it was doubted.
+    /// Returns the Cluster's slot map. Fetches it if there is none or it is marked as stale, as by `doubt_slots`.
     Result<std::shared_ptr<const SlotMap>> slots(Deadline deadline);
     void doubt_slots();
     void slot_moved(std::uint16_t slot, const Address& owner);
@@ -49,14 +49,14 @@ private:
     Result<std::unique_ptr<Connection>> ask_sentinels(Deadline deadline);
     struct Named {
         Address master;
-        std::uint64_t epoch = 0;  ///< of the configuration it was named by
+        std::uint64_t epoch = 0;  ///< the configuration epoch that the Sentinel reported
     };
     struct Votes {
         std::uint64_t epoch = 0;
         std::size_t count = 0;
         friend auto operator<=>(const Votes&, const Votes&) = default;
     };
-    /// Opens `connection` unless it is usable.
+    /// Asks one Sentinel for the master. Opens `connection` unless it is usable.
     Result<Named> named_by(const Address& sentinel, std::unique_ptr<Connection>& connection, Deadline deadline);
     void poll_sentinels(const std::stop_token& stop);
     Result<std::unique_ptr<Connection>> connect_if_master(const Address& address, Deadline deadline);
