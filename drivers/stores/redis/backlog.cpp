@@ -15,16 +15,16 @@
 namespace nebis::redis::records {
 namespace {
 
-/// Two and a half times a bucket's share of `most_rows`: hashes spread keys more evenly than that.
+/// Allows a bucket 2.5 times its share of `most_rows`. The hash spreads keys evenly enough for that.
 std::size_t most_of_a_bucket(const Names& names) {
     return std::min(BacklogCensus::most_rows, BacklogCensus::most_rows * 5 / 2 / names.buckets());
 }
-/// Rows that one script counts: Redis does nothing else meanwhile.
+/// The number of rows that one script counts. It is small because a script blocks Redis.
 constexpr std::size_t page = 100;
 
 struct Status {
     RecordStatus status;
-    std::size_t place;  ///< of its members in the answer of `open`
+    std::size_t place;  ///< the position of its members in the reply of open.lua
     std::string (Names::*index)(std::size_t bucket) const;
 };
 constexpr std::array<Status, 2> counted{Status{RecordStatus::processing, 2, &Names::leases},
@@ -32,7 +32,7 @@ constexpr std::array<Status, 2> counted{Status{RecordStatus::processing, 2, &Nam
 
 using Members = std::vector<std::vector<std::string>>;
 
-/// The oldest of each bucket first, then the second of each, up to `most_rows`.
+/// Takes the first member of each bucket, then the second of each, and so on, up to `most_rows`.
 Members choose(const Names& names, const std::vector<Result<Reply>>& open, std::size_t place) {
     Members chosen(names.buckets());
     std::size_t left = BacklogCensus::most_rows;
@@ -64,7 +64,7 @@ private:
     std::map<std::pair<std::string, RecordStatus>, Backlog::Open> groups_;
 };
 
-/// Every reply is there and of the shape that its script gives; else why not: half a count is none.
+/// Returns an error if any reply is missing or malformed, because a partial count would be misleading.
 template <class Shape>
 std::optional<Error> fault_in(std::vector<Result<Reply>>& replies, Shape has_shape) {
     for (auto& reply : replies) {

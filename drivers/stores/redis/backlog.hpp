@@ -7,7 +7,8 @@
 
 namespace nebis::redis::records {
 
-/// What hasn't ended, by the indexes. Two pipelines: who is open in each bucket, then whose rows these are.
+/// Counts PROCESSING and UNKNOWN records. One pipeline lists them from each bucket's indexes, and a second one groups
+/// them by operation.
 Result<Backlog> count_open(Asking& asking, const Names& names, Deadline deadline);
 
 }  // namespace nebis::redis::records

@@ -12,7 +12,7 @@
 namespace nebis::redis::records {
 namespace {
 
-/// Redis does nothing else while a script runs.
+/// The limit for one script call, which blocks Redis while it runs.
 constexpr std::size_t most_rows = 128;
 
 Result<BeginOutcome> outcome_of(const Reply& answer, const BeginRequest& request, std::string_view member) {
@@ -22,7 +22,7 @@ Result<FinishOutcome> outcome_of(const Reply& answer, const FinishRequest&, std:
     return finished(answer, member);
 }
 
-/// The requests of one kind, until each has its outcome.
+/// Tracks the requests of one kind (begin or finish) until each has an outcome.
 template <class Request, class Outcome>
 class Rows {
 public:
@@ -57,7 +57,7 @@ public:
         for (const auto& [call, rows] : asked_)
             for (std::size_t at = 0; at < rows; ++at, ++row)
                 if (!settle(*row, replies[call], at, rows)) again.push_back(std::move(*row));
-        // A reply has room for one row at least: else this would go on for ever.
+        // A reply always has room for one row, so no progress means a faulty server. Fail instead of looping.
         if (again.size() == open_.size())
             for (const Row& one : std::exchange(again, {})) out_[one.place] = strange();
         open_ = std::move(again);
@@ -72,7 +72,7 @@ private:
         std::size_t call, rows;
     };
 
-    /// False: there was no room for its answer, and it must be asked again.
+    /// Sets the row's outcome. Returns false if the reply had no room for it and the request must be sent again.
     bool settle(const Row& row, const Result<Reply>& reply, std::size_t at, std::size_t rows) {
         Result<Outcome>& out = out_[row.place];
         if (!reply) return out = reply.error(), true;
@@ -101,8 +101,8 @@ void write_batch(Asking& asking, const Names& names, std::span<const FinishReque
     Rows ending(names, finishes, finished);
     Rows beginning(names, begins, begun);
     for (std::size_t i = 0; i < finishes.size(); ++i) ending.add(i);
-    // A begin whose key is finished here too goes in a later pipeline: Redis may refuse (NOSCRIPT) or send elsewhere
-    // (MOVED) a script and still run those behind it, and the finish counts as first.
+    // A finish must run before a begin of the same key, so that begin goes in a later pipeline. Within one pipeline,
+    // Redis may refuse (NOSCRIPT) or redirect (MOVED) a script and still run the following ones.
     std::vector<std::size_t> later;
     for (std::size_t i = 0; i < begins.size(); ++i) {
         if (std::ranges::binary_search(finishes, begins[i].trace_id, {}, &FinishRequest::trace_id))

@@ -9,7 +9,7 @@
 
 namespace nebis::redis::records {
 
-/// Finishes and begins in one pipeline, with one script for each kind and bucket. May throw; see `guarded`.
+/// Pipelines the finishes and begins, with one script for each kind and bucket. May throw; see `guarded`.
 void write_batch(Asking& asking, const Names& names, std::span<const FinishRequest> finishes,
                  std::span<Result<FinishOutcome>> finished, std::span<const BeginRequest> begins,
                  std::span<Result<BeginOutcome>> begun, Deadline deadline);

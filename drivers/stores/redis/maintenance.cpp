@@ -12,17 +12,17 @@
 namespace nebis::redis::records {
 namespace {
 
-/// Buckets that one pipeline looks into, and rows that it takes from each.
+/// The number of buckets that one pipeline reads, and the number of rows that it takes from each.
 constexpr std::size_t buckets_at_once = 32;
 constexpr std::size_t page = 64;
 
-/// Some neighbouring buckets, page by page.
+/// Pages through a range of consecutive buckets.
 class Window {
 public:
     Window(Asking& asking, const Names& names, const Chore& chore, std::size_t first, Deadline deadline)
         : asking_(asking), names_(names), chore_(chore), first_(first), deadline_(deadline) {}
 
-    /// Changes what is due in the next page of each, `limit` rows at most. Returns how many were changed.
+    /// Processes the next page of each bucket, at most `limit` rows in total. Returns the number of changed rows.
     std::size_t turn_page(std::size_t limit) {
         more_ = false;
         const std::vector<Due> due = next_page(limit);
@@ -53,7 +53,7 @@ public:
 
 private:
     struct Due {
-        std::size_t place;  ///< of its bucket in the window
+        std::size_t place;  ///< its bucket's position in the window
         std::string member;
     };
 
@@ -78,7 +78,7 @@ private:
                 if (names_.is_member_of(bucket(i), one.text))
                     due.push_back({i, std::move(one.text)});
                 else
-                    ++passed_[i];  // somebody else's
+                    ++passed_[i];  // skip an entry that Nebis did not write
             }
         }
         return due;
@@ -90,7 +90,7 @@ private:
     const Chore& chore_;
     const std::size_t first_;
     const Deadline deadline_;
-    std::array<std::size_t, buckets_at_once> passed_{};  ///< of each bucket: looked at, and in its index still
+    std::array<std::size_t, buckets_at_once> passed_{};  ///< per bucket: visited entries still in the index
     bool more_ = false;
     std::optional<Error> fault_;
 };
@@ -109,16 +109,16 @@ Result<std::size_t> go_round(Asking& asking, const Names& names, const Chore& ch
                 if (std::chrono::steady_clock::now() >= deadline) return;
                 changed += window.turn_page(limit - changed);
             } while (!window.fault() && window.more() && changed < limit);
-            if (!window.fault() && window.more()) return;  // here the next call goes on
+            if (!window.fault() && window.more()) return;  // the next call resumes at this window
             next = (first + at + buckets_at_once) % names.buckets();
             if (!window.fault()) continue;
             fault = std::move(window.fault());
-            // A spoilt index must not keep other buckets from their turn; a server that is gone is gone for all.
+            // A damaged index must not block the other buckets. Any other error, such as an outage, ends the round.
             if (fault->kind() != ErrorKind::misconfigured) return;
         }
     });
     if (failed) return *failed;
-    // What was done before the fault is done, and reported; the next call meets the fault again.
+    // If rows were changed before the error, report them. The next call will hit the error again.
     if (fault && changed == 0) return *std::move(fault);
     return changed;
 }

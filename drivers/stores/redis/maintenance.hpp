@@ -12,16 +12,16 @@
 
 namespace nebis::redis::records {
 
-/// What a round of upkeep does: which index of a bucket says what is due, the call for one member, and who gets the
-/// answers.
+/// A maintenance task. `index` names the index that lists a bucket's due rows, `step` builds the call for one member,
+/// and `take` receives its reply.
 struct Chore {
     std::function<std::string(std::size_t bucket)> index;
     std::function<Call(const std::string& member)> step;
     std::function<void(const Answer&, std::string_view member)> take;
 };
 
-/// Each bucket once at most, from `next` on, until `limit` rows were changed or the deadline is near. Returns how many
-/// were; `next` is where the following call goes on, so that a bucket with much to do doesn't starve the others.
+/// Visits the buckets once, starting at `next`, until `limit` rows are changed or the deadline passes. Returns the
+/// number of changed rows. Advances `next` for the following call, so that a busy bucket does not starve the others.
 Result<std::size_t> go_round(Asking& asking, const Names& names, const Chore& chore, std::atomic<std::size_t>& next,
                              std::size_t limit, Deadline deadline);
 

@@ -6,16 +6,16 @@
 #include <string_view>
 #include <vector>
 
-/// What lies in Redis under which name.
+/// The names of the store's Redis keys.
 namespace nebis::redis::records {
 
 constexpr std::size_t most_buckets = 256;
 
-/// The SHA-256 of a key in hex, as it stands in the indexes and at the end of its row's name.
+/// Returns the SHA-256 of a key in hex. This "member" identifies the row in the indexes and ends the row's name.
 std::string member_of(std::string_view trace_id);
 
-/// `<prefix>idempotent:<kind>:{<table>:<bucket>}`: all names of a bucket lie in one slot of a Cluster. A row's bucket
-/// goes by the first byte of its member; no byte of a caller is ever in a name.
+/// Builds names of the form `<prefix>idempotent:<kind>:{<table>:<bucket>}`, so each bucket is in one Cluster slot.
+/// The first byte of a row's member selects its bucket. No caller input appears in a name.
 class Names {
 public:
     /// `buckets`: 1 to `most_buckets`.
@@ -23,7 +23,7 @@ public:
 
     std::size_t buckets() const noexcept { return tags_.size(); }
     std::size_t bucket_of(std::string_view member) const noexcept;
-    /// Whether what an index of that bucket holds is a member at all.
+    /// True if `text`, read from an index, is a well-formed member of that bucket.
     bool is_member_of(std::size_t bucket, std::string_view text) const noexcept;
 
     std::string row(std::string_view member) const { return name("row", bucket_of(member), member); }
@@ -32,8 +32,8 @@ public:
     std::string unknowns(std::size_t bucket) const { return name("unknowns", bucket); }
     std::string floor(std::size_t bucket) const { return name("floor", bucket); }
     std::string rule(std::string_view operation) const;
-    std::string layout() const { return name("buckets", 0); }  ///< how many the table was begun with
-    std::string probe(std::size_t bucket) const { return name("probe", bucket); }  ///< for a start to try rights on
+    std::string layout() const { return name("buckets", 0); }  ///< holds the table's number of buckets
+    std::string probe(std::size_t bucket) const { return name("probe", bucket); }  ///< for the start-up privilege check
     std::string marker_prefix() const { return prefix_ + "confirm:"; }             ///< see `Confirm`
     /// `<prefix>idempotent:<kind>:{admin}`: the data of the admin session, which all tables share.
     std::string shared(std::string_view kind, std::string_view member = {}) const;

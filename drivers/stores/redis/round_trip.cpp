@@ -4,7 +4,7 @@
 namespace nebis::redis::records {
 namespace {
 
-/// What too few replicas have may be forgotten by a failover: it can't be told as done, nor as found.
+/// Turns an unconfirmed reply into an error. A failover may lose its data, so it must not count as written or found.
 void believe(Result<Reply>& reply) {
     if (!reply || !reply->unconfirmed) return;
     reply = Error(ErrorKind::maybe_applied, "too few Redis replicas confirmed this record", {},

@@ -11,7 +11,7 @@
 
 namespace nebis::redis::records {
 
-/// What a step throws: no memory, or no thread for a look-up.
+/// Runs `step` and returns an exception as an error. A step throws when it is out of memory or threads.
 template <class Step>
 std::optional<Error> guarded(Step step) noexcept {
     try {
@@ -22,11 +22,11 @@ std::optional<Error> guarded(Step step) noexcept {
     }
 }
 
-/// Calls by one line, and replies that may be believed: what too few replicas have is `maybe_applied`.
+/// Runs calls through one router. A reply that too few replicas confirmed becomes `maybe_applied`.
 class Asking {
 public:
     explicit Asking(std::unique_ptr<Router> line) : line_(std::move(line)) {}
-    /// One pipeline. May throw; see `guarded`.
+    /// Runs the calls in one pipeline. May throw; see `guarded`.
     std::vector<Result<Reply>> run(const std::vector<Call>& calls, Deadline deadline);
     Result<Reply> run_one(const Call& call, Deadline deadline) noexcept;
 

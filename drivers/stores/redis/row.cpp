@@ -17,7 +17,7 @@ constexpr std::uint64_t format = 1;
 constexpr std::uint64_t greatest = 9'007'199'253'740'991;  // as in common.lua
 constexpr std::size_t asker_bytes = 125, size_bytes = 4;
 
-/// Takes from the front; what isn't there is empty, and noted.
+/// Reads fields in order. Reading past the end returns fewer bytes and sets `was_short`.
 class Reader {
 public:
     explicit Reader(std::string_view bytes) : rest_(bytes) {}
@@ -45,7 +45,7 @@ private:
     bool short_ = false;
 };
 
-/// Each returns why the row can't be trusted, or null.
+/// This function and the next return the reason why the row is invalid, or null.
 const char* read_state(Reader& in, Record& record) {
     if (in.number(1) != format) return "unknown format";
     const auto status = in.number(1);

@@ -9,18 +9,19 @@
 #include <string_view>
 #include <utility>
 
-/// A row is one string, so that one command reads or writes those of a whole batch. Format 1, numbers big endian:
+/// A row is one string, so that one command can read or write a whole batch. Format 1, with sizes in bytes and
+/// big-endian numbers:
 ///
 ///     state   format, 1 | status, 1 | version, 8 | attempts, 4 | end of lease, of retention, updated, created, 8 each
-///     asker   owner, 16 | request hash, 33 | member, 64 | sizes of the next three, 4 each
-///     request operation, instance and trace id, each behind its size, 4 | snapshot
+///     asker   owner, 16 | request hash, 33 | member, 64 | sizes of the next three parts, 4 each
+///     request operation, instance and trace id, each preceded by its size, 4 | snapshot
 ///     outcome_ref
-///     response, as every store keeps it
+///     response, in the encoding that all stores use
 ///
-/// State and asker are its head, which the scripts read (lua/common.lua).
+/// State and asker form the head of the row, which the scripts read (lua/common.lua).
 namespace nebis::redis::records {
 
-/// What `struct.unpack` of a script takes apart.
+/// Builds a binary string for a script to read with `struct.unpack`.
 class Packed {
 public:
     explicit Packed(std::size_t room) { bytes_.reserve(room); }
@@ -34,10 +35,10 @@ private:
     std::string bytes_;
 };
 
-/// A new row behind its state, which the script knows.
+/// Encodes a new row without its state, which the script prepends.
 std::string begun_row(const BeginRequest& request, std::string_view member);
 
-/// `member` is what the row's name says. **Errors**: `corrupt` when the row can't be trusted.
+/// Decodes a row. `member` comes from the row's name. **Errors**: `corrupt` if the row is invalid.
 Result<Record> read_record(std::string_view row, std::string_view member, StoreMillis now);
 
 }  // namespace nebis::redis::records

@@ -12,7 +12,7 @@
 namespace nebis::redis::records {
 namespace {
 
-/// Of a lease or retention: beyond it sums of times would leave what Lua counts exactly.
+/// The longest lease or retention. It keeps sums of times within the range where Lua numbers are exact.
 constexpr std::int64_t longest_span = 1'000'000'000'000'000;
 std::uint64_t span_of(std::int64_t millis) {
     return static_cast<std::uint64_t>(std::clamp<std::int64_t>(millis, 0, longest_span));
@@ -21,7 +21,7 @@ std::string_view bytes_of(const Owner& owner) { return base::as_text(owner.bytes
 std::string flag(bool on) { return on ? "1" : "0"; }
 std::uint64_t number_of(RecordStatus status) { return static_cast<std::uint64_t>(status); }
 
-constexpr std::size_t asked_bytes = 64;  // room for what is asked of a row
+constexpr std::size_t asked_bytes = 64;  // reserved for one row's packed parameters
 
 }  // namespace
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <string_view>
 
-/// What the scripts are asked.
+/// Builds the calls of the store's scripts.
 namespace nebis::redis::records {
 
-/// For the rows of one bucket, each of which is then added with its member.
+/// These start a call for one bucket. Add each of its rows with `add_row`.
 Call begin_call(const Names& names, std::size_t bucket);
 Call finish_call(const Names& names, std::size_t bucket);
 void add_row(Call& call, const Names& names, const BeginRequest& one, std::string_view member);
@@ -25,12 +25,12 @@ Call lapse_call(const Names& names, const std::string& member, const RecoverRequ
 Call clean_call(const Names& names, const std::string& member);
 /// `index`: `Names::leases` or `Names::expiries` of a bucket.
 Call due_call(std::string index, std::size_t pass_over, std::size_t limit);
-/// What hasn't ended in a bucket: up to `limit` members of each status.
+/// Lists up to `limit` PROCESSING members and up to `limit` UNKNOWN members of a bucket.
 Call open_call(const Names& names, std::size_t bucket, std::size_t limit);
-/// `index`: `Names::leases` or `Names::unknowns` of the bucket that all members are of.
+/// `index`: `Names::leases` or `Names::unknowns` of the bucket that holds all the members.
 Call count_call(const Names& names, std::string index, RecordStatus status, std::span<const std::string> members);
 Call rule_call(const Names& names, std::string_view operation, std::string_view digest, bool accept);
-/// Notes the number of buckets, unless one stands there; answers with that.
+/// Stores the number of buckets unless one is already stored. The reply is the stored number.
 Call layout_call(const Names& names);
 Call now_call(const Names& names);
 Call probe_call(const Names& names, std::size_t bucket);

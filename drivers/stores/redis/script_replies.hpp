@@ -7,10 +7,10 @@
 
 #include <string_view>
 
-/// What the scripts answer, as outcomes. `member` is the key's SHA-256 in hex, as the row's name says it.
+/// Converts script replies to outcomes. `member` is the key's SHA-256 in hex, as in the row's name.
 namespace nebis::redis::records {
 
-/// The shape every script answers in: a code, the clock, and more.
+/// A view of a script's reply: a code, the server's time, and further fields.
 class Answer {
 public:
     explicit Answer(const Reply& reply) : reply_(reply) {}
@@ -26,7 +26,7 @@ public:
     std::int64_t number(std::size_t i) const noexcept { return reply_.elements[i].integer; }
     const Reply& at(std::size_t i) const noexcept { return reply_.elements[i]; }
     bool is_damaged() const noexcept { return code() == 7 && size() == 3; }
-    /// The reply was long enough without this row.
+    /// True if this row did not fit into the reply, so its request must be sent again.
     bool is_put_off() const noexcept { return good() && code() == 8; }
     Error damage(std::string_view member) const { return driver::damaged_digest(member, at(2).text); }
 
@@ -34,7 +34,7 @@ private:
     const Reply& reply_;
 };
 
-/// An answer of no such shape. Whatever sent it, the script may have run.
+/// The error for a reply of unexpected shape. It is `maybe_applied`, because the script may have run.
 Error strange();
 
 Result<BeginOutcome> begun(const Reply& reply, const BeginRequest& request, std::string_view member);

@@ -79,7 +79,7 @@ public:
                           [&](const std::string& member) { return lapse_call(names(), member, request, *horizon); },
                           [&](const Answer& answer, std::string_view member) {
                               if (answer.code() != 1 || answer.size() != 3) return;
-                              // A row that can't be read is moved like any other, but nobody may act on it.
+                              // An unreadable row is moved to UNKNOWN too, but is not returned to the caller.
                               if (auto record = read_record(answer.at(2).text, member, answer.now()))
                                   moved.push_back(*std::move(record));
                           }};

@@ -10,7 +10,7 @@
 
 namespace nebis::redis::records {
 
-/// Where upkeep goes on, so that a bucket with much to do doesn't starve the others.
+/// The bucket at which each maintenance task continues, so that a busy bucket does not starve the others.
 struct Rounds {
     std::atomic<std::size_t> recover{0};
     std::atomic<std::size_t> clean{0};

@@ -31,7 +31,7 @@ bool good_table_name(std::string_view table) noexcept {
     });
 }
 
-/// The value of a line of INFO.
+/// Returns the value of one field of an INFO reply.
 std::string_view line_of(std::string_view info, std::string_view name) {
     const std::string wanted = "\n" + std::string(name) + ":";
     auto at = info.find(wanted);
@@ -51,7 +51,7 @@ public:
     StoreTraits traits() const noexcept override {
         StoreTraits traits;
         traits.one_commit_for_begin_and_finish = true;
-        // Of 64 in flight one half is with Redis while this process sees to the other.
+        // With 64 requests in flight, Redis works on one half while this process handles the other.
         traits.batch_max = 32;
         return traits;
     }
@@ -75,7 +75,7 @@ public:
             }
             for (const auto& connection : all)
                 if (auto kept = examine(*connection, deadline); !kept) return kept;
-            // Each node of a Cluster has users of its own, and some of the buckets.
+            // Each Cluster node has its own ACL users, so probe every bucket to reach every node that holds one.
             if (auto tried = try_rights(cluster ? shared_->names.buckets() : 1, deadline); !tried) return tried;
             return compare_buckets(deadline);
         } catch (const std::exception& thrown) {
@@ -88,7 +88,7 @@ public:
         return cautions_;
     }
 
-    /// Names come into being by being written.
+    /// Redis needs no schema: keys are created when they are written.
     Result<void> create_schema(Deadline) override { return {}; }
 
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override {
@@ -128,11 +128,11 @@ private:
         return {};
     }
 
-    /// With another number of buckets rows have other names: no record would be found, and each request run again.
+    /// The number of buckets determines the row names. With a different one, records would be missed and run again.
     Result<void> compare_buckets(Deadline deadline) {
         auto kept =
             records::Asking(make_line(shared_->servers)).run_one(records::layout_call(shared_->names), deadline);
-        // A full memory refuses it only where nothing stands yet.
+        // A full Redis refuses this call only if no number is stored yet.
         if (!kept) return kept.error().code() == "redis-oom" ? Result<void>() : of_a_read(std::move(kept).error());
         const std::string ours = std::to_string(shared_->names.buckets());
         if (kept->text == ours) return {};
@@ -178,7 +178,7 @@ private:
             return Error(ErrorKind::misconfigured, "the Redis store needs Redis 6.0 or newer",
                          "the server has version " + std::string(version.substr(0, 20)), "upgrade Redis")
                 .with_code("redis-version");
-        // Leases and retentions are told by it. An old Redis doesn't say.
+        // Leases and retentions follow this clock. Old Redis versions do not report it.
         const auto clock = line_of(info->text, "server_time_usec");
         if (!clock.empty() && number_in(clock) < year_2020_micros)
             return Error(ErrorKind::misconfigured, "the Redis server's clock is set to a date before 2020",

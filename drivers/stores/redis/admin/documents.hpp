@@ -11,7 +11,7 @@
 
 namespace nebis::redis::records {
 
-/// A bounded collection of texts, sorted by name within each topic. It holds the notes, and another one the audit log.
+/// A bounded collection of texts, sorted by name within each topic. One holds the notes and another the audit log.
 /// Names and texts may have any bytes. Beyond a limit, the documents that were written first are dropped.
 class Documents {
 public:

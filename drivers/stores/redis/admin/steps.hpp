@@ -13,7 +13,7 @@
 /// Calls of the scripts in lua/admin.
 namespace nebis::redis::records {
 
-/// Runs one pipeline. Each result has at least `size` elements, and is good as an `Answer`. Fails if any call does.
+/// Runs one pipeline. Fails unless every reply is a well-formed `Answer` with at least `size` elements.
 inline Result<std::vector<Reply>> run_steps(Asking& asking, const std::vector<Call>& calls, std::size_t size,
                                             Deadline deadline) {
     std::vector<Reply> replies;

@@ -1,13 +1,14 @@
--- KEYS leases, expiries, floor, unknowns, then rows. ARGV for each row: what is asked (times in ms), and the row behind
--- its state. Returns an answer for each row, 0 for the usual one, and then that.
--- 0 acquired: version, attempts, took over, counts as new. 1 in progress: version, attempts, owner, rest.
--- 2 mismatch: version, attempts. 3 finished, 4 unknown, 5 other scheme: the row. 6 late. 7 damaged: why. 8 ask again.
--- `now` is always second.
+-- Begins a batch of requests. KEYS: leases, expiries, floor, unknowns, then the rows.
+-- ARGV for each row: the packed parameters (times in ms), and the new row without its state.
+-- Returns an answer for each row, then the default answer; a plain 0 stands for the default.
+-- An answer is a code, `now`, and these fields:
+-- 0 acquired: version, attempts, took over, counts as new. 1 in progress: version, attempts, owner, remaining lease.
+-- 2 mismatch: version, attempts. 3 finished, 4 unknown, 5 other scheme: the row. 6 late. 7 damaged: reason. 8 resend.
 local leases, expiries, floor_key, unknowns = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local now, micros = clock()
 
--- The floor is the greatest version that was ever given out in this bucket: tokens grow over whatever takes rows
--- away, and over a clock that steps back.
+-- The floor is the highest version ever issued in this bucket. It keeps fencing tokens growing when rows are deleted
+-- or the clock steps back.
 local floor, no_floor = try('GET', floor_key) or '0', nil
 if type(floor) ~= 'string' or not string.find(floor, '^%d+$') then
     local unreadable = 'the version floor of its bucket can\'t be read'
@@ -15,7 +16,7 @@ if type(floor) ~= 'string' or not string.find(floor, '^%d+$') then
 end
 local least = max(micros, floor + 1)
 
--- The answer if the key can't be had; else nothing, and whether it is taken from somebody who hadn't finished.
+-- Returns the answer if the key cannot be acquired. Otherwise returns nil, and 1 for a take-over or 0 after FAIL.
 local lapsing = {}
 local function refusal(i, row, hash, unknown_retention, take_over_lease, take_over_unknown, may_lapse)
     local key = KEYS[4 + i]
@@ -30,7 +31,7 @@ local function refusal(i, row, hash, unknown_retention, take_over_lease, take_ov
     end
     if row.status ~= 4 then return with_row(3, now, key) end
     if take_over_unknown == 1 or (unknown_retention > 0 and row.expire + unknown_retention <= now) then return nil, 1 end
-    note_unknown(unknowns, row) -- that index may have been lost
+    note_unknown(unknowns, row) -- restore the index entry in case it was lost
     return with_row(4, now, key)
 end
 
@@ -78,7 +79,7 @@ local function decide(i)
     return answer
 end
 
--- Only here memory may refuse: so the first write is one that can be refused.
+-- Only begins may fail on full memory. Redis checks only until the first write, so that write is one that it refuses.
 local function write()
     local fault = index('ZCARD', leases) or index('ZCARD', expiries)
         or index_all('ZADD', leases, leased) or index_all('ZADD', expiries, marked)
@@ -92,7 +93,7 @@ end
 
 for i = 1, #KEYS - 4 do answers[i] = decide(i) end
 local fault = taken[1] and write()
--- A full memory still replays; any other refusal is for all.
+-- With full memory, the other rows still get their answers, such as replays. Any other server error fails the batch.
 if type(fault) == 'table' and not string.find(fault.err, 'OOM command not allowed') then return fault end
 if fault then
     for _, i in ipairs(taken) do answers[i] = damaged(now, fault) end

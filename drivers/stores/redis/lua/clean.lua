@@ -1,5 +1,5 @@
--- Deletes one expired final row. KEYS row, expiries.
--- 1 deleted. 2: it was none to delete and left the index. 0: it stays. 7 damaged: why.
+-- Deletes one expired final row. KEYS: row, expiries.
+-- Codes: 1 deleted, 2 missing or not final (only the index entry is removed), 0 not yet expired, 7 damaged: reason.
 local now = clock()
 local row, why = read(KEYS[1])
 if why then return damaged(now, why) end

@@ -1,13 +1,13 @@
 -- SPDX-License-Identifier: Apache-2.0
--- What the scripts share; stands before each of them. A script decides rows by the rules of
--- src/protocol/record_rules.hpp, and touches nothing but its KEYS, which all lie in one bucket.
+-- Shared code, prepended to each script. The scripts implement src/protocol/record_rules.hpp. Each touches only its
+-- KEYS, which are all in one bucket.
 -- Status: 0 PROCESSING, 1 SUCCESS, 2 FAIL, 3 REJECTED, 4 UNKNOWN, 5 MARKED.
 local call, try, pack, unpack_from, sub, max = redis.call, redis.pcall, struct.pack, struct.unpack, string.sub, math.max
-local greatest = 9007199253740991 -- Lua's numbers are exact below 2^53; what lies near it isn't a clock of ours
+local greatest = 9007199253740991 -- Lua numbers are exact below 2^53; real timestamps are far smaller
 local most_attempts = 4294967294
-local grace = 86400000 -- a final row that clean-up didn't fetch goes by itself, so long after its retention
+local grace = 86400000 -- a final row that clean-up missed expires this many ms after its retention
 
--- The head of a row, as row.hpp describes it: its state, and who asked for what.
+-- The head of a row (see row.hpp): its state, then the owner, request hash, member and sizes.
 local format, state_layout, asker_layout = 1, '>BBI8I4I8I8I8I8', '>c16c33c64I4I4I4'
 local head_layout, head_bytes = state_layout .. asker_layout, 171
 
@@ -17,7 +17,7 @@ local function clock()
     return math.floor(micros / 1000), micros
 end
 
-local last_number, last_digits -- the rows of a batch have the same times
+local last_number, last_digits -- cached, because the rows of a batch have the same times
 local function written(number)
     if number ~= last_number then last_number, last_digits = number, string.format('%d', number) end
     return last_digits
@@ -30,15 +30,15 @@ local function damaged(now, why)
     return { 7, now, why }
 end
 
--- What to tell of a reply: `wrong` when somebody else's thing stands there, the server's own error when it refuses
--- (a replica, no memory, a right that is missing), nothing when it is none.
+-- Returns `wrong` if the key holds a value of another type, the reply itself for any other error (a replica, full
+-- memory, a missing privilege), and nil if the reply is not an error.
 local function fault_of(reply, wrong)
     if type(reply) ~= 'table' or not reply.err then return nil end
     return string.find(reply.err, '^WRONGTYPE') and wrong or reply
 end
 
--- The columns that decide; nil and why when they can't be trusted. They last until the next row is read: a table for
--- each would cost more than its commands.
+-- Parses a row's head, or returns nil and a reason if it is invalid. The next call overwrites the returned table,
+-- because a new table for each row would cost more than the row's commands.
 local head = {}
 local function head_of(text, key)
     if #text < head_bytes then return nil, 'it is cut short' end
@@ -59,7 +59,7 @@ local function packed(row)
         row.create, row.owner, row.hash, row.member, row.request, row.outcome_ref, row.response)
 end
 
--- The head alone: who asks with another request must not wait longer for a longer answer. Nothing when there is no row.
+-- Reads only the head, so that the timing of a mismatch does not reveal the response size. Returns nil without a row.
 local function read(key)
     local text = try('GETRANGE', key, '0', written(head_bytes - 1))
     if type(text) ~= 'string' then return nil, fault_of(text, 'it is no string') end
@@ -67,14 +67,14 @@ local function read(key)
     return head_of(text, key)
 end
 
--- Operation and instance, which stand behind the head; nothing when they can't be read.
+-- Returns the operation and instance, which follow the head, or nothing if they cannot be read.
 local function names_in(key)
     local text = call('GETRANGE', key, written(head_bytes), written(head_bytes + 2047))
     local whole, operation, instance = pcall(unpack_from, '>I4c0I4c0', text)
     if whole then return operation, instance end
 end
 
--- An answer with a whole row in it; or 8, ask again, once the reply is long enough.
+-- Returns an answer that contains the whole row, or code 8 (resend) once the reply has reached its size limit.
 local room = 1048576
 local function with_row(code, now, key)
     if room <= 0 then return { 8, now } end
@@ -85,7 +85,7 @@ end
 
 local function is_final(status) return status ~= 0 and status ~= 4 end
 
--- A row without a lease is held until its own retention ends (C13).
+-- A row without a lease is held until its retention ends.
 local function lease_end(row)
     if row.lease > 0 then return row.lease end
     if row.expire > 0 then return row.expire end
@@ -97,15 +97,14 @@ local function add(list, first, second)
     list[size + 1], list[size + 2] = first, second
 end
 
--- The index first, the row last: a row that is in no index would never be recovered. A full memory refuses a script
--- only until its first write, and never a ZREM. Returns an error, and has changed nothing then.
+-- Write the index first and the row last, because a row in no index would never be recovered. With full memory, Redis
+-- refuses a script only until its first write, and never refuses ZREM. If this returns an error, nothing changed.
 local function index(command, key, ...)
     return fault_of(try(command, key, ...), 'an index of its bucket is no sorted set')
 end
 local function index_all(command, key, list) return list[1] and index(command, key, unpack(list)) end
 
--- `unknowns` says who waits for a word, by when his attempt began. It is there to be counted alone: no fault of it stops
--- a script.
+-- `unknowns` lists UNKNOWN rows by start of attempt. It serves only metrics and lists, so its errors are ignored.
 local function note_unknown(unknowns, row) index('ZADD', unknowns, written(row.version), row.member) end
 
 local function lapse(key, leases, unknowns, row, now)

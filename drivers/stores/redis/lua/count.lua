@@ -1,6 +1,6 @@
--- Rows of one bucket and status by their operation. KEYS the status' index, then rows. ARGV status.
--- 1: operation, rows, least version, and so on. A row that is gone (somebody's DEL) or of another status leaves the
--- index. Reads little of each, for there may be many.
+-- Counts the rows of one bucket and status by operation. KEYS: the status's index, then the rows. ARGV: status.
+-- Code 1, then for each operation: its name, number of rows and lowest version. A row that was deleted or has another
+-- status is removed from the index. Only the start of each row is read, because there may be many.
 local now = clock()
 local groups, counted = {}, { 1, now }
 for i = 2, #KEYS do

@@ -1,4 +1,4 @@
--- KEYS row. 1: the row, 0: none, 7 damaged: why.
+-- Reads one row. KEYS: row. Codes: 1 found: the row, 0 not found, 7 damaged: reason.
 local now = clock()
 local text = try('GET', KEYS[1])
 local fault = fault_of(text, 'it is no string')

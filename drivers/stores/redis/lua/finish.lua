@@ -1,6 +1,7 @@
--- KEYS leases, expiries, unknowns, then rows. ARGV for each row: what is asked (times in ms), and how the row ends: an
--- outcome_ref, if there is a new one, and the response. Returns an answer for each row, 0 for the usual one, and then that.
--- 1 applied. 0 not: the row, if there is one. 7 damaged: why. 8 ask again.
+-- Finishes a batch of attempts. KEYS: leases, expiries, unknowns, then the rows.
+-- ARGV for each row: the packed parameters (times in ms), and the new outcome_ref, if any, joined with the response.
+-- Returns an answer for each row, then the default answer; a plain 0 stands for the default.
+-- Codes: 1 applied. 0 not applied: the row, if it exists. 7 damaged: reason. 8 resend.
 local leases, expiries, unknowns = KEYS[1], KEYS[2], KEYS[3]
 local now = clock()
 local texts = call('MGET', unpack(KEYS, 4))
@@ -41,7 +42,7 @@ local function decide(i)
 end
 
 for i = 1, #texts do answers[i] = decide(i) end
--- It begins with taking out, so that a result is kept also when memory is full.
+-- The first write is a removal, so that Redis stores the results even when its memory is full.
 local fault = index_all('ZREM', leases, unleased) or index_all('ZREM', expiries, unexpired)
     or index_all('ZADD', leases, leased) or index_all('ZADD', expiries, expiring)
 if fault then return fault end

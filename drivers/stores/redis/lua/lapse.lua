@@ -1,5 +1,6 @@
--- Recovery of one row. KEYS row, leases, unknowns. ARGV least age, instance (empty: anybody's), horizon.
--- 1: the row after the move. 2: it was none to recover and left the index. 0: it stays. 7 damaged: why.
+-- Moves one row with an expired lease to UNKNOWN.
+-- KEYS: row, leases, unknowns. ARGV: minimum age, instance (empty: any), horizon.
+-- Codes: 1 moved: the row, 2 missing or not PROCESSING (removed from the index), 0 unchanged, 7 damaged: reason.
 local now = clock()
 local row, why = read(KEYS[1])
 if why then return damaged(now, why) end

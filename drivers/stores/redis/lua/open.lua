@@ -1,5 +1,5 @@
--- What a bucket holds that hasn't ended, and how late clean-up is. KEYS leases, unknowns, expiries. ARGV how many members
--- of each at most. 1: PROCESSING members, UNKNOWN ones, ms since the oldest final row could have gone.
+-- Lists a bucket's unfinished rows and the clean-up lag. KEYS: leases, unknowns, expiries. ARGV: limit for each list.
+-- Code 1: the PROCESSING members, the UNKNOWN members, and the ms since the oldest final row expired.
 local now = clock()
 local function oldest(key) return redis.call('ZRANGEBYSCORE', key, '-inf', '+inf', 'LIMIT', '0', ARGV[1]) end
 local over = redis.call('ZRANGEBYSCORE', KEYS[3], '-inf', written(now), 'WITHSCORES', 'LIMIT', '0', '1')

@@ -1,5 +1,5 @@
--- Every command of the other scripts, on a name that is there for nothing else and gone afterwards, so that a start can
--- tell which right is missing. KEYS probe. 1: none. Else the command and what Redis says.
+-- Finds missing privileges at start-up: runs every command that the other scripts use on a temporary key. KEYS: probe.
+-- Returns 1 if all succeed, or else the failed command and its error.
 local time = redis.pcall('TIME')
 if time.err then return { 'TIME', time.err } end
 local now = written(clock())

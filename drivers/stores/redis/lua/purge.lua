@@ -1,4 +1,5 @@
--- KEYS row, leases, expiries, unknowns. ARGV version. 1: it was there, and is gone. 7 damaged: why.
+-- Deletes one row. KEYS: row, leases, expiries, unknowns. ARGV: version.
+-- Codes: 1 deleted, 0 no row with that version, 7 damaged: reason.
 local now = clock()
 local row, why = read(KEYS[1])
 if why then return damaged(now, why) end

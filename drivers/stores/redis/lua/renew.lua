@@ -1,5 +1,5 @@
--- KEYS row, leases. ARGV version, owner, lease, ask.
--- 1 renewed, 0 lost, 7 damaged: why.
+-- Renews one lease. KEYS: row, leases. ARGV: version, owner, lease, ask.
+-- Codes: 1 renewed, 0 lost, 7 damaged: reason.
 local now = clock()
 local row, why = read(KEYS[1])
 if why then return damaged(now, why) end

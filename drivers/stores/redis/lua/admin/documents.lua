@@ -4,7 +4,7 @@
 local now, micros = clock()
 local steps = {}
 
--- Lua's `<` follows the server's locale.
+-- Compares bytes, because Lua's `<` follows the server's locale.
 local function before(a, b)
     for i = 1, math.min(#a, #b) do
         local left, right = string.byte(a, i), string.byte(b, i)
@@ -20,7 +20,7 @@ local function expiry_of(body) return #body >= 8 and unpack_from('>I8', body) or
 local ages, expiries, size = KEYS[1], KEYS[2], KEYS[3]
 local function stored_size() return call('ZCARD', ages) > 0 and tonumber(call('GET', size) or '0') or 0 end
 
--- ARGV id, name, time to keep and text of each. The number of documents and their size afterwards.
+-- ARGV: id, name, retention and text of each document. Returns the new number of documents and their total size.
 function steps.put()
     local bytes = stored_size()
     for i = 0, (#KEYS - 3) / 2 - 1 do
@@ -36,7 +36,7 @@ function steps.put()
     return { 1, now, call('ZCARD', ages), bytes }
 end
 
--- ARGV '1' to spare the unexpired, then id and name of each. As `put`, and the number removed.
+-- ARGV: '1' to keep unexpired documents, then each id and name. Returns the same as `put`, and the number removed.
 function steps.remove()
     local bytes, removed = stored_size(), 0
     for i = 0, (#KEYS - 3) / 2 - 1 do
@@ -54,12 +54,12 @@ function steps.remove()
     return { 1, now, call('ZCARD', ages), bytes, removed }
 end
 
--- KEYS ages or expiries. ARGV how many at most, '1' for only the expired. The first ids.
+-- KEYS: ages or expiries. ARGV: limit, '1' for expired documents only. Returns the first ids.
 function steps.first()
     return { 1, now, call('ZRANGEBYSCORE', KEYS[1], '-inf', ARGV[3] == '1' and written(now) or '+inf', 'LIMIT', '0', ARGV[2]) }
 end
 
--- KEYS index. ARGV first name, how many at most. A binary search, because ZRANGEBYLEX would need one more privilege.
+-- KEYS: index. ARGV: first name, limit. Uses a binary search, because ZRANGEBYLEX would need one more privilege.
 function steps.names()
     local low, high = 0, call('ZCARD', KEYS[1])
     while low < high do
@@ -69,7 +69,7 @@ function steps.names()
     return { 1, now, slice(KEYS[1], low, ARGV[3]) }
 end
 
--- KEYS body. 1: its text. 0: there is none, or it has expired.
+-- KEYS: body. Codes: 1 found: the text, 0 missing or expired.
 function steps.text()
     local body = call('GET', KEYS[1])
     if not body or expiry_of(body) <= now then return { 0, now } end

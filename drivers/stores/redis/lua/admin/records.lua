@@ -1,13 +1,13 @@
 -- Lists of records. ARGV[1] names the step.
 local now, steps = clock(), {}
 
--- KEYS index. ARGV lowest score, how many to skip, how many at most. Members and their scores.
+-- KEYS: index. ARGV: lowest score, offset, limit. Returns members and their scores.
 function steps.members()
     return { 1, now, call('ZRANGEBYSCORE', KEYS[1], ARGV[2], '+inf', 'WITHSCORES', 'LIMIT', ARGV[3], ARGV[4]) }
 end
 
--- KEYS rows. ARGV the statuses as digits, operation or '', first and last create_time.
--- The position in KEYS and the create_time of each row that matches.
+-- KEYS: rows. ARGV: the statuses as digits, operation or '', first and last create_time.
+-- Returns the position in KEYS and the create_time of each matching row.
 function steps.select()
     local statuses, operation, first, last = ARGV[2], ARGV[3], tonumber(ARGV[4]), tonumber(ARGV[5])
     local wanted = operation ~= '' and pack('>I4', #operation) .. operation or ''
@@ -25,7 +25,7 @@ function steps.select()
     return { 1, now, found }
 end
 
--- KEYS row. As find.lua, but the row has neither snapshot nor response.
+-- KEYS: row. Like find.lua, but returns the row without its snapshot and response.
 function steps.brief()
     local row, why = read(KEYS[1])
     if why then return damaged(now, why) end

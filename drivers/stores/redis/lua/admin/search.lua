@@ -1,4 +1,4 @@
--- The search index. KEYS entries, tags, expiries, last serial. ARGV[1] names the step.
+-- The search index. KEYS: entries, tags, expiries, last serial. ARGV[1] names the step.
 -- An entry is its serial (6 bytes), three tags (8 each) and a trace id; its score is the serial. In `tags` a member is a
 -- serial and a tag's position, and the score is the tag's low 48 bits. In `expiries` a member is a serial.
 local now, steps = clock(), {}
@@ -19,10 +19,10 @@ local function remove(serial, entry)
     if entry then call('ZREM', entries, entry) end
 end
 
--- ARGV the most entries to keep, then pairs of an entry without its serial and the time to keep it.
+-- ARGV: the maximum number of entries, then pairs of an entry without its serial and its retention.
 function steps.add()
     local number = tonumber(call('GET', last_serial) or '0')
-    -- The first write is no removal, so that a full memory refuses the script.
+    -- The first write is not a removal, so that Redis refuses the script when its memory is full.
     call('SET', last_serial, written(number + (#ARGV - 2) / 2))
     local new_entries, new_tags, new_expiries = {}, {}, {}
     for i = 3, #ARGV, 2 do
@@ -48,7 +48,7 @@ function steps.add()
     return { 1, now }
 end
 
--- ARGV how many at most, then tags. The trace ids.
+-- ARGV: limit, then tags. Returns the matching trace ids.
 function steps.find()
     local limit, found = tonumber(ARGV[2]), {}
     for i = 3, #ARGV do
@@ -62,7 +62,7 @@ function steps.find()
     return { 1, now, found }
 end
 
--- ARGV how many at most. The number removed.
+-- ARGV: limit. Removes expired entries and returns their number.
 function steps.expire()
     local due = call('ZRANGEBYSCORE', expiries, '-inf', written(now), 'LIMIT', '0', ARGV[2])
     for _, serial in ipairs(due) do remove(serial, entry_of(serial)) end
