@@ -8,7 +8,7 @@
 namespace nebis::etcd {
 
 std::string to_base64(std::string_view bytes);
-/// Empty: not base64 with padding.
+/// Returns nothing unless `text` is valid, padded base64.
 std::optional<std::string> from_base64(std::string_view text);
 
 }  // namespace nebis::etcd

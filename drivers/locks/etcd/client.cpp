@@ -9,7 +9,7 @@
 namespace nebis::etcd {
 namespace {
 
-/// Of a call before ours was sent: whatever became of it, ours surely wasn't applied.
+/// For an error of the login that precedes a request: the request itself was not sent, so it was not applied.
 Error as_not_applied(Error why) {
     if (why.kind() != ErrorKind::maybe_applied) return why;
     return Error(ErrorKind::unavailable, why.message(), why.detail(), why.hint()).with_code(why.code());
@@ -44,7 +44,7 @@ Result<std::string> Client::call(std::string_view path, const std::string& body,
         const bool alive =
             out || (out.error().kind() != ErrorKind::unavailable && out.error().kind() != ErrorKind::maybe_applied);
         preferred_.store(alive ? which : (which + 1) % members_.size(), std::memory_order_relaxed);
-        // The next member may be asked the same only when this one surely did nothing.
+        // Try the next member only if this one certainly did nothing.
         if (alive || out.error().kind() == ErrorKind::maybe_applied || is_lease_gone(out.error())) break;
         if (std::chrono::steady_clock::now() >= deadline) break;
     }
@@ -63,13 +63,13 @@ Result<std::string> Client::call_member(HttpClient& http, const Address& member,
         // A stream may report an error after its status line.
         if (reply->status == 200 && !reply->body.starts_with(R"({"error":)")) return std::move(reply->body);
         auto why = error_of(reply->status, reply->body);
-        // A token that ended, or that a restarted etcd forgot.
+        // Log in again once if the token has expired or a restarted etcd has lost it.
         if (!is_token_stale(why) || tries > 0) return why;
         stale = *std::move(word);
     }
 }
 
-/// Empty without a user.
+/// Returns the cached token, or logs in if there is none or it equals `stale`. Returns "" if no user is configured.
 Result<std::string> Client::token(HttpClient& http, const Address& member, const std::string& stale,
                                   Deadline deadline) {
     const auto& who = options_->credentials;

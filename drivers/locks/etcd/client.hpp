@@ -13,21 +13,21 @@
 
 namespace nebis::etcd {
 
-/// Calls to a cluster: the member that answers, logged in. **Threads**: safe. **Errors** of all calls: see etcd.hpp.
+/// Calls an etcd cluster, with login and failover between members. **Threads**: safe. **Errors**: see etcd.hpp.
 class Client {
 public:
     Client(std::shared_ptr<const Options> options, std::vector<Address> members)
         : options_(std::move(options)), members_(std::move(members)) {}
 
     Result<std::int64_t> grant(std::int64_t ttl_seconds, Deadline deadline);
-    /// The whole time of the lease, in seconds, from now on; 0: there is no such lease.
+    /// Restarts the lease and returns its TTL in seconds, or 0 if the lease does not exist.
     Result<std::int64_t> keep_alive(std::int64_t lease, Deadline deadline);
-    /// Its keys go too. What fails is not told: the lease ends by itself.
+    /// Revokes the lease, which deletes its keys. Errors are ignored, because the lease expires anyway.
     void revoke(std::int64_t lease, Deadline deadline);
     Result<TxnReply> txn(const std::string& body, std::string_view key, Deadline deadline);
 
 private:
-    /// The body of a good reply.
+    /// Returns the body of a successful reply.
     Result<std::string> call(std::string_view path, const std::string& body, Deadline deadline);
     Result<std::string> call_member(HttpClient& http, const Address& member, std::string_view path,
                                     const std::string& body, Deadline deadline);
@@ -39,7 +39,7 @@ private:
     static constexpr std::size_t most_idle = 8;
     const std::shared_ptr<const Options> options_;
     const std::vector<Address> members_;
-    std::atomic<std::size_t> preferred_{0};  ///< the member that answered last
+    std::atomic<std::size_t> preferred_{0};  ///< the member to try first
     std::mutex mutex_;
     std::vector<std::unique_ptr<HttpClient>> idle_;
     std::string token_;

@@ -11,14 +11,14 @@ namespace nebis::etcd {
 namespace {
 
 struct Known {
-    std::string_view says;  ///< within the report
+    std::string_view says;  ///< a substring of the error text
     ErrorKind kind;
     std::string_view code;
     std::string_view message;
     std::string_view hint;
 };
 
-// The first that fits counts. All are raised before anything is applied.
+// The first match wins. etcd raises all these errors before it applies anything.
 constexpr std::array known{
     Known{"requested lease not found", ErrorKind::unavailable, "etcd-lease", "the etcd lease of the lock has expired",
           "etcd took longer than the lease to respond; check its load and disk"},
@@ -45,7 +45,7 @@ constexpr std::array known{
           "a majority of its members must be running and able to reach each other"},
 };
 
-/// Foreign words, made fit for a log line.
+/// Truncates text from the server and replaces unprintable characters, so that it is safe to log.
 std::string shortened(std::string_view text) {
     constexpr std::size_t longest = 200;
     std::string line(text.substr(0, longest));

@@ -19,7 +19,7 @@ Error no_reply(std::string_view why) {
         .with_code("etcd-reply");
 }
 
-// ---- making
+// ---- requests
 
 std::string number(std::int64_t value) { return std::to_string(value); }
 
@@ -70,7 +70,7 @@ std::string txn(json::array compares, json::object then, const json::object* oth
     return json::serialize(body);
 }
 
-// ---- reading
+// ---- replies
 
 std::optional<json::object> object_in(std::string_view body) {
     boost::system::error_code fault;
@@ -81,7 +81,7 @@ std::optional<json::object> object_in(std::string_view body) {
     return std::move(value.get_object());
 }
 
-/// 0 when left out; empty when it is no number.
+/// Returns 0 if the field is omitted, and nothing if it is not a number.
 std::optional<std::int64_t> integer(const json::object& in, std::string_view name) {
     const auto* const found = in.if_contains(name);
     if (!found) return 0;
@@ -106,7 +106,7 @@ Result<std::optional<Kept>> read_kept(const json::value& value, std::string_view
     const auto* const row = value.if_object();
     if (!row) return no_reply("a row is not an object");
     const auto name = bytes(*row, "key");
-    // A connection that got mixed up must never answer for another key.
+    // Never accept another key's value, even if replies on a connection get out of step.
     if (!name || *name != key) return no_reply("a row belongs to another key");
     auto content = bytes(*row, "value");
     const auto revision = integer(*row, "mod_revision"), lease = integer(*row, "lease");
@@ -114,7 +114,7 @@ Result<std::optional<Kept>> read_kept(const json::value& value, std::string_view
     return std::optional<Kept>(Kept{*std::move(content), *revision, *lease});
 }
 
-/// The one row of a list that may be missing.
+/// Reads an optional list that holds at most one row.
 Result<std::optional<Kept>> read_only_row(const json::object& in, std::string_view name, std::string_view key) {
     const auto* const found = in.if_contains(name);
     if (!found) return std::optional<Kept>();
@@ -189,7 +189,7 @@ std::string delete_if_between(std::string_view key, std::string_view low, std::s
 
 Result<TxnReply> read_txn(std::string_view body, std::string_view key) {
     const auto reply = object_in(body);
-    // Without its header it may be anything: a mere {} would read as "didn't succeed".
+    // Require the header. Otherwise any object, even {}, would be read as a failed comparison.
     if (!reply || !object_at(*reply, "header")) return no_reply("it is not a transaction reply");
     TxnReply out;
     if (const auto* const succeeded = reply->if_contains("succeeded")) {
@@ -219,7 +219,7 @@ Result<std::int64_t> read_lease_id(std::string_view body) {
 }
 
 Result<std::int64_t> read_ttl(std::string_view body) {
-    // A stream of one reply; each stands in a `result`.
+    // A keep-alive returns a stream of one reply, which is wrapped in `result`.
     const auto reply = object_in(body);
     const auto* const result = reply ? object_at(*reply, "result") : nullptr;
     const auto ttl = result ? integer(*result, "TTL") : std::nullopt;
@@ -231,7 +231,7 @@ Result<std::string> read_token(std::string_view body) {
     const auto reply = object_in(body);
     const auto* const token = reply ? reply->if_contains("token") : nullptr;
     const auto* const text = token ? token->if_string() : nullptr;
-    // It goes into a header as it is.
+    // The token is copied into an HTTP header unescaped, so validate it.
     if (!text || text->empty()) return no_reply("the reply to a login has no token");
     for (const char c : *text)
         if (c <= ' ' || c > '~') return no_reply("the token is not a valid header value");

@@ -12,7 +12,7 @@
 namespace nebis::etcd {
 namespace {
 
-// The reply to the largest question is a row of some hundred bytes; a stranger's value under our name may be longer.
+// Normal replies have a few hundred bytes, but another application's value under a lock's key may be longer.
 constexpr std::size_t most_body = 256 * 1024;
 constexpr std::size_t most_headers = 64 * 1024;
 
@@ -35,7 +35,7 @@ void append(List& list, const std::string& line) {
     list.reset(longer);
 }
 
-/// libcurl's words, made fit for a log line.
+/// Truncates libcurl's message and replaces unprintable characters, so that it is safe to log.
 std::string shortened(const char* words) {
     std::string line = std::string(words).substr(0, 200);
     std::ranges::replace_if(
@@ -76,7 +76,7 @@ Result<Address> parse_address(const std::string& text) {
     return made;
 }
 
-/// Of one request.
+/// The state of one request.
 struct HttpClient::Progress {
     unsigned begun = 0;  ///< how often libcurl was about to send it
     std::size_t headers = 0;
@@ -84,7 +84,7 @@ struct HttpClient::Progress {
     HttpReply reply;
 
     static int about_to_send(void* self, char*, char*, int, int) {
-        // A second time: the connection died under the first, and whether that arrived nobody knows.
+        // Block libcurl's resend after a broken connection, because the first request may have arrived.
         return ++static_cast<Progress*>(self)->begun == 1 ? CURL_PREREQFUNC_OK : CURL_PREREQFUNC_ABORT;
     }
     static std::size_t header(char*, std::size_t size, std::size_t count, void* self) {
@@ -124,7 +124,7 @@ void HttpClient::prepare() {
     ::curl_easy_setopt(curl_, CURLOPT_PROTOCOLS_STR, options_->tls.enabled ? "https" : "http");
     ::curl_easy_setopt(curl_, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
     ::curl_easy_setopt(curl_, CURLOPT_TCP_KEEPALIVE, 1L);
-    ::curl_easy_setopt(curl_, CURLOPT_QUICK_EXIT, 1L);  // a name server that hangs is left, not waited for
+    ::curl_easy_setopt(curl_, CURLOPT_QUICK_EXIT, 1L);  // do not wait for a name lookup that hangs
     ::curl_easy_setopt(curl_, CURLOPT_WRITEFUNCTION, &Progress::body);
     ::curl_easy_setopt(curl_, CURLOPT_HEADERFUNCTION, &Progress::header);
     ::curl_easy_setopt(curl_, CURLOPT_PREREQFUNCTION, &Progress::about_to_send);
@@ -136,7 +136,7 @@ void HttpClient::prepare() {
     ::curl_easy_setopt(curl_, CURLOPT_SSLVERSION, static_cast<long>(CURL_SSLVERSION_TLSv1_2));
     if (!tls.ca_file.empty()) {
         ::curl_easy_setopt(curl_, CURLOPT_CAINFO, tls.ca_file.c_str());
-        ::curl_easy_setopt(curl_, CURLOPT_CAPATH, nullptr);  // that authority alone, not the system's as well
+        ::curl_easy_setopt(curl_, CURLOPT_CAPATH, nullptr);  // trust only this CA, not the system's too
     }
     if (!tls.cert_file.empty()) ::curl_easy_setopt(curl_, CURLOPT_SSLCERT, tls.cert_file.c_str());
     if (!tls.key_file.empty()) ::curl_easy_setopt(curl_, CURLOPT_SSLKEY, tls.key_file.c_str());
@@ -146,7 +146,7 @@ Result<HttpReply> HttpClient::post(const Address& address, std::string_view path
                                    const std::string& token, Deadline deadline) {
     using std::chrono::milliseconds;
     const auto rest = std::chrono::duration_cast<milliseconds>(deadline - std::chrono::steady_clock::now());
-    if (rest <= milliseconds::zero())  // 0 would mean for ever
+    if (rest <= milliseconds::zero())  // a timeout of 0 means no limit
         return Error(ErrorKind::unavailable, "the deadline passed before the request was sent to etcd")
             .with_code("etcd-timeout");
 
@@ -174,7 +174,7 @@ Result<HttpReply> HttpClient::post(const Address& address, std::string_view path
     ::curl_easy_setopt(curl_, CURLOPT_HEADERDATA, &progress);
     ::curl_easy_setopt(curl_, CURLOPT_PREREQDATA, &progress);
     const CURLcode code = ::curl_easy_perform(curl_);
-    // What they point at ends here.
+    // Clear the pointers to data that does not outlive this call.
     ::curl_easy_setopt(curl_, CURLOPT_HTTPHEADER, nullptr);
     ::curl_easy_setopt(curl_, CURLOPT_CONNECT_TO, nullptr);
     ::curl_easy_setopt(curl_, CURLOPT_POSTFIELDS, nullptr);
@@ -186,7 +186,7 @@ Result<HttpReply> HttpClient::post(const Address& address, std::string_view path
 Error HttpClient::failed(int code, const Progress& progress, const Address& address) const {
     const char* const words = words_->data();
     const std::string detail = address.text() + ": " + shortened(*words ? words : ::curl_easy_strerror(CURLcode(code)));
-    // TLS 1.3 tells only after the first bytes that ours was wanted; what it refuses, etcd has never seen.
+    // TLS 1.3 rejects a client certificate only after the first bytes are sent, but etcd never sees that request.
     if (says(words, "certificate required") || says(words, "bad certificate"))
         return Error(ErrorKind::misconfigured, "etcd rejected the client certificate", detail,
                      "`lock.tls-cert-file` and `lock.tls-key-file` must contain a certificate signed by a CA in etcd's "

@@ -15,7 +15,7 @@
 namespace nebis::etcd {
 
 struct Address {
-    std::string host;  ///< an IPv6 address in its brackets
+    std::string host;  ///< an IPv6 address includes its brackets
     std::uint16_t port = 0;
     std::string text() const { return host + ":" + std::to_string(port); }
 };
@@ -28,8 +28,8 @@ struct HttpReply {
     std::string body;
 };
 
-/// One HTTP client: one request at a time, connections kept open between them. libcurl without its freedoms: no
-/// redirects, no proxies of the environment, no request said twice.
+/// An HTTP client on libcurl that sends one request at a time and keeps connections open. It follows no redirects,
+/// ignores proxy variables and never resends a request.
 class HttpClient {
 public:
     explicit HttpClient(std::shared_ptr<const Options> options);
@@ -37,8 +37,8 @@ public:
     HttpClient(const HttpClient&) = delete;
     HttpClient& operator=(const HttpClient&) = delete;
 
-    /// **Errors**: `unavailable` when the request can't have arrived; `maybe_applied` from its first byte on;
-    /// `misconfigured` for TLS that doesn't fit. **Time**: by the deadline.
+    /// **Errors**: `unavailable` if the request cannot have arrived, `maybe_applied` once sending has started, and
+    /// `misconfigured` for wrong TLS settings. **Time**: returns by the deadline.
     Result<HttpReply> post(const Address& address, std::string_view path, const std::string& body,
                            const std::string& token, Deadline deadline);
 
@@ -49,7 +49,7 @@ private:
 
     const std::shared_ptr<const Options> options_;
     void* curl_;                                    ///< CURL
-    std::unique_ptr<std::array<char, 256>> words_;  ///< libcurl's last
+    std::unique_ptr<std::array<char, 256>> words_;  ///< libcurl's last error message
 };
 
 }  // namespace nebis::etcd

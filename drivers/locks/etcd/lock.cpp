@@ -9,10 +9,10 @@
 namespace nebis::etcd {
 namespace {
 
-/// What a lock costs when its owner dies: etcd counts whole seconds, and the mark must never outlive its lease.
+/// Returns the etcd lease in seconds for a lock. It is rounded up and a second longer, so that it outlasts the lock.
 std::int64_t ttl_for(std::int64_t lease_millis) { return (driver::end_of_lease(0, lease_millis) + 999) / 1000 + 1; }
 
-/// Between these two lies every mark of the owner that isn't over: the owner first, then the end.
+/// A lock's value (its mark) is the owner, then the expiry. So the owner's unexpired marks sort between these bounds.
 std::string over_at(const Owner& owner, std::int64_t now) { return driver::encode({owner, now}); }
 std::string last_of(const Owner& owner) { return driver::encode({owner, -1}); }
 
@@ -32,7 +32,7 @@ public:
         return guarded<std::int64_t>([&]() -> Result<std::int64_t> {
             const auto lease = client_.grant(ttl_for(lease_millis), deadline);
             if (!lease) {
-                // A lease without a key: the lock was surely not taken, and the lease ends by itself.
+                // The lock was certainly not taken. If a lease was granted, it has no key and expires by itself.
                 return lease.error().kind() == ErrorKind::maybe_applied ? as(ErrorKind::unavailable, lease.error())
                                                                         : lease.error();
             }
@@ -52,7 +52,7 @@ public:
             if (!moved->kept)
                 return Error(ErrorKind::maybe_applied, "etcd did not return the previous value")
                     .with_code("etcd-reply");
-            // From here on the mark says more than the lease holds.
+            // The mark has been extended but the lease has not, so any failure from here on is `maybe_applied`.
             const auto ttl = client_.keep_alive(moved->kept->lease, deadline);
             if (!ttl) return as(ErrorKind::maybe_applied, ttl.error());
             if (*ttl == 0) return false;
@@ -83,7 +83,7 @@ private:
 
     std::int64_t now() const { return driver::wall_millis(options_->clock); }
 
-    /// 0: taken under that lease.
+    /// Returns 0 if the lock was taken with that lease, or else the milliseconds until it is free.
     Result<std::int64_t> take(const std::string& key, const Owner& owner, std::int64_t lease_millis, std::int64_t lease,
                               Deadline deadline) {
         constexpr int most_rounds = 4;
@@ -95,18 +95,18 @@ private:
                 deadline);
             if (!reply) return std::move(reply).error();
             if (reply->succeeded) {
-                // Of our own earlier try whose reply was lost; another's ends by itself.
+                // Revoke the lease of our earlier try, whose reply was lost. Another owner's lease expires by itself.
                 if (seen && seen->lease != 0 && is_of(owner, *seen)) client_.revoke(seen->lease, deadline);
                 return std::int64_t{0};
             }
             seen = std::move(reply->kept);
             if (!seen) continue;
-            // No mark, or one that is over: nobody's.
+            // A malformed or expired mark counts as a free lock.
             const auto held = driver::decode_mark(seen->value);
             const auto rest = held ? held->until_millis - now() : 0;
             if (rest > 0 && held->owner != owner) return rest;
         }
-        return std::int64_t{1};  // it changes hands faster than we look
+        return std::int64_t{1};  // the lock changed in every round; report it as held
     }
 
     static bool is_of(const Owner& owner, const Kept& kept) {
@@ -114,7 +114,7 @@ private:
         return mark && mark->owner == owner;
     }
 
-    /// A new end for a mark of ours that isn't over. `lease` 0: under the lease it has.
+    /// Extends the owner's mark unless it has expired. With `lease` 0, the key keeps its lease.
     Result<TxnReply> prolong(const std::string& key, const Owner& owner, std::int64_t lease_millis, std::int64_t lease,
                              Deadline deadline) {
         const auto from = now();
@@ -122,7 +122,7 @@ private:
         return client_.txn(put_if_between(key, over_at(owner, from), last_of(owner), mark, lease), key, deadline);
     }
 
-    /// A lease keeps the length it was granted with.
+    /// Moves the key to a new lease, because the TTL of an etcd lease cannot be changed.
     Result<bool> under_a_longer_lease(const std::string& key, const Owner& owner, std::int64_t lease_millis,
                                       std::int64_t shorter, Deadline deadline) {
         const auto lease = client_.grant(ttl_for(lease_millis), deadline);

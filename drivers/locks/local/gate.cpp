@@ -46,7 +46,7 @@ public:
     std::string_view name() const noexcept override { return "local"; }
     GateTraits traits() const noexcept override {
         GateTraits traits;
-        traits.max_sessions = 64;  // they share nothing but the shards' mutexes
+        traits.max_sessions = 64;  // sessions contend only on the shards' mutexes
         traits.in_process = true;
         return traits;
     }

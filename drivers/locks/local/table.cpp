@@ -9,7 +9,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-/// 1 when less than a millisecond is left: 0 would read as "free".
+/// Returns the remaining milliseconds, but at least 1, because 0 means that the lock is free.
 std::int64_t rest(Time until, Time now) {
     return std::max<std::int64_t>(std::chrono::duration_cast<milliseconds>(until - now).count(), 1);
 }
@@ -22,7 +22,7 @@ Table::Table(Options options)
 Table::Shard& Table::shard_of(std::string_view name) { return shards_[(Hash{}(name) >> 24) % shard_count]; }
 
 void Table::sweep(Shard& shard, Time now) {
-    // Locks whose owner died are dropped when the shard has doubled since the last look: a constant cost per lock.
+    // Drop expired locks only when the shard has doubled since the last sweep, so the cost per lock is constant.
     if (shard.locks.size() < shard.sweep_at) return;
     std::erase_if(shard.locks, [now](const auto& entry) { return entry.second.until <= now; });
     shard.sweep_at = std::max<std::size_t>(64, shard.locks.size() * 2);

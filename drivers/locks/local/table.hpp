@@ -14,7 +14,7 @@ namespace nebis::local {
 
 using Time = std::chrono::steady_clock::time_point;
 
-/// Locks with a time limit and the results that were left behind, spread over shards by the hash of the key.
+/// Expiring locks and cached results, sharded by the hash of the key.
 class Table {
 public:
     explicit Table(Options options);
@@ -33,10 +33,10 @@ private:
         CachedResult result;
         Time until;
     };
-    using Results = std::list<Kept>;  // front: the one kept last
+    using Results = std::list<Kept>;  // newest first
     struct Hash {
         using is_transparent = void;
-        // Not noexcept: so libstdc++ keeps the hash in the node.
+        // Not noexcept, so that libstdc++ caches the hash in the node.
         std::size_t operator()(std::string_view key) const { return std::hash<std::string_view>{}(key); }
     };
     struct alignas(64) Shard {

@@ -9,9 +9,9 @@
 #include <algorithm>
 #include <cstdint>
 
-// Format 1, numbers little endian:
+// Format 1, with sizes in bytes and little-endian numbers:
 //   0xE8 1 | hash scheme, 1 | request digest, 32 | trace id's SHA-256, 32 | status, 1 | version, 8 | attempts, 4
-//   | CRC-32 of all that, 4 | the response as every store keeps it, with a checksum of its own
+//   | CRC-32 of all the above, 4 | the response in the encoding that all stores use, with its own checksum
 namespace nebis::redis {
 namespace {
 
@@ -74,7 +74,7 @@ std::string encode(const CachedResult& result) {
 std::optional<CachedResult> decode(std::string_view bytes, std::string_view trace_id) {
     if (bytes.size() < head_bytes + checksum_bytes || !bytes.starts_with(magic)) return std::nullopt;
     if (number_at(bytes, head_bytes, checksum_bytes) != checksum(bytes.substr(0, head_bytes))) return std::nullopt;
-    // A connection that got mixed up must never replay somebody else's answer.
+    // Never replay another key's response, even if replies on a connection get out of step.
     if (bytes.substr(beginning_bytes, digest_bytes) != base::as_text(base::sha256(trace_id))) return std::nullopt;
     auto response = payload::decode_response(bytes.substr(head_bytes + checksum_bytes));
     if (!response) return std::nullopt;

@@ -7,25 +7,24 @@
 #include <string>
 #include <string_view>
 
-/// What lies in Redis under which name.
+/// The names and the value format of the gate's Redis keys.
 namespace nebis::redis {
 
-/// The two names of one key. The hash tag puts them into one slot of a Cluster.
+/// The two Redis keys of one request. Their hash tag puts both in one Cluster slot.
 struct Names {
     std::string lock;
     std::string result;
 };
 
-/// `<prefix>idempotent:lock:{<SHA-256 of the trace id, in hex>}` and `…:record:{…}`; never a caller's bytes.
+/// Returns `<prefix>idempotent:lock:{<SHA-256 of the trace id, in hex>}` and `…:record:{…}`. Neither has caller input.
 Names names_of(std::string_view prefix, std::string_view trace_id);
-/// Where leaves are told.
+/// Returns the channel on which lock releases are published.
 std::string channel_of(std::string_view prefix);
 
-/// How every result that answers this request begins: its format and the request's hash.
+/// Returns the first bytes of any cached result that matches this request: the format and the request hash.
 std::string beginning_of(const RequestHash& hash);
 std::string encode(const CachedResult& result);
-/// Empty: damaged, of another version, or of another key. `trace_id` is what was asked for; its digest must stand in
-/// the entry.
+/// Returns nothing if the entry is damaged, has another format version, or was not written for `trace_id`.
 std::optional<CachedResult> decode(std::string_view bytes, std::string_view trace_id);
 
 }  // namespace nebis::redis

@@ -14,12 +14,12 @@
 namespace nebis::redis {
 namespace {
 
-/// No memory, or no thread for a look-up.
+/// The error for running out of memory, or of threads for a name lookup.
 Error no_resources(ErrorKind kind, const std::exception& thrown) {
     return {kind, "not enough resources to send a request to Redis", thrown.what()};
 }
 
-/// A subscriber to the leaves of everybody.
+/// Listens for the lock releases of all instances.
 class Watch final : public GateWatch {
 public:
     explicit Watch(std::unique_ptr<Connection> connection) : connection_(std::move(connection)) {}
@@ -29,7 +29,7 @@ public:
         if (!told) return std::move(told).error();
         if (!*told) return false;
         if ((*told)->is_error()) return error_of(**told, "listening");
-        // Many leave at once: one look at the store is enough for all that have been told by now.
+        // Consume the messages that have already arrived, because one check of the store covers them all.
         const auto now = std::chrono::steady_clock::now();
         for (int more = 0; more < 10'000; ++more) {
             auto next = connection_->listen(now);
@@ -51,8 +51,8 @@ public:
     std::string_view name() const noexcept override { return "redis"; }
     GateTraits traits() const noexcept override {
         GateTraits traits;
-        // Redis reads 16 KiB at a time, and answers all who were read together. Two larger batches fall into step, and
-        // then it and this process wait for each other in turns.
+        // Redis reads 16 KiB at a time and replies together to all clients that it has read. With two larger batches,
+        // Redis and this process end up waiting for each other in turn.
         traits.max_sessions = 3;
         traits.batch_max = 48;
         traits.keeps_others_out = usage_.v1_compat;
@@ -95,7 +95,7 @@ private:
     const Usage usage_;
 };
 
-/// Idle lines for those whose interface has no sessions.
+/// A pool of idle routers for the result cache, whose interface has no sessions.
 class Lines {
 public:
     explicit Lines(std::shared_ptr<ServerTopology> servers) : servers_(std::move(servers)) {}
@@ -107,13 +107,12 @@ public:
         idle_.pop_back();
         return line;
     }
-    /// A line that lost its connection makes a new one by itself.
+    /// A router that lost its connection may be returned too, because it reconnects by itself.
     void give_back(std::unique_ptr<Router> line) {
         const std::lock_guard lock(mutex_);
         if (idle_.size() < most_idle) idle_.push_back(std::move(line));
     }
 
-    /// One call, one reply.
     Result<Reply> run(const Script& script, Names names, std::vector<std::string> arguments, Deadline deadline) {
         try {
             const Call call{&script, {std::move(names.lock), std::move(names.result)}, std::move(arguments)};

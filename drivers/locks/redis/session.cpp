@@ -21,10 +21,10 @@ Error strange() {
 
 std::string bytes_of(const Owner& owner) { return std::string(base::as_text(owner.bytes)); }
 
-/// A lock without a time limit would stand for ever.
+/// Returns at least 1, because every lock needs a TTL and Redis rejects one of 0.
 std::string lease_of(std::int64_t millis) { return std::to_string(std::max<std::int64_t>(millis, 1)); }
 
-/// A list in braces would copy each.
+/// Moves the strings into a vector. An initializer list would copy them.
 template <class... Words>
 std::vector<std::string> list_of(Words... words) {
     std::vector<std::string> all;
@@ -43,7 +43,7 @@ public:
             std::vector<std::size_t> all(in.size());
             for (std::size_t i = 0; i < all.size(); ++i) all[i] = i;
             const auto unreadable = enter_rows(in, all, out, deadline, usage_.results);
-            // As if there were none; who finishes writes a new one.
+            // Retry these rows without the cache. The attempt that finishes will overwrite the unreadable result.
             if (unreadable.empty()) return;
             enter_rows(in, unreadable, out, deadline, false);
             for (const std::size_t row : unreadable)
@@ -66,7 +66,7 @@ public:
         yes_or_no(out, deadline, [&](std::size_t i) {
             Call call =
                 call_of(Scripts::all().renew, in[i].trace_id, {bytes_of(in[i].owner), lease_of(in[i].lease_millis)});
-            // The lock's name alone: while a Cluster moves a slot, no node answers for two names.
+            // Pass only the lock's key: during a slot migration, a node may refuse a call with two keys.
             call.keys.resize(1);
             return call;
         });
@@ -88,7 +88,7 @@ private:
     static void guarded(std::span<Result<T>> out, Step step) noexcept {
         try {
             step();
-        } catch (const std::exception& thrown) {  // no memory, or no thread for a look-up
+        } catch (const std::exception& thrown) {  // out of memory, or no thread for a name lookup
             for (auto& one : out)
                 one = Error(ErrorKind::maybe_applied, "not enough resources to send a request to Redis", thrown.what());
         }
@@ -105,7 +105,7 @@ private:
         return replies;
     }
 
-    /// Returns the rows whose result was there, seemed to fit, and can't be read.
+    /// Returns the rows whose cached result matched the request hash but could not be decoded.
     std::vector<std::size_t> enter_rows(std::span<const EnterRequest> in, const std::vector<std::size_t>& rows,
                                         std::span<Result<EnterOutcome>> out, Deadline deadline, bool results) {
         std::vector<Call> calls;

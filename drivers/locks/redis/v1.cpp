@@ -17,7 +17,7 @@ namespace nebis::redis {
 namespace {
 
 constexpr std::string_view before = "idempotent:";
-/// A SCAN that never comes to its end isn't Redis'.
+/// Stops a SCAN that never ends, which only a faulty server would cause.
 constexpr std::size_t most_pages = 50'000'000;
 
 bool named_by_v1(std::string_view name) {
@@ -30,7 +30,7 @@ Error strange(std::string_view what) {
     return {ErrorKind::unavailable, "Redis returned an unexpected reply", std::string(what)};
 }
 
-/// Some commands sent together, their replies in order. An error among them ends it all.
+/// Pipelines the commands and returns their replies in order. Fails if any reply is an error.
 Result<std::vector<Reply>> ask_all(Connection& connection, const Commands& commands, Deadline deadline) {
     if (auto sent = connection.send(commands, deadline); !sent) return std::move(sent).error();
     std::vector<Reply> replies;
@@ -44,7 +44,7 @@ Result<std::vector<Reply>> ask_all(Connection& connection, const Commands& comma
     return replies;
 }
 
-/// Every server that holds keys of its own.
+/// Connects to the master, or to every master of a Cluster.
 Result<std::vector<std::unique_ptr<Connection>>> masters(ServerTopology& servers, Deadline deadline) {
     std::vector<std::unique_ptr<Connection>> all;
     if (servers.topology() != Topology::cluster) {
@@ -69,7 +69,7 @@ Result<std::vector<std::unique_ptr<Connection>>> masters(ServerTopology& servers
     return all;
 }
 
-/// The names of one page. `cursor` is "0" again after the last.
+/// Returns the version 1 names on the next SCAN page. `cursor` becomes "0" after the last page.
 Result<std::vector<std::string>> page(Connection& connection, std::string& cursor, std::size_t size,
                                       Deadline deadline) {
     Commands scan;
@@ -85,7 +85,7 @@ Result<std::vector<std::string>> page(Connection& connection, std::string& curso
     return names;
 }
 
-/// Calls `visit` with the names of each page. SCAN may show a name twice; what is counted is counted once a page.
+/// Calls `visit` with the names of each page. SCAN may return a name twice; duplicates are removed only within a page.
 template <class Visit>
 Result<void> each_page(const Options& options, std::size_t size, Deadline deadline, Visit visit) {
     auto servers = ServerTopology::make(options);
@@ -124,7 +124,7 @@ Result<V1Count> v1_scan(const Options& options, const V1Options& how, const std:
                                   if (seen.size() != 2) return strange("the reply has no key type");
                                   const std::string& type = seen[0].text;
                                   const std::int64_t rest = seen[1].integer;
-                                  if (type == "none" || type == "nebis") continue;  // it has just ended; ours
+                                  if (type == "none" || type == "nebis") continue;  // just expired, or set by Nebis
                                   V1Key key;
                                   key.shown = driver::shown(std::string_view(names[i]).substr(before.size()));
                                   if (type == "string") {

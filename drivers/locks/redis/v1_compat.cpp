@@ -15,12 +15,12 @@ namespace nebis::redis {
 namespace {
 
 Call call_of(const Script& script, std::string_view key, const Owner& owner) {
-    // What version 1 compares with its own request id, and never equals one.
+    // Version 1 compares the lock's value with its own request id. This mark never equals one.
     std::string mark = "nebis:" + base::to_hex(owner.bytes);
     return {&script, {"idempotent:" + std::string(key)}, {std::move(mark)}};
 }
 
-/// Nebis' lock comes first and goes first: who has it alone handles version 1's for this key.
+/// Takes and releases Nebis' own lock first. Only its holder takes the version 1 lock of the same key.
 class V1Session final : public GateSession {
 public:
     V1Session(std::unique_ptr<GateSession> inner, std::unique_ptr<Router> line)
@@ -45,7 +45,7 @@ public:
         for (std::size_t i = 0; i < granted.size(); ++i) {
             const std::size_t row = granted[i];
             if (!replies[i]) {
-                // Nobody may run on half of the locks. Whether version 1's was taken isn't known: it ends by itself.
+                // An attempt needs both locks. If the version 1 lock was taken despite the error, it will expire.
                 out[row] = replies[i].error();
             } else if (*replies[i] > 0) {
                 out[row]->kind = EnterOutcome::Kind::held;
@@ -63,13 +63,13 @@ public:
         std::vector<const LeaveRequest*> named;
         for (const LeaveRequest& one : in)
             if (!one.key.empty()) named.push_back(&one);
-        // Not waited for by anybody, and what stays ends by itself: a failure here is nobody's.
+        // Ignore failures: a version 1 lock that is left behind expires by itself.
         (void)run(
             named.size(),
             [&](std::size_t i) {
                 const LeaveRequest& one = *named[i];
                 Call call = call_of(Scripts::all().v1_leave, one.key, one.owner);
-                // Version 1 has no table: for that long at least it refuses repeats of what is done.
+                // Version 1 has no record table. The key stays for this long, so that it refuses repeats.
                 if (one.result && one.result_ttl_millis > 0 && is_terminal(one.result->status))
                     call.arguments.push_back(std::to_string(one.result_ttl_millis));
                 return call;
@@ -99,7 +99,7 @@ public:
     }
 
 private:
-    /// The number each script returned.
+    /// Runs `count` calls and returns the number that each script returned.
     template <class Make>
     std::vector<Result<std::int64_t>> run(std::size_t count, Make make, Deadline deadline) noexcept {
         std::vector<Result<std::int64_t>> numbers(count, Error(ErrorKind::internal, "not set"));
@@ -118,7 +118,7 @@ private:
                 else
                     numbers[i] = replies[i]->integer;
             }
-        } catch (const std::exception& thrown) {  // no memory, or no thread for a look-up
+        } catch (const std::exception& thrown) {  // out of memory, or no thread for a name lookup
             for (auto& one : numbers)
                 one = Error(ErrorKind::maybe_applied, "not enough resources to send a request to Redis", thrown.what());
         }

@@ -8,7 +8,7 @@
 
 namespace nebis::redis {
 
-/// A session that takes the lock of version 1 as well: `idempotent:<key>`, as version 1 names and reads it.
+/// Wraps a session so that it also takes the lock that version 1 uses, `idempotent:<key>`.
 std::unique_ptr<GateSession> with_v1_locks(std::unique_ptr<GateSession> inner, std::unique_ptr<Router> line);
 
 }  // namespace nebis::redis

@@ -8,8 +8,8 @@
 
 namespace nebis::zookeeper {
 
-/// The client's own spelling of several addresses: commas between, no brackets around IPv6. **Errors**: `misconfigured`
-/// for what isn't host:port; the client would take a path after it for a root, and 010 for 8.
+/// Returns the addresses in the C client's format: separated by commas, and IPv6 without brackets. **Errors**:
+/// `misconfigured` for anything but host:port. The client would read a trailing path as a chroot, and port 010 as 8.
 Result<std::string> connect_string(const std::vector<std::string>& addresses);
 
 }  // namespace nebis::zookeeper

@@ -5,11 +5,11 @@
 
 namespace nebis::zookeeper {
 
-/// What a code of the client means that is neither success nor an outcome. `sent`: false when the request surely never
-/// left; `write`: it would have changed something.
+/// Converts a failure code of the C client. `sent` is false if the request certainly was not sent. `write` is true if
+/// the request changes data.
 Error error_of(int code, bool sent, bool write);
 
-/// The deadline came before the reply.
+/// The error for a reply that did not arrive before the deadline.
 Error timed_out(bool write);
 
 }  // namespace nebis::zookeeper

@@ -8,7 +8,7 @@ namespace nebis::zookeeper {
 namespace {
 
 void say_nothing(const char*) {}      // the client would write to stderr
-void auth_ended(int, const void*) {}  // what a refused log-in means, the state says
+void auth_ended(int, const void*) {}  // the session state reports a rejected login
 
 }  // namespace
 
@@ -16,10 +16,10 @@ bool Handle::open(const std::string& hosts, std::chrono::milliseconds session_ti
     zhandle_t* const made = ::zookeeper_init2(hosts.c_str(), &Handle::watch, static_cast<int>(session_timeout.count()),
                                               nullptr, this, ZOO_NO_LOG_CLIENTENV, &say_nothing);
     if (!made) return false;
-    // Else it looks up all names each time it turns to its connection: who answers slowly would hold up requests and
-    // the words that keep the session. For a new connection it does so all the same.
+    // By default the client resolves all names on every pass of its I/O loop, so slow DNS would delay requests and
+    // heartbeats. With this setting it resolves them only for a new connection.
     (void)::zoo_set_servers_resolution_delay(made, -1);
-    // Kept by the client, and said first on each connection.
+    // The client stores the credentials and sends them first on each connection.
     if (!digest.empty())
         (void)::zoo_add_auth(made, "digest", digest.data(), static_cast<int>(digest.size()), &auth_ended, nullptr);
     const std::lock_guard lock(mutex_);
@@ -35,7 +35,7 @@ void Handle::shut() {
     }
     if (!client) return;
     ::zookeeper_close(client);
-    // The client forgets requests that were queued while it gave up the session.
+    // The client never completes requests that were queued while it was closing the session, so fail them here.
     const std::lock_guard lock(mutex_);
     for (auto& [address, call] : open_) {
         call->reply = reply_of(ZCLOSING);
@@ -62,7 +62,7 @@ Reply Handle::ask(const Send& send, Deadline deadline) {
     std::unique_lock lock(mutex_);
     if (!client_ || state_ != State::connected) {
         unsent.came = true;
-        unsent.code = ZINVALIDSTATE;  // the client would queue it, and send it whenever
+        unsent.code = ZINVALIDSTATE;  // the client would queue it and send it at any later time
         return unsent;
     }
     open_.emplace(call.get(), call);
@@ -126,7 +126,7 @@ void Handle::ended_with_data(int code, const char* value, int size, const Stat* 
     if (code == ZOK && stat) {
         try {
             if (value && size > 0) reply.value.assign(value, static_cast<std::size_t>(size));
-        } catch (const std::bad_alloc&) {  // nothing may be thrown into the client
+        } catch (const std::bad_alloc&) {  // no exception may pass through the C client
             reply.code = ZSYSTEMERROR;
         }
         reply.version = stat->version;

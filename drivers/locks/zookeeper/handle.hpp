@@ -16,54 +16,54 @@
 
 namespace nebis::zookeeper {
 
-/// What came back for a request.
+/// The result of a request.
 struct Reply {
-    bool sent = false;  ///< false: it surely never left
-    bool came = false;  ///< false: not in time
+    bool sent = false;  ///< false: certainly not sent
+    bool came = false;  ///< false: timed out
     int code = ZOK;
-    std::string value;         ///< of a look
-    std::int32_t version = 0;  ///< of a look
-    std::int64_t session = 0;  ///< of a look: whose ephemeral node it is; 0: nobody's
+    std::string value;         ///< for a read
+    std::int32_t version = 0;  ///< for a read
+    std::int64_t session = 0;  ///< for a read: the session that owns the node; 0: not ephemeral
 };
 
-/// One request under way. The client holds its address until it has called back.
+/// A request in flight. The C client holds its address until the completion callback.
 struct Call {
     class Handle* handle = nullptr;
     bool done = false;
     Reply reply;
     std::condition_variable ready;
-    zoo_op_result_t results[2] = {};  ///< written by the client, of a multi
+    zoo_op_result_t results[2] = {};  ///< the client writes the results of a multi here
 };
 
-/// One handle of the client, which is one session with two threads of the client's. **Threads**: safe.
+/// One handle of the C client: one session, served by two client threads. **Threads**: safe.
 class Handle {
 public:
     enum class State : std::uint8_t {
         connecting,
         connected,
-        expired,  ///< the servers have ended it, and its nodes are gone
-        refused,  ///< by a log-in that doesn't count
+        expired,  ///< the servers ended the session and deleted its nodes
+        refused,  ///< the login was rejected
     };
-    /// Asks the client; its own code.
+    /// Submits a request to the client and returns the client's code.
     using Send = std::function<int(zhandle_t*, Call*)>;
 
-    /// `changed` is called after each change of state, by a thread of the client's.
+    /// A client thread calls `changed` after each change of state.
     explicit Handle(std::function<void()> changed) : changed_(std::move(changed)) {}
     ~Handle() = default;
     Handle(const Handle&) = delete;
     Handle& operator=(const Handle&) = delete;
 
-    /// `digest`: "user:password" or empty. False: names can't be looked up, which takes the time it takes.
+    /// `digest` is "user:password" or empty. Resolves host names with no time limit, and returns false if that fails.
     bool open(const std::string& hosts, std::chrono::milliseconds session_timeout, const std::string& digest);
-    /// Once after `open`, before it is destroyed: ends the session, tells the waiting. Takes the client's time: some
-    /// seconds, or as long as a name is being looked up.
+    /// Ends the session and fails the waiting requests. Call it once, after `open` and before destruction. It may block
+    /// for some seconds, or for as long as a name lookup runs.
     void shut();
 
     State state() const;
     std::int64_t session() const;
     Reply ask(const Send& send, Deadline deadline);
 
-    // ---- for the client: the ends of requests
+    // ---- completion callbacks for the client
     static void ended(int code, const void* call);
     static void ended_with_path(int code, const char*, const void* call);
     static void ended_with_stat(int code, const Stat*, const void* call);
@@ -75,7 +75,7 @@ private:
     void finish(const Call* call, Reply reply);
 
     const std::function<void()> changed_;
-    mutable std::mutex mutex_;  ///< never held while the client looks up, waits or calls back
+    mutable std::mutex mutex_;  ///< never held while the client resolves names, waits or calls back
     zhandle_t* client_ = nullptr;
     State state_ = State::connecting;
     std::int64_t session_ = 0;

@@ -11,7 +11,7 @@
 namespace nebis::zookeeper {
 namespace {
 
-constexpr int most_rounds = 4;  // of looking and changing what somebody else has changed in between
+constexpr int most_rounds = 4;  // tries when another client changes the node between our read and write
 
 class ZookeeperLock final : public Lock {
 public:
@@ -19,7 +19,7 @@ public:
         : options_(std::move(options)),
           names_(std::move(names)),
           leftovers_(std::make_shared<OrphanNodes>()),
-          // The session's thread may outlive us: it holds what it needs.
+          // The session's thread may outlive this object, so the callback shares ownership of what it uses.
           session_(std::make_shared<Session>(options_, std::move(hosts),
                                              [options = options_, leftovers = leftovers_](Session& session) {
                                                  sweep(*leftovers, session, *options);
@@ -77,7 +77,7 @@ private:
     static void sweep(OrphanNodes& leftovers, Session& session, const Options& options) {
         try {
             leftovers.sweep(session, driver::wall_millis(options.clock));
-        } catch (const std::exception&) {  // no memory: in a second again
+        } catch (const std::exception&) {  // out of memory: the next sweep tries again
         }
     }
 
@@ -91,7 +91,7 @@ private:
         if (perhaps_ours) leftovers_->note(path, owner, lease_millis);
     }
 
-    /// 0: taken.
+    /// Returns 0 if the lock was taken, or else the milliseconds until it is free.
     Result<std::int64_t> take(const std::string& path, const Owner& owner, std::int64_t lease_millis,
                               Deadline deadline) {
         for (int round = 0; round < most_rounds; ++round) {
@@ -105,7 +105,7 @@ private:
             const auto node = look(*session_, path, deadline);
             if (!node) return node.error();
             if (!*node) continue;
-            // No mark, or one that is over: nobody's.
+            // A malformed or expired mark counts as a free lock.
             const auto held = driver::decode_mark((*node)->value);
             const auto rest = held ? held->until_millis - now() : 0;
             if (rest > 0 && held->owner != owner) return rest;
@@ -113,14 +113,14 @@ private:
             if (!taken) return std::move(taken).error();
             if (*taken == Did::it) return std::int64_t{0};
         }
-        return std::int64_t{1};  // it changes hands faster than we look
+        return std::int64_t{1};  // the lock changed in every round; report it as held
     }
 
     Result<void> make_parents(Deadline deadline) {
         for (const auto& parent : names_.parents()) {
             auto made = make_persistent(*session_, parent, deadline);
             if (made) continue;
-            // Without them no lock was taken.
+            // Only a parent may have been created. The lock was certainly not taken.
             const auto& why = made.error();
             if (why.kind() != ErrorKind::maybe_applied) return why;
             return Error(ErrorKind::unavailable, why.message(), why.detail(), why.hint()).with_code(why.code());
@@ -128,13 +128,13 @@ private:
         return {};
     }
 
-    /// The mark in place of what lies there, in a node of our session.
+    /// Overwrites the node with the mark. Recreates the node if another session owns it.
     Result<Did> put(const std::string& path, const Node& node, const std::string& mark, Deadline deadline) {
         return node.session == session_->id() ? change(*session_, path, mark, node.version, deadline)
                                               : replace(*session_, path, mark, node.version, deadline);
     }
 
-    /// `step` on the owner's lock that isn't over; false: there is none.
+    /// Runs `step` on the node if the owner holds an unexpired lock there, and otherwise returns false.
     template <class Step>
     Result<bool> on_ours(const std::string& path, const Owner& owner, Deadline deadline, Step step) {
         for (int round = 0; round < most_rounds; ++round) {

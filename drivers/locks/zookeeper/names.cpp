@@ -7,7 +7,7 @@ namespace nebis::zookeeper {
 
 Result<Names> Names::under(std::string_view prefix) {
     if (auto fits = driver::check_prefix(prefix, "zookeeper-setting"); !fits) return std::move(fits).error();
-    if (prefix.starts_with('/')) prefix.remove_prefix(1);  // a root path is meant either way
+    if (prefix.starts_with('/')) prefix.remove_prefix(1);  // the path is absolute with or without it
     Names names;
     std::string path = "/" + std::string(prefix) + "idempotent:lock/";
     for (std::size_t from = 1; from < path.size();) {

@@ -9,17 +9,17 @@
 
 namespace nebis::zookeeper {
 
-/// Where the locks of one prefix lie: `/<prefix>idempotent:lock/<SHA-256 of the trace id, in hex>`.
+/// The node paths of the locks with one prefix: `/<prefix>idempotent:lock/<SHA-256 of the trace id, in hex>`.
 class Names {
 public:
-    /// **Errors**: `misconfigured` for a prefix that makes no path.
+    /// **Errors**: `misconfigured` if the prefix does not form a valid path.
     static Result<Names> under(std::string_view prefix);
 
-    std::string of(std::string_view trace_id) const;                               ///< never a caller's bytes
+    std::string of(std::string_view trace_id) const;                               ///< has no caller input
     const std::vector<std::string>& parents() const noexcept { return parents_; }  ///< the outermost first
 
 private:
-    std::string root_;  ///< with a slash at its end
+    std::string root_;  ///< ends with a slash
     std::vector<std::string> parents_;
 };
 

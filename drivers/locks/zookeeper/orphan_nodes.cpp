@@ -7,7 +7,7 @@
 namespace nebis::zookeeper {
 namespace {
 
-// Whoever left in time has been heard of by then.
+// The time after a lease's end in which a release that was sent in time can complete.
 constexpr std::chrono::seconds grace{1};
 constexpr std::chrono::milliseconds longest_sweep{500};
 
@@ -54,9 +54,9 @@ void OrphanNodes::sweep(Session& session, std::int64_t now_millis) {
         if (!node) return;
         const auto mark = *node ? driver::decode_mark((*node)->value) : std::nullopt;
         if (!mark || (*node)->session != session.id()) {
-            forget(path, stamp);  // nothing there, or nothing of ours
+            forget(path, stamp);  // the node is gone, malformed or another session's
         } else if (mark->owner != noted.owner && mark->until_millis > now_millis) {
-            look_later(path, stamp);  // taken a moment ago, and not noted yet
+            look_later(path, stamp);  // just taken by another owner, and not yet noted
         } else {
             const auto gone = remove(session, path, (*node)->version, deadline);
             if (!gone) return;

@@ -8,19 +8,19 @@
 
 namespace nebis::zookeeper {
 
-/// The nodes that this process may still have in ZooKeeper. They live as long as its session: a lock that nobody
-/// leaves, or whose release was lost, has to be taken away when it is over. **Threads**: safe.
+/// Tracks the nodes that this process may still own. They live as long as its session, so a lock that is never
+/// released, or whose release was lost, must be deleted after it expires. **Threads**: safe.
 class OrphanNodes {
 public:
     using Stamp = std::uint64_t;
 
     void note(const std::string& path, const Owner& owner, std::int64_t lease_millis);
-    Stamp stamp(const std::string& path) const;  ///< 0: not noted
-    /// Unless it was noted again since.
+    Stamp stamp(const std::string& path) const;  ///< 0: not tracked
+    /// Stops tracking the path, unless `note` was called for it after `stamp` was read.
     void forget(const std::string& path, Stamp stamp);
-    /// Takes away what is over and of our session. A lock that was noted is over by the monotonic clock, whatever its
-    /// end says: the wall clock may have stepped back since. Any other is when this wall clock says so. At most half a
-    /// second's work.
+    /// Deletes this session's expired nodes, for at most half a second. A node with the noted owner expires by the
+    /// monotonic clock, whatever its value says, because the wall clock may have stepped back. A node with another
+    /// owner expires by the wall clock, `now_millis`.
     void sweep(Session& session, std::int64_t now_millis);
 
 private:

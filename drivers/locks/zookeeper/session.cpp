@@ -115,7 +115,7 @@ void Session::keep() {
             next_try_ = Clock::now() + retry_pause;
             if (made) {
                 handle_ = *std::move(made);
-                // A refused log-in stays the reason until one counts.
+                // Keep reporting a rejected login until a login succeeds.
                 if (fault_ && fault_->kind() == ErrorKind::unavailable) fault_.reset();
             } else {
                 fault_ = std::move(made).error();
@@ -146,7 +146,7 @@ void Session::end() {
     ended_ = true;
     changed_.notify_all();
     if (!keeper_.joinable()) return;
-    // A name server that hangs holds the client up for as long as it likes; then the thread ends after us.
+    // A name lookup that hangs can block the client indefinitely. In that case, detach the thread.
     const bool ended = changed_.wait_for(lock, longest_end, [&] { return kept_; });
     lock.unlock();
     if (ended)

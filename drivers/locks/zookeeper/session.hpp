@@ -10,11 +10,11 @@
 
 namespace nebis::zookeeper {
 
-/// A session for as long as anybody wants one: opened at the first call, replaced when the servers have ended it. What
-/// may take its time (names, closing) is done by a thread of its own. **Threads**: safe.
+/// A ZooKeeper session that is opened on first use and replaced when it expires. A background thread does the steps
+/// that may block: resolving names and closing. **Threads**: safe.
 class Session : public std::enable_shared_from_this<Session> {
 public:
-    /// Done about once a second while there is a session; a second's work at most.
+    /// Runs about once a second while the session is connected. It must return within a second.
     using Chore = std::function<void(Session&)>;
 
     Session(std::shared_ptr<const Options> options, std::string hosts, Chore chore)
@@ -23,10 +23,10 @@ public:
     Session(const Session&) = delete;
     Session& operator=(const Session&) = delete;
 
-    /// Once, by whoever made it: ends it, and waits for that ten seconds at most.
+    /// Ends the session and waits at most ten seconds for that. The creator must call it once.
     void end();
 
-    /// The reply when its code is an outcome: done, not there, there already, another version. Else an error.
+    /// Returns the reply if its code is ZOK, ZNONODE, ZNODEEXISTS or ZBADVERSION, and otherwise an error.
     Result<Reply> ask(const Handle::Send& send, bool write, Deadline deadline);
     std::int64_t id() const;  ///< 0: none
     bool with_user() const noexcept { return !options_->credentials.username.empty(); }
@@ -40,7 +40,7 @@ private:
     void wake();
     void keep();
     void give_up_the_dead(std::unique_lock<std::mutex>& lock);
-    void see();  ///< under the mutex
+    void see();  ///< requires the mutex
     bool is_connected() const { return handle_ && handle_->state() == Handle::State::connected; }
 
     const std::shared_ptr<const Options> options_;
@@ -53,7 +53,7 @@ private:
     bool was_connected_ = false;
     Clock::time_point without_since_{};  ///< when the session was lost or first asked for
     Clock::time_point next_try_{};
-    std::optional<Error> fault_;  ///< why there is none
+    std::optional<Error> fault_;  ///< why there is no session
     bool ended_ = false, kept_ = false;
     std::thread keeper_;
 };

@@ -1,11 +1,11 @@
 -- SPDX-License-Identifier: Apache-2.0
--- Finished result, else the lock, else what is left of somebody else's.
--- KEYS lock, result. ARGV owner, lease in ms, how a result that fits begins (empty: don't look).
--- A string: the result. A number: 0 granted, else the rest in ms. The number in an array: a result that
--- nobody can read was in the way, and is gone.
+-- Returns the cached result if it matches the request, and otherwise tries to take the lock.
+-- KEYS: lock, result. ARGV: owner, lease in ms, the first bytes of a matching result (empty: skip the cache).
+-- A string reply is the result. A number is 0 if the lock was granted, or else the holder's remaining time in ms.
+-- The number is wrapped in an array if an unreadable result was found and deleted.
 local foreign = false
 if ARGV[3] ~= '' then
-    -- No more of it than that: who asks with another request must not wait longer for a longer one.
+    -- Read only the first bytes, so that the timing of a mismatch does not reveal the result's size.
     local begins = redis.pcall('GETRANGE', KEYS[2], 0, #ARGV[3] - 1)
     if begins == ARGV[3] then return redis.call('GET', KEYS[2]) end
     foreign = type(begins) ~= 'string' or (begins ~= '' and string.sub(begins, 1, 2) ~= string.sub(ARGV[3], 1, 2))
@@ -13,7 +13,7 @@ end
 local rest = 0
 if not redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then
     rest = redis.call('PTTL', KEYS[1])
-    -- Ours always have a time limit: what has none is somebody else's, and would stand for ever.
+    -- Nebis' locks always have a TTL. A value without one would block the key for ever, so overwrite it.
     if rest < 0 or redis.pcall('GET', KEYS[1]) == ARGV[1] then
         redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
         rest = 0

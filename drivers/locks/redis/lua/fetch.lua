@@ -1,5 +1,5 @@
 -- SPDX-License-Identifier: Apache-2.0
--- The result alone. KEYS lock, result.
+-- Returns the cached result, if any. KEYS: lock, result.
 local kept = redis.pcall('GET', KEYS[2])
 if type(kept) == 'string' then return kept end
 return false

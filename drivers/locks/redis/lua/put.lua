@@ -1,5 +1,5 @@
 -- SPDX-License-Identifier: Apache-2.0
--- Keeps a result, or drops it. KEYS lock, result. ARGV [time to live in ms, result].
+-- Caches a result, or deletes it if there are no arguments. KEYS: lock, result. ARGV: [TTL in ms, result].
 if ARGV[1] then
     redis.call('SET', KEYS[2], ARGV[2], 'PX', ARGV[1])
 else

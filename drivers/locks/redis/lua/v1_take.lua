@@ -1,11 +1,11 @@
 -- SPDX-License-Identifier: Apache-2.0
--- Takes version 1's lock for an attempt of ours. KEYS its name. ARGV our mark, lease in ms.
--- 0: taken. Else the rest of version 1's in ms; one without a time limit counts as a second, again and again.
+-- Takes the version 1 lock for a Nebis attempt. KEYS: its name. ARGV: our mark, lease in ms.
+-- Returns 0 if the attempt may run, or else the holder's remaining time in ms. A lock without a TTL always gives 1000.
 if redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2]) then return 0 end
 local held = redis.pcall('GET', KEYS[1])
--- Not a string: nobody's lock, and version 1's SET is refused by it as well.
+-- A value that is not a string is not a lock, and it makes version 1's SET fail too.
 if type(held) ~= 'string' then return 0 end
--- Of Nebis, whose own lock has been taken already: that one decides among instances of Nebis.
+-- Overwrite a Nebis mark. The caller already holds Nebis' own lock, which decides among Nebis instances.
 if string.sub(held, 1, 6) == 'nebis:' then
     redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
     return 0
