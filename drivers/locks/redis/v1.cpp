@@ -22,7 +22,8 @@ constexpr std::size_t most_pages = 50'000'000;
 
 bool named_by_v1(std::string_view name) {
     if (!name.starts_with(before) || name.size() == before.size()) return false;
-    return name.find("idempotent:lock:") == std::string_view::npos &&
+    // Every key of the Redis store has a Cluster hash tag, as in `idempotent:row:{table:00}:…`.
+    return name.find(":{") == std::string_view::npos && name.find("idempotent:lock:") == std::string_view::npos &&
            name.find("idempotent:record:") == std::string_view::npos;
 }
 

@@ -1,5 +1,5 @@
 # The program `nebis` but for `migrate`, as an operator starts it.
-nebis_test(v1_redis_test SOURCES v1_redis_test.cpp LINK nebis_test_redis Nebis::redis LABELS integration TIMEOUT 120)
+nebis_test(v1_redis_test SOURCES v1_redis_test.cpp LINK nebis_test_redis Nebis::starter LABELS integration TIMEOUT 120)
 nebis_test(v1_cluster_test SOURCES v1_cluster_redis_test.cpp LINK nebis_test_servers nebis_test_redis Nebis::redis
            LABELS integration TIMEOUT 180)
 nebis_test(selftest_test SOURCES selftest_test.cpp LINK nebis_test_redis nebis_test_postgres nebis_test_mariadb

@@ -106,6 +106,25 @@ TEST_F(V1Redis, S40_scan_counts_by_kind_and_changes_nothing) {
     EXPECT_EQ(keys(), before);
 }
 
+TEST_F(V1Redis, clean_leaves_the_records_of_a_redis_store) {
+    std::ofstream(folder_.file("store.yaml"))
+        << "nebis: {idempotent: {datasources: {primary: {driver: redis, address: '" << redis_.address() << "'}}}}";
+    {
+        auto engine = Engine::open(folder_.file("store.yaml")).value();
+        auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, args("order"), [](int order) {
+            if (order == 2) throw OutcomeUnknown("no reply");
+            return order;
+        });
+        ASSERT_EQ(pay(1), 1);
+        ASSERT_THROW(pay(2), OutcomeUnknown);
+    }
+    ASSERT_EQ(redis_.ask({"KEYS", "idempotent:row:*"}).elements.size(), 2U);
+    v1_.leave_behind("order-1");
+    EXPECT_EQ(nebis({"scan"}).out, "left behind: 1\nend by themselves: 0\nnot strings: 0\n");
+    EXPECT_EQ(nebis({"clean", "--no-v1-runs", "--delete", "100"}).out, "deleted: 1\n");
+    EXPECT_EQ(redis_.ask({"KEYS", "idempotent:row:*"}).elements.size(), 2U);
+}
+
 TEST_F(V1Redis, S40_a_list_shows_no_key) {
     v1_.leave_behind("alice@example.com");
     v1_.try_lock("bob@example.com", "r", 50);

@@ -13,7 +13,7 @@
 namespace nebis::redis {
 
 /// A key whose name has the form of a version 1 lock. Nebis' own keys are excluded: those that contain
-/// `idempotent:lock:` or `idempotent:record:` after any prefix, and the locks that `v1-compat` takes.
+/// `:{`, `idempotent:lock:` or `idempotent:record:`, and the locks that `v1-compat` takes.
 struct V1Key {
     enum class Kind : std::uint8_t {
         left_behind,  ///< a string that never expires
