@@ -220,8 +220,9 @@ Result<std::optional<BeginOutcome>> Rows::peek(const BeginRequest& request, Stor
     BeginOutcome out;
     out.now = now;
     if (protocol::late(request, now)) return std::optional(out);
+    const StoredHash hash = stored_hash(request.request_hash);
     const Resetting reset(select_);
-    const int code = seek(request.trace_id);
+    const int code = seek(request.trace_id, hash.data());
     if (code == SQLITE_DONE) return std::optional<BeginOutcome>();
     if (code != SQLITE_ROW) return failed("read a record");
     auto row = head(request.trace_id);

@@ -348,6 +348,19 @@ TEST_F(SqliteLocked, what_needs_no_write_is_answered_all_the_same) {
     EXPECT_FALSE(there("fresh"));
 }
 
+TEST_F(SqliteLocked, the_response_to_another_request_is_not_read) {
+    ASSERT_TRUE(finish(*session_, "done", acquire("done", owner(1)), owner(1))->applied);
+    Sql other(path());
+    other.run("BEGIN IMMEDIATE");
+    BeginRequest request = begin_request("done", owner(2));
+    ASSERT_TRUE(begin(*session_, request)->record.value().response.has_value());
+    ++request.request_hash.scheme;  // a mismatch returns no record, so this shows what was read
+    const auto begun = begin(*session_, request);
+    ASSERT_EQ(begun->kind, BeginOutcome::Kind::other_scheme);
+    EXPECT_FALSE(begun->record.value().response.has_value());
+    other.run("ROLLBACK");
+}
+
 TEST_F(SqliteLocked, deadline_is_kept) {
     Sql other(path());
     other.run("BEGIN IMMEDIATE");
