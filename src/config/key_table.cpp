@@ -11,6 +11,7 @@ namespace nebis::config {
 std::vector<Row> operation_rows();
 std::vector<Row> storage_rows();
 std::vector<Row> instance_rows();
+std::vector<Row> http_rows();
 std::vector<Row> cors_and_log_rows();
 std::vector<Row> reporting_rows();
 
@@ -20,6 +21,7 @@ std::span<const Row> table() {
         std::ranges::move(storage_rows(), std::back_inserter(all));
         for (Row& row : all) row.operation = true;
         std::ranges::move(instance_rows(), std::back_inserter(all));
+        std::ranges::move(http_rows(), std::back_inserter(all));
         std::ranges::move(cors_and_log_rows(), std::back_inserter(all));
         std::ranges::move(reporting_rows(), std::back_inserter(all));
         return all;

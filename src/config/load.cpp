@@ -36,14 +36,12 @@ Error unreadable(const std::string& path, std::string why, std::string hint) {
     return {ErrorKind::misconfigured, path + ": " + std::move(why), {}, std::move(hint)};
 }
 
-Result<File> read_file(const std::string& path, std::size_t largest) {
+Result<File> read_file(const std::string& path, std::size_t largest, const char* hint_if_missing) {
     // Non-blocking, so that a named pipe is refused below instead of waited for.
     const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0) {
         const int fault = errno;
-        if (fault == ENOENT)
-            return unreadable(path, "the file does not exist",
-                              "check the path, or create the file; an empty file selects all defaults");
+        if (fault == ENOENT) return unreadable(path, "the file does not exist", hint_if_missing);
         if (fault == EACCES)
             return unreadable(path, "no permission to read this file",
                               "give read permission to the user that runs this program");
@@ -392,7 +390,8 @@ private:
                 continue;
             }
             const auto at = place(path + ".secret-file");
-            auto file = read_file((folder_ / key.file).string(), 64 * 1024);
+            auto file = read_file((folder_ / key.file).string(), 64 * 1024,
+                                  "check the path; a relative one starts at the configuration file's folder");
             if (!file) {
                 blame(at, path + ".secret-file", {file.error().message(), file.error().hint()});
                 continue;
@@ -465,7 +464,7 @@ std::map<std::string, std::string> process_environment() {
 }
 
 Result<Settings> load(const std::string& path, const LoadOptions& options) {
-    auto file = read_file(path, largest_file);
+    auto file = read_file(path, largest_file, "check the path, or create the file; an empty file selects all defaults");
     if (!file) return Error(file.error());
     return Loader(options, path, true).run(file->text, file->others_can_read);
 }

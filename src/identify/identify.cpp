@@ -120,7 +120,8 @@ Result<void> Identifier::State::prepare_key() {
                              "add it to Drivers::key_generators");
     }
     if (kind == Kind::token && !rules.tokens)
-        return misconfigured(rules, "its key is a one-time token, but no token keys are set");
+        return misconfigured(rules, "its key is a one-time token, but no token keys are set",
+                             "set token.keys.<id>.secret-file");
     if (rules.tokens && rules.retention && (kind == Kind::token || kind == Kind::automatic)) {
         if (auto fits = rules.tokens->check_retention(*rules.retention); !fits) {
             return misconfigured(rules, fits.error().message(), fits.error().hint());

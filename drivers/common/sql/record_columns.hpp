@@ -77,14 +77,14 @@ Result<protocol::RowHead> read_head(const RowView auto& row) {
     if (*status < 0 || *status > static_cast<int>(RecordStatus::marked)) return invalid("unknown status");
     head.status = static_cast<RecordStatus>(*status);
     const std::int64_t version = row.number(Column::version);
-    if (version < 1 || version > greatest_version) return invalid("impossible version");
+    if (version < 1 || version > greatest_version) return invalid("invalid version");
     head.version = static_cast<std::uint64_t>(version);
     const std::string_view owner = row.bytes(Column::owner);
     if (owner.size() != head.owner.bytes.size()) return invalid("no owner");
     std::memcpy(head.owner.bytes.data(), owner.data(), owner.size());
     const std::int64_t attempts = row.number(Column::attempts);
     if (attempts < 1 || attempts >= std::numeric_limits<std::uint32_t>::max())
-        return invalid("impossible number of attempts");
+        return invalid("invalid number of attempts");
     head.attempts = static_cast<std::uint32_t>(attempts);
     const std::string_view hash = row.bytes(Column::request_hash);
     if (hash.size() != hash_bytes) return invalid("no request hash");

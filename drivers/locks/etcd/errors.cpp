@@ -60,7 +60,7 @@ Error error_of(long status, std::string_view body) {
     const auto report = read_report(body);
     const std::string where = "status " + std::to_string(status);
     // Newer gateways report an unknown path as JSON.
-    if (!report || (status == 404 && report->text == "Not Found")) {
+    if (!report || (status == 404 && *report == "Not Found")) {
         if (status == 404)
             return Error(ErrorKind::misconfigured, "the server has no etcd JSON gateway", where,
                          "`lock.address` must name a client URL of etcd 3.4 or newer")
@@ -69,9 +69,9 @@ Error error_of(long status, std::string_view body) {
                      "check the logs of etcd and of any proxy")
             .with_code("etcd-status");
     }
-    std::string detail = where + ": " + shortened(report->text);
+    std::string detail = where + ": " + shortened(*report);
     const auto at =
-        std::ranges::find_if(known, [&](const Known& one) { return report->text.find(one.says) != std::string::npos; });
+        std::ranges::find_if(known, [&](const Known& one) { return report->find(one.says) != std::string::npos; });
     if (at == known.end())
         return Error(ErrorKind::maybe_applied, "etcd returned an error", std::move(detail)).with_code("etcd-error");
     return Error(at->kind, std::string(at->message), std::move(detail), std::string(at->hint))

@@ -238,7 +238,7 @@ Result<std::string> read_token(std::string_view body) {
     return std::string(text->data(), text->size());
 }
 
-std::optional<Report> read_report(std::string_view body) {
+std::optional<std::string> read_report(std::string_view body) {
     const auto reply = object_in(body);
     if (!reply) return std::nullopt;
     // etcd sends {"error": text, "code": n} or {"message": text, "code": n}, depending on its version. A stream wraps
@@ -250,10 +250,7 @@ std::optional<Report> read_report(std::string_view body) {
     if (!error && (wrapped || integer(report, "code").value_or(0) != 0)) error = report.if_contains("message");
     const auto* const text = error ? error->if_string() : nullptr;
     if (!text) return std::nullopt;
-    Report out;
-    out.text.assign(text->data(), text->size());
-    out.code = integer(report, "code").value_or(0);
-    return out;
+    return std::string(text->data(), text->size());
 }
 
 }  // namespace nebis::etcd

@@ -45,11 +45,7 @@ Result<std::int64_t> read_lease_id(std::string_view body);  ///< of a grant
 Result<std::int64_t> read_ttl(std::string_view body);       ///< of a keep-alive, in seconds; 0: no such lease
 Result<std::string> read_token(std::string_view body);
 
-/// An error as the gateway reports it.
-struct Report {
-    std::string text;
-    std::int64_t code = 0;  ///< the gRPC status code
-};
-std::optional<Report> read_report(std::string_view body);
+/// Returns the text of an error that the gateway reports.
+std::optional<std::string> read_report(std::string_view body);
 
 }  // namespace nebis::etcd

@@ -72,7 +72,7 @@ Result<Address> parse_address(const std::string& text) {
     made.host = part(CURLUPART_HOST);
     made.port = base::parse_port(part(CURLUPART_PORT));
     if (made.host.empty()) return bad("has no host");
-    if (made.port == 0) return bad("has no port");
+    if (made.port == 0) return bad("has no port between 1 and 65535");
     return made;
 }
 

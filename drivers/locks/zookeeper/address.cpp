@@ -18,7 +18,7 @@ Result<std::string> one(std::string_view text) {
     if (colon == std::string_view::npos) return bad("has no port");
     std::string_view host = text.substr(0, colon);
     const std::uint16_t number = base::parse_port(text.substr(colon + 1));
-    if (number == 0) return bad("has no port");
+    if (number == 0) return bad("has no port between 1 and 65535");
     const bool bracketed = host.starts_with('[') && host.ends_with(']');
     if (bracketed) host = host.substr(1, host.size() - 2);
     if (host.empty()) return bad("has no host");

@@ -269,7 +269,7 @@ Result<std::uint32_t> JsonTape::child(std::uint32_t parent, std::string_view seg
     if (node.kind != JsonKind::object) return found;
     for (std::uint32_t i = parent + 1; i < node.end; i = nodes_[i].end) {
         if (nodes_[i].name_view() != segment) continue;
-        if (found != 0) return invalid_body("the body has a duplicate member that must be unique");
+        if (found != 0) return invalid_body("a field that the key rule uses occurs twice in the body");
         found = i;
     }
     return found;

@@ -281,7 +281,8 @@ TEST(SecretFile, B103_missing_empty_or_short_is_refused_without_showing_it) {
         return refusal_of(
             load(folder.file("nebis.yaml", under_root("token: {keys: {k1: {secret-file: " + name + "}}}"))));
     };
-    EXPECT_THAT(with("absent"), AllOf(HasSubstr("nebis.yaml:3:"), HasSubstr("the file does not exist")));
+    EXPECT_THAT(with("absent"), AllOf(HasSubstr("nebis.yaml:3:"), HasSubstr("the file does not exist"),
+                                      HasSubstr("configuration file's folder")));
     EXPECT_THAT(with("short"),
                 AllOf(HasSubstr("7 bytes"), HasSubstr("32 to 1024"), ::testing::Not(HasSubstr("hunter2"))));
     EXPECT_THAT(with("empty"), HasSubstr("0 bytes"));

@@ -128,7 +128,7 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     if (!in_time) return connect_error(0, "timed out");
     if (!opened) return connect_error(mysql_errno(raw), mysql_error(raw));
     if (ssl_mode_of(options.tls) >= SslMode::required && !mysql_get_ssl_cipher(raw))
-        return connect_error(2026, "the server speaks no TLS");
+        return connect_error(2026, "the server does not offer TLS");
     const bool mariadb = mariadb_connection(raw) != 0;
     if (mysql_get_server_version(raw) < (mariadb ? oldest_mariadb : oldest_mysql))
         return Error(ErrorKind::misconfigured, "the MySQL server is too old", {},

@@ -29,9 +29,9 @@ Result<Catalogue> Catalogue::read(Connection& connection, const std::string& tab
     const std::string self = "to_regclass('\"" + table + "\"')";
     auto about = connection.query(
         "SELECT coalesce((SELECT relkind::text FROM pg_class WHERE oid = " + self +
-            "), ''), (SELECT reset_val FROM pg_settings WHERE name = 'TimeZone'), EXISTS (SELECT FROM pg_trigger WHERE "
-            "tgrelid = " +
-            self + " AND tgname = 'nebis_fill')::int, EXISTS (SELECT FROM pg_constraint WHERE conrelid = " + self +
+            "), ''), (SELECT reset_val FROM pg_settings WHERE name = 'TimeZone'), "
+            "EXISTS (SELECT FROM pg_constraint WHERE conrelid = " +
+            self +
             " AND conname = 'nebis_whole')::int, (to_regclass('idempotent_key_rule') IS NOT NULL)::int, "
             "(to_regclass('idempotent_meta') IS NOT NULL)::int, (to_regclass('\"" +
             driver::archive_of(table) + "\"') IS NOT NULL)::int",
@@ -39,11 +39,10 @@ Result<Catalogue> Catalogue::read(Connection& connection, const std::string& tab
     if (!about) return std::move(about).error();
     all.kind = about->bytes(0, 0);
     all.time_zone = about->bytes(0, 1);
-    all.filling = about->bytes(0, 2) == "1";
-    all.checking = about->bytes(0, 3) == "1";
-    all.key_rule = about->bytes(0, 4) == "1";
-    all.meta = about->bytes(0, 5) == "1";
-    all.archive = about->bytes(0, 6) == "1";
+    all.checking = about->bytes(0, 2) == "1";
+    all.key_rule = about->bytes(0, 3) == "1";
+    all.meta = about->bytes(0, 4) == "1";
+    all.archive = about->bytes(0, 5) == "1";
     auto columns = read_columns(connection, table, deadline);
     if (!columns) return std::move(columns).error();
     all.columns = *std::move(columns);

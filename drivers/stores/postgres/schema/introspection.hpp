@@ -33,7 +33,6 @@ struct Catalogue : driver::SchemaFacts {
     std::vector<Column> columns;
     std::vector<Index> indexes;
     std::string time_zone;  ///< the server's default time zone for this role
-    bool filling = false;   ///< the trigger of an adoption exists
     bool checking = false;  ///< the check constraint of an adoption exists
 };
 

@@ -60,7 +60,7 @@ local function decide(i)
         answer = { 0, now, version, attempts, took_over, new and 1 or 0 }
     end
     if no_floor then return damaged(now, no_floor) end
-    if version > greatest or attempts > most_attempts then return damaged(now, 'its version or attempts can\'t grow') end
+    if version > greatest or attempts > most_attempts then return damaged(now, 'its version or attempt count is at the maximum') end
     lease = status == 5 and 0 or now + lease
     local member, expire = member_of(key), max(now + retention, lease)
     if status == 5 then

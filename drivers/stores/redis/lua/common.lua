@@ -41,16 +41,16 @@ end
 -- because a new table for each row would cost more than the row's commands.
 local head = {}
 local function head_of(text, key)
-    if #text < head_bytes then return nil, 'it is cut short' end
+    if #text < head_bytes then return nil, 'it is truncated' end
     local row, found = head, nil
     found, row.status, row.version, row.attempts, row.lease, row.expire, row.update, row.create, row.owner, row.hash,
         row.member, row.request, row.outcome_ref, row.response = unpack_from(head_layout, text)
     if found ~= format then return nil, 'unknown format' end
-    if row.member ~= member_of(key) then return nil, 'it is of another key' end
+    if row.member ~= member_of(key) then return nil, 'it belongs to another key' end
     if row.status > 5 then return nil, 'unknown status' end
-    if row.version < 1 or row.version > greatest then return nil, 'impossible version' end
-    if row.attempts < 1 or row.attempts > most_attempts then return nil, 'impossible number of attempts' end
-    if max(row.lease, row.expire, row.update, row.create) > greatest then return nil, 'impossible time' end
+    if row.version < 1 or row.version > greatest then return nil, 'invalid version' end
+    if row.attempts < 1 or row.attempts > most_attempts then return nil, 'invalid number of attempts' end
+    if max(row.lease, row.expire, row.update, row.create) > greatest then return nil, 'invalid time' end
     return row
 end
 
@@ -62,7 +62,7 @@ end
 -- Reads only the head, so that the timing of a mismatch does not reveal the response size. Returns nil without a row.
 local function read(key)
     local text = try('GETRANGE', key, '0', written(head_bytes - 1))
-    if type(text) ~= 'string' then return nil, fault_of(text, 'it is no string') end
+    if type(text) ~= 'string' then return nil, fault_of(text, 'it is not a string') end
     if text == '' and call('EXISTS', key) == 0 then return nil end
     return head_of(text, key)
 end
@@ -100,7 +100,7 @@ end
 -- Write the index first and the row last, because a row in no index would never be recovered. With full memory, Redis
 -- refuses a script only until its first write, and never refuses ZREM. If this returns an error, nothing changed.
 local function index(command, key, ...)
-    return fault_of(try(command, key, ...), 'an index of its bucket is no sorted set')
+    return fault_of(try(command, key, ...), 'an index of its bucket is not a sorted set')
 end
 local function index_all(command, key, list) return list[1] and index(command, key, unpack(list)) end
 

@@ -11,11 +11,11 @@ local unleased, unexpired, leased, expiring, unknown, settled = {}, {}, {}, {}, 
 
 local function decide(i)
     local key, text = KEYS[3 + i], texts[i]
-    if not text then return call('EXISTS', key) == 0 and { 0, now } or damaged(now, 'it is no string') end
+    if not text then return call('EXISTS', key) == 0 and { 0, now } or damaged(now, 'it is not a string') end
     local row, why = head_of(text, key)
     if why then return damaged(now, why) end
     local kept = head_bytes + row.request
-    if #text ~= kept + row.outcome_ref + row.response then return damaged(now, 'it is of another length than it says') end
+    if #text ~= kept + row.outcome_ref + row.response then return damaged(now, 'its length does not match its header') end
     local version, owner, new_owner, status, retention, outcome_ref, from_processing, from_unknown, from_marked =
         unpack_from('>I8c16c16BI8I4BBB', ARGV[2 * i - 1])
     local was = row.status

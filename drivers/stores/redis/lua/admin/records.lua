@@ -15,7 +15,7 @@ function steps.select()
     for i, key in ipairs(KEYS) do
         local text = try('GETRANGE', key, '0', last_byte)
         if type(text) ~= 'string' then
-            local fault = fault_of(text, 'it is no string')
+            local fault = fault_of(text, 'it is not a string')
             if type(fault) == 'table' then return fault end
         elseif #text >= head_bytes and sub(text, head_bytes + 1) == wanted then
             local _, status, _, _, _, _, _, create = unpack_from(state_layout, text)
@@ -32,7 +32,7 @@ function steps.brief()
     if not row then return { 0, now } end
     local text = call('GETRANGE', KEYS[1], written(head_bytes), written(head_bytes + math.min(row.request, 4096) - 1))
     local whole, _, _, _, behind = pcall(unpack_from, '>I4c0I4c0I4c0', text)
-    if not whole then return damaged(now, 'it is cut short') end
+    if not whole then return damaged(now, 'it is truncated') end
     local at = head_bytes + row.request
     local outcome_ref = row.outcome_ref > 0 and call('GETRANGE', KEYS[1], written(at), written(at + row.outcome_ref - 1)) or ''
     row.request, row.response = behind - 1, 0
