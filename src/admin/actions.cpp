@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What an operator changes. Each action is written to the audit table before it starts.
+// The operator actions that change data. Each is written to the audit table before it starts.
 #include "admin/admin_state.hpp"
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
@@ -92,7 +92,8 @@ public:
                 operation.info.mode == "atomic"};
     }
 
-    /// Runs `work`, which ends the trail unless it returns `done` or `stale`, if the record is as the operator saw it.
+    /// Runs `work` if the record is still as the operator saw it. For results other than `done` and `stale`, `work`
+    /// must end the audit trail itself.
     Result<ActionResult> run(std::string_view verb, std::optional<RecordStatus> needed,
                              const std::function<Result<Kind>(AuditTrail&)>& work) const {
         const RecordStatus status = record().status;
@@ -204,7 +205,7 @@ Result<ActionResult> Admin::purge(const Action& action) const {
         return admin::kind_of(runtime::purge_record(target, state_->core.scheduler(), action.reason,
                                                     action.seen_version, change->record().status));
     });
-    if (!result && result.error().code() == "lock-left")  // this engine may run no maintenance
+    if (!result && result.error().code() == "lock-left")  // this engine might not run maintenance
         return std::move(result).error().with_hint("the lock expires after one lease");
     if (result && result->kind == ActionResult::Kind::done && is_terminal(change->record().status))
         result->cached_for = change->operation.local_cache;

@@ -28,7 +28,7 @@ struct Fleet {
     std::optional<Error> blocking;
     bool has_notes = false;
 
-    /// Without bodies and without the cause.
+    /// Builds a view without the record's bodies and cause.
     RecordView view(Record record, const Table& table, bool archived) const;
 };
 
@@ -37,7 +37,7 @@ struct Located {
     Table table;
 };
 
-/// Reads a record whose bodies cannot be opened, and leaves them out.
+/// Reads a record without its bodies, for use when they cannot be opened.
 Result<std::optional<Record>> find_without_bodies(const Table& table, const std::string& trace_id);
 
 Error invalid(std::string message, std::string hint = {});

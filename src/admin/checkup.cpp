@@ -110,7 +110,7 @@ Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& dr
                                       const std::string& data_source, const std::string& table, Deadline deadline) {
     auto configured = runtime::configured_tables(file, drivers, options, data_source, table);
     if (!configured) return std::move(configured).error();
-    configured->settings.data_sources.at(data_source).values.erase("create-schema");  // nothing is made by looking
+    configured->settings.data_sources.at(data_source).values.erase("create-schema");  // a check must not create tables
     auto stores = runtime::stores_of(*configured, drivers, data_source);
     if (!stores) return std::move(stores).error();
     std::vector<Checkup> all;

@@ -32,7 +32,7 @@ Result<ConfiguredTables> configured_tables(const std::string& file, const Driver
             for (const config::TableName& one : config::record_tables_of(*resolved))
                 if (one.data_source == data_source) tables.insert(one.table);
         }
-        // A data source that only code names keeps the usual table.
+        // A data source that is named only in code uses the default table.
         if (tables.empty()) tables.insert(settings->defaults.table);
     }
     return ConfiguredTables{*std::move(settings), std::move(tables)};

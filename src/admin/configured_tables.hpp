@@ -12,7 +12,7 @@
 
 namespace nebis::runtime {
 
-/// What a program for operators works on.
+/// The settings and record tables that an operator's command works on.
 struct ConfiguredTables {
     config::Settings settings;
     std::set<std::string> tables;
@@ -23,7 +23,7 @@ struct ConfiguredTables {
 Result<ConfiguredTables> configured_tables(const std::string& file, const Drivers& drivers, const OpenOptions& options,
                                            const std::string& data_source, const std::string& table);
 
-/// The same tables, each with its store; none is connected to yet. **Errors**: `misconfigured`, and the driver's.
+/// The same tables, each with a store that is not yet connected. **Errors**: `misconfigured`, and the driver's errors.
 Result<std::map<std::string, std::shared_ptr<Store>>> configured_stores(const std::string& file, const Drivers& drivers,
                                                                         const OpenOptions& options,
                                                                         const std::string& data_source,

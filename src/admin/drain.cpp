@@ -50,7 +50,7 @@ public:
 private:
     Deadline step() const { return std::min(deadline_, Clock::now() + step_wait); }
 
-    /// How many fewer are overdue now: recovery doesn't name the damaged rows that it moves.
+    /// Runs recovery and returns the drop in overdue leases. Recovery's own result omits the damaged rows it moves.
     Result<std::size_t> settle(const Leases& before) {
         for (bool more = true; more && Clock::now() < deadline_;) {
             auto moved = session_.recover({.limit = batch}, step());

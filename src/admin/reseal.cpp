@@ -13,11 +13,11 @@ namespace nebis {
 namespace runtime {
 namespace {
 
-/// Younger rows could be written in the very millisecond in which they were read.
+/// Rows updated more recently are skipped, because a second write in the same millisecond could go unnoticed.
 constexpr StoreMillis at_rest = 1'000;
 constexpr std::chrono::seconds page_wait{30};
 
-/// The bodies of one page under the current key, and the requests that point at them.
+/// Holds the re-sealed bodies of one page, and the rewrite requests that point to them.
 class Page {
 public:
     Page(const payload::Sealer& sealing, const payload::SpillFiles& files, Resealed& count)
@@ -29,7 +29,7 @@ public:
         if (stored.now - stored.update_time < at_rest) return ++count_.in_use, Result<void>();
         Record open = stored;
         if (!sealing_.open(open)) return ++count_.unopened, Result<void>();
-        // First the file: then a record under the current key says that its file is, too.
+        // Re-seal the file first, so that a record with the current key never refers to a file with an old one.
         const auto file = open.response ? files_.reseal(*open.response) : Result<bool>(true);
         if (!file) return file.error();
         if (!*file) return ++count_.unopened, Result<void>();
@@ -58,7 +58,7 @@ private:
     std::vector<RewriteRequest> requests_;
 };
 
-/// Every page, one after the other.
+/// Re-seals a table page by page.
 Result<void> go_through(RowRewriter& rows, const payload::Sealer& sealing, const payload::SpillFiles& files,
                         const ResealOptions& options, Resealed& count, Deadline deadline) {
     for (std::string after;;) {
@@ -97,7 +97,7 @@ Result<Resealed> reseal(Store& store, const payload::Sealer& sealing, const Rese
     ResealOptions how = options;
     how.batch = std::clamp<std::size_t>(options.batch, 1, store.traits().batch_max);
     if (auto done = go_through(*rows, sealing, files, how, count, deadline); !done) return std::move(done).error();
-    // Afterwards, so that a row which clean-up moves meanwhile is met in one of the two.
+    // The archive comes second, so that a row which clean-up archives meanwhile is not missed.
     auto archive = rows->archive(deadline);
     if (!archive) return std::move(archive).error();
     if (*archive)

@@ -8,7 +8,7 @@
 
 namespace nebis::runtime {
 
-/// Brings every body of a table under the ring's current key, and those in `files`. See nebis::reseal.
+/// Re-seals every body of a table, including those in `files`, with the current key. See nebis::reseal.
 Result<Resealed> reseal(Store& store, const payload::Sealer& sealing, const ResealOptions& options, Deadline deadline,
                         const payload::SpillFiles& files = {{}, 0, nullptr});
 

@@ -76,7 +76,7 @@ struct Matches {
     }
 };
 
-/// The index lacks the records of an instance that crashed, which are still open.
+/// Also reads the PROCESSING and UNKNOWN records, because the index may lack those of an instance that crashed.
 Result<Matches> first_matches(Admin::State& state, const Fleet& fleet, const SearchText& text) {
     auto known = indexed(state, fleet, text.tags(), 4 * max_matches);
     if (!known) return std::move(known).error();

@@ -29,7 +29,7 @@ std::vector<std::string> keys_of(const std::vector<RowMark>& rows) {
     return keys;
 }
 
-/// One record table, and all that a split does with it.
+/// A record table and the handles that a split needs for it.
 struct Table {
     config::TableName name;
     std::shared_ptr<Store> store;
@@ -38,7 +38,7 @@ struct Table {
 
     std::string shown() const { return name.data_source + "/" + name.table; }
 
-    /// What the fleet thinks of it; `note` from now on with `accept`, or if nothing is known.
+    /// Returns the stored note of the table's share of the keys. Stores `note` if `accept` is set or there is none.
     Result<std::string> agree(const std::string& note, bool accept, Deadline deadline) const {
         return session->key_rule(runtime::shard_name(name.table), note, accept, deadline);
     }
@@ -87,7 +87,7 @@ Result<Table> open_table(const config::Settings& settings, const config::TableNa
 /// One old table and the new one that takes half of its keys.
 class Pair {
 public:
-    /// Number `i` of the first half of these tables and its twin.
+    /// Pairs table `i` in the first half of `tables` with table `i` in the second half.
     Pair(const std::vector<config::TableName>& tables, std::size_t i, Table from, Table to, const SplitOptions& options,
          Deadline deadline)
         : from_(std::move(from)),
@@ -115,13 +115,13 @@ public:
         } else if (auto moved = move(); !moved) {
             return std::move(moved).error();
         }
-        // The fleet may use it: nothing is closed from here on.
+        // The split is committed, so instances may now use the new table.
         auto closed = to_.shard->closed(step());
         if (!closed) return std::move(closed).error();
         if (*closed)
             if (auto opened = to_.shard->open(step()); !opened) return std::move(opened).error();
         if (fenced_at_) done_.unavailable = std::chrono::ceil<milliseconds>(steady_clock::now() - *fenced_at_);
-        // What is swept need not be noted.
+        // Stop tracking changes first, so that the sweep's deletions are not tracked.
         if (auto forgotten = from_.shard->forget_changes(step()); !forgotten) return std::move(forgotten).error();
         if (auto swept = sweep(); !swept) return std::move(swept).error();
         return done_;
@@ -140,10 +140,10 @@ private:
 
     Result<void> move() {
         if (auto closed = to_.shard->close(step()); !closed) return closed;
-        // From here on the database notes what changes, so that nothing is left to look for behind the fence.
+        // From here on the database tracks changed rows, so that no table scan is needed while the keys are fenced.
         if (auto noted = from_.shard->note_changes(theirs_, step()); !noted) return noted;
         auto moved = copy_and_fence();
-        // Whatever an error leaves behind, the next run compares all rows again.
+        // The tracked changes can be dropped after an error, because the next run compares all rows again.
         if (!moved) (void)from_.shard->forget_changes(steady_clock::now() + split_step_wait);
         return moved;
     }
@@ -163,17 +163,17 @@ private:
         const auto rest = follow(until);
         if (!rest) return give_back(rest.error());
         done_.behind_fence = *rest;
-        // Fencing tokens go on growing in the new table.
+        // Fencing tokens must keep increasing in the new table.
         const auto floor = from_.shard->version_floor(step());
         if (!floor) return give_back(floor.error());
         if (auto raised = to_.shard->raise_version_floor(*floor, step()); !raised)
             return give_back(std::move(raised).error());
-        // The one step that counts: before it the old table has them all, after it the new one has.
+        // This is the commit point: the moving keys belong to the old table before it, and to the new one after it.
         if (auto told = from_.agree(after_, true, step()); !told) return std::move(told).error();
         return {};
     }
 
-    /// As if nothing had been: the new table is still closed, so nobody has written there.
+    /// Returns the keys to the old table. The new table is still closed, so no request has written to it.
     Result<void> give_back(Error why) {
         if (auto opened = from_.shard->take_back(theirs_, steady_clock::now() + split_step_wait); !opened)
             return Error(why.kind(), why.message() + "; in addition, the old table could not be reopened", why.detail(),
@@ -182,7 +182,7 @@ private:
         return why;
     }
 
-    /// Makes the new table's rows of these keys the same as the old one's. How many it wrote.
+    /// Copies the rows of the moving keys that are missing or different in the new table. Returns their number.
     Result<std::size_t> copy() {
         std::size_t written = 0;
         auto whole = each_page(*from_.shard, [&](const std::vector<RowMark>& theirs) -> Result<void> {
@@ -202,7 +202,7 @@ private:
         return written;
     }
 
-    /// The same for what was noted since, until there is less than a page of it. How many keys it were.
+    /// Copies the tracked changes until less than a page remains. Returns the number of keys copied.
     Result<std::size_t> follow(Deadline until) {
         std::size_t changed = 0;
         for (;;) {
@@ -215,7 +215,7 @@ private:
             keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
             changed += keys.size();
             if (auto brought = bring(keys); !brought) return std::move(brought).error();
-            // Last: a note that is lost would be a record that is lost.
+            // Drop the change entries only after the copy, because losing one could lose a record.
             if (auto done = from_.shard->drop_changes(*notes, step()); !done) return std::move(done).error();
             if (notes->size() < options_.batch) return changed;
             if (steady_clock::now() >= until)
@@ -225,7 +225,7 @@ private:
         }
     }
 
-    /// The old table's rows of these keys, or that there is none, into the new one.
+    /// Copies these keys' rows to the new table, and deletes from it those that the old table does not have.
     Result<void> bring(const std::vector<std::string>& keys) {
         if (keys.empty()) return {};
         auto rows = from_.read(keys, step());
@@ -239,7 +239,7 @@ private:
         return to_.shard->drop(gone, step());
     }
 
-    /// Rows that an earlier run copied and that have gone from the old table since.
+    /// Deletes rows that an earlier run copied and that have since been removed from the old table.
     Result<void> drop_strangers() {
         return each_page(*to_.shard, [&](const std::vector<RowMark>& copied) -> Result<void> {
             auto keys = keys_of(copied);
@@ -252,7 +252,7 @@ private:
         });
     }
 
-    /// Those that move, out of the table that they have left.
+    /// Deletes the moved rows from the old table.
     Result<void> sweep() {
         return each_page(*from_.shard, [&](const std::vector<RowMark>& gone) -> Result<void> {
             auto keys = keys_of(gone);
@@ -261,7 +261,7 @@ private:
         });
     }
 
-    /// Until none of the keys that move is in progress. Those whose owner has died become UNKNOWN.
+    /// Waits until no moving key has an attempt in progress. Records whose lease has expired become UNKNOWN.
     Result<void> wait_for_attempts(Deadline until) {
         for (;;) {
             if (auto recovered = from_.session->recover({.limit = 1'000}, step()); !recovered)
@@ -298,7 +298,7 @@ private:
 
     Table from_, to_;
     const Share theirs_;                      ///< the keys that move
-    const std::string before_, after_, new_;  ///< notes: of the old table, and of its twin
+    const std::string before_, after_, new_;  ///< share notes of the old table (before, after) and the new one
     const SplitOptions& options_;
     const Deadline deadline_;
     SplitPair done_;
