@@ -61,7 +61,7 @@ void serve_until_stopped(gateway::Gateway& proxy, const GatewayFlags& flags, con
 
 ExitCode run_gateway(GatewayFlags flags) {
     const Drivers drivers = program_drivers();
-    if (flags.demo) flags.upstreams = {"http://127.0.0.1:1"};  // until the shop has its port
+    if (flags.demo) flags.upstreams = {"http://127.0.0.1:1"};  // a placeholder until the demo shop has a port
     auto configuration = flags.load(drivers);
     if (!configuration) return report(configuration.error());
     if (const auto checked = gateway::check(*configuration, drivers); !checked) return report(checked.error());

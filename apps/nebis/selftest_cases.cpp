@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 struct Typical {
     const char* name;
     KeyRule key;
-    const char* number;                ///< the member that tells one business request from another
+    const char* number;                ///< the JSON member that identifies a business request
     std::optional<Claim> atomic = {};  ///< empty: `mode: execute`
 };
 
@@ -45,13 +45,13 @@ Policy policy_of(const Typical& one) {
     policy.on_finished = OnFinished::replay;
     policy.on_unknown = OnUnknown::hold;
     policy.on_store_failure = OnStoreFailure::deny;
-    // Should the program be killed, clean-up finds what it left.
+    // A short retention, so that clean-up soon removes the records if the program is killed.
     policy.retention = std::chrono::minutes(10);
     policy.longest_retry = milliseconds(1'000);
     return policy;
 }
 
-/// What happens to the world in one situation, and what it should answer.
+/// Counts the handler's effects in one situation and builds its responses.
 struct World {
     std::atomic<int> effects{0};
     Response done() { return {201, {}, "effect " + std::to_string(++effects), false}; }
@@ -94,7 +94,7 @@ Result<Instance> open_instance(const Stage& stage) {
     return Instance{*std::move(engine), *std::move(runner)};
 }
 
-/// One operation in one situation: sends its requests and remembers the first thing that is wrong.
+/// Runs one operation in one situation, and keeps the first failure.
 class Play {
 public:
     Play(const Stage& stage, const Instance& one, const Instance& other, const Typical& what, Request request)
@@ -167,7 +167,7 @@ public:
         if (fresh != 1) wrong(std::to_string(fresh) + " of several at once ran");
     }
 
-    /// Nothing of the instance that did it is used: neither memory nor, with a lock service, connections.
+    /// Sends the retry from a new instance, which shares no memory or lock service connections with the first.
     void after_restart() {
         Answer first;
         {
@@ -184,7 +184,7 @@ public:
         replayed_with(*after, *operation, first, "the retry");
     }
 
-    /// At the end of each situation.
+    /// Ends a situation: checks that there was exactly one effect, and removes the record.
     Finding finding(const char* situation) {
         if (world_.effects != 1) wrong(std::to_string(world_.effects) + " effects instead of one");
         const auto gone =
@@ -194,7 +194,7 @@ public:
     }
 
 private:
-    /// An `atomic` body sends no statement of its own, so it needs no table and no further right.
+    /// An `atomic` body sends no statement of its own, so it needs no extra table or privilege.
     Answer run(const Instance& on, const Operation& operation, const std::function<Response()>& body) const {
         const Handler handler =
             what_.atomic ? Handler::atomic(on.runner, [body](const Request&, void*, Execution&) { return body(); })
@@ -265,7 +265,7 @@ Request request_of(const Typical& what, const std::string& number) {
     return request;
 }
 
-/// Keys that no earlier run has used.
+/// Returns a random value, so that no earlier run has used the key.
 std::string fresh_number() {
     static std::random_device chance;
     return "selftest-" + std::to_string(chance()) + "-" + std::to_string(chance()) + "-" + std::to_string(chance());

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-/// Five typical operations, each put into six situations, and on SQL stores two `atomic` operations in five.
+/// Tests five typical operations in six situations each. On SQL stores it also tests two `atomic` operations in five.
 namespace nebis::app {
 
 /// What one operation did in one situation.
@@ -16,21 +16,21 @@ struct Finding {
     std::string operation;
     std::string situation;
     enum class Verdict { passed, failed, not_asked } verdict = Verdict::passed;
-    std::string why;  ///< failed: what was seen instead; not asked: why not
+    std::string why;  ///< what went wrong, or why the check was skipped
 };
 
-/// The instances that the situations are played on.
+/// Provides the instances that the checks run on.
 struct Stage {
     /// A new instance on the same store and lock service.
     std::function<Result<Engine>()> open;
-    /// Others see its records, and they are there after a restart. False: the store is this process's own.
+    /// True if other instances see the records and they survive a restart. False for an in-process store.
     bool kept = true;
     /// The runner of `atomic` handlers on an instance's default data source; null if its store has no transactions.
     std::function<Result<std::shared_ptr<TransactionRunner>>(const Engine&)> runner = {};
 };
 
-/// Plays all of them with keys of its own and removes their records. **Errors**: no instance can be opened, or an
-/// operation isn't accepted. **Time**: some seconds when all is well; what is stuck is bounded by the budgets.
+/// Runs all checks with fresh keys and removes their records. **Errors**: an instance cannot be opened, or an operation
+/// is refused. **Time**: normally a few seconds; the time budgets limit a call that is stuck.
 Result<std::vector<Finding>> play_typical(const Stage& stage);
 
 }  // namespace nebis::app

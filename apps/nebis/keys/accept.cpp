@@ -47,7 +47,7 @@ void add_config_accept(CLI::App& config, ExitCode& code) {
     command->add_option("OPERATION", flags->operation, "The operation, or the gateway's route")->required();
     command->add_option("--reason", flags->reason, "Why; it goes into the audit table");
     command->add_flag("--dry-run", flags->dry_run, "Show the rule, but change nothing");
-    command->add_flag("-y,--yes", flags->yes)->group("");  // as the other actions take it
+    command->add_flag("-y,--yes", flags->yes)->group("");  // accepted for consistency with the other actions
 }
 
 }  // namespace nebis::app

@@ -64,7 +64,7 @@ std::string text_of(const json::value* value) {
     return !value ? std::string() : value->is_string() ? std::string(value->get_string()) : json::serialize(*value);
 }
 
-/// An object, or HAR's list of names and values.
+/// Reads name-value pairs from a JSON object or from a HAR list.
 std::vector<Header> pairs_of(const json::value* given) {
     std::vector<Header> pairs;
     if (given && given->is_array())

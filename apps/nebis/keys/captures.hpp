@@ -11,7 +11,7 @@
 /// Reads requests from the files that people save. Errors are `misconfigured`, with the line or entry.
 namespace nebis::app {
 
-/// A request as an HTTP client's .http file or a packet capture has it, or a bare JSON body.
+/// Parses a request from an .http file or a packet capture, or a bare JSON body.
 Result<Request> parse_http_file(std::string_view text);
 
 /// `number` counts entries or lines from 1. `operation` is empty unless the capture names one.

@@ -23,8 +23,8 @@ public:
     /// The policy of a gateway's route; null for any other operation.
     const Policy* route(const std::string& operation) const;
 
-    /// Returns the operation that `request` belongs to, and makes the request what that operation would see. Returns an
-    /// empty name if it belongs to none. `wanted` chooses the operation if it is not empty and no route decides.
+    /// Returns the operation that `request` belongs to, or an empty name, and changes the request to what that
+    /// operation would see. If no route decides, a non-empty `wanted` chooses the operation.
     Result<std::string> assign(Request& request, const std::string& wanted);
 
     std::map<std::string, KeyExplainer> operations;
