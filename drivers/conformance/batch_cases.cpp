@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <string>
 
-// What StoreSession promises of spans.
+// The cases for StoreSession's batch calls.
 namespace nebis::conformance {
 namespace {
 
@@ -26,7 +26,7 @@ BeginRequest plain(std::string_view key, const Owner& who) {
     return request;
 }
 
-/// Outcomes that no store writes: one that is left shows.
+/// Fills the outputs with an error that no store returns, so that an output which the store leaves unset is detected.
 std::vector<Result<BeginOutcome>> unset_begins(std::size_t size) {
     return std::vector<Result<BeginOutcome>>(size, Error(ErrorKind::internal, "not set"));
 }
@@ -93,7 +93,7 @@ void mixed_batch_gives_each_its_own(StoreBench& b) {
 }
 
 void bad_row_harms_no_other(StoreBench& b) {
-    // A key far beyond what the protocol makes (128 bytes): a store may take it or refuse it, alone.
+    // The key is far above the protocol's 128 bytes. A store may accept or refuse it, but must not fail the others.
     const std::vector<std::string> keys{"a", std::string(70'000, 'b'), "c"};
     std::vector<BeginRequest> begins;
     for (const auto& key : keys) begins.push_back(plain(key, owner(1)));

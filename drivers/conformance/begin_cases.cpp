@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <array>
 
-// BeginRequest and BeginOutcome, sentence by sentence.
+// The cases for the contract of BeginRequest and BeginOutcome.
 namespace nebis::conformance {
 namespace {
 
@@ -231,7 +231,7 @@ void marked_has_no_lease(StoreBench& b) {
 }
 
 void a_row_without_a_lease_is_held(StoreBench& b) {
-    // C13: written by hand or by an older release. Here a mark, which has none, is made an attempt.
+    // A manual edit or an older release can write such a row. This one starts as MARKED, which has no lease.
     const BeginOutcome mark = b.begin("k", owner(1), {.status = RecordStatus::marked});
     End end;
     end.from_marked = true;
@@ -259,7 +259,7 @@ void version_grows_over_deletes(StoreBench& b) {
 }
 
 void keys_are_equal_only_byte_by_byte(StoreBench& b) {
-    // C05, B017-B019, B021, B022: what a collation, a pattern or a quoting bug would merge or mangle.
+    // Keys that a collation, a pattern match or a quoting bug would merge or corrupt.
     std::vector<std::string> keys{
         "order-abc",
         "Order-abc",

@@ -3,7 +3,7 @@
 
 #include <string>
 
-// FinishRequest, RenewRequest and their outcomes, sentence by sentence.
+// The cases for the contract of FinishRequest, RenewRequest and their outcomes.
 namespace nebis::conformance {
 namespace {
 

@@ -9,7 +9,7 @@
 
 namespace nebis::conformance {
 
-/// A gate on the test bench.
+/// The gate under test, with two sessions and a clock.
 class GateBench : public Probe {
 public:
     explicit GateBench(const GateFixture& fixture);

@@ -6,7 +6,7 @@
 #include <string>
 #include <thread>
 
-// gate.hpp, sentence by sentence.
+// The cases for the contract in gate.hpp.
 namespace nebis::conformance {
 
 using std::chrono::milliseconds;

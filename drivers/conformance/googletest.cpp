@@ -11,7 +11,7 @@
 namespace nebis::conformance {
 namespace {
 
-/// What is printed at the end: one line for each case, one column for each driver of that suite.
+/// The summary printed at the end: one row for each case, and one column for each driver of the suite.
 class Table : public testing::Environment {
 public:
     void add(const std::string& suite, const std::string& driver, const CaseResult& result) {
@@ -56,7 +56,7 @@ Table& table() {
 
 class Body : public testing::Test {
 public:
-    /// `may_lack`: it need not be asked.
+    /// If `may_lack` is set, skipping the case is not a failure.
     Body(std::string suite, std::string driver, std::function<CaseResult()> run, bool may_lack)
         : suite_(std::move(suite)), driver_(std::move(driver)), run_(std::move(run)), may_lack_(may_lack) {}
     void TestBody() override {

@@ -10,7 +10,7 @@
 
 namespace nebis::conformance {
 
-/// Thrown when a case can't go on.
+/// Thrown to end a case that cannot continue.
 struct Stop {};
 
 template <class T>
@@ -18,7 +18,7 @@ concept Printable = requires(std::ostream& out, const T& value) {
     out << value;
 };
 
-/// Where a promise is written down. clang 14 has no std::source_location.
+/// The source location of a check. Clang 14 has no std::source_location.
 struct Place {
     const char* file;
     unsigned line;
@@ -27,7 +27,7 @@ struct Place {
     }
 };
 
-/// Collects the broken promises of one case.
+/// Collects the failed checks of one case.
 class Probe {
 public:
     void expect(bool kept, std::string_view promise, Place where = Place::here()) {
@@ -42,7 +42,7 @@ public:
         note(promise, out.str(), where);
     }
 
-    /// The value, or the end of the case.
+    /// Returns the value. On an error, records a failure and ends the case.
     template <class T>
     T take(Result<T> result, std::string_view promise, Place where = Place::here()) {
         if (result) return std::move(*result);

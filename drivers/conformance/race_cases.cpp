@@ -9,14 +9,14 @@
 #include <string>
 #include <thread>
 
-// Two sessions at the same moment. Each race is run again and again: the store may not lose one of them.
+// The cases for races between two sessions. Each race is repeated, and the store must pass every round.
 namespace nebis::conformance {
 namespace {
 
 using Kind = BeginOutcome::Kind;
 constexpr int rounds = 100;
 
-/// Runs both at once; what they throw or break is reported by the caller's thread.
+/// Runs both functions concurrently. They must not throw; the caller checks their results afterwards.
 void together(const std::function<void()>& one, const std::function<void()>& two) {
     std::barrier start(2);
     std::thread other([&] {
@@ -79,7 +79,7 @@ void one_of_two_take_overs_wins(StoreBench& b) {
     for (int round = 0; round < rounds; ++round) {
         const std::string key = "k" + std::to_string(round);
         int won = 0;
-        // A store that kept owners from renewing gives them time, and says how much: after that one more try.
+        // A store that has blocked renewals gives owners extra time and reports how much. Try again after that time.
         for (std::int64_t rest = 1, tries = 0; won == 0 && rest > 0 && tries < 20; ++tries) {
             Result<BeginOutcome> one = BeginOutcome{}, two = BeginOutcome{};
             together([&] { one = begin(b.session(), key, owner(1), true); },
@@ -112,7 +112,7 @@ void finish_against_take_over(StoreBench& b) {
         b.expect(applied != (begun.kind == Kind::acquired),
                  "either the owner finishes or another takes over, never both, never neither");
         if (!applied) continue;
-        // A begin that meets the finish's row lock may say that somebody is alive (store.hpp); the next one may not.
+        // A begin that hits the finish's row lock may return `in_progress` (store.hpp), but the next one must not.
         b.expect(begun.kind == Kind::finished || begun.kind == Kind::in_progress,
                  "who meets a finish sees it, or that somebody is alive");
         b.equal(b.take(begin(b.other_session(), key, owner(1), true), "begin answers").kind, Kind::finished,
@@ -160,7 +160,8 @@ void finish_of_two_statuses(StoreBench& b) {
     }
 }
 
-/// C51: clean-up sees that a record is over; before it deletes, a new attempt begins there, and every other one ends.
+/// Clean-up finds an expired record, and a new attempt begins on it before the delete. In every second round, that
+/// attempt also finishes.
 void clean_against_begin(StoreBench& b) {
     for (int round = 0; round < rounds; ++round) {
         const std::string key = "k" + std::to_string(round);
@@ -171,14 +172,14 @@ void clean_against_begin(StoreBench& b) {
         Result<BeginOutcome> begun = BeginOutcome{};
         Result<FinishOutcome> ended = FinishOutcome{.applied = true, .current = {}, .now = 0};
         const auto attempt = [&] {
-            std::this_thread::sleep_for(std::chrono::microseconds(round % 10 * 100));  // at each of clean-up's moments
+            std::this_thread::sleep_for(std::chrono::microseconds(round % 10 * 100));  // vary the timing
             begun = begin(b.session(), key, owner(1));
             if (begun && begun->kind == Kind::acquired && end == RecordStatus::success)
                 ended = finish(b.session(), key, begun->version, owner(1), end);
         };
         together([&] { cleaned = b.other_session().clean({}, StoreBench::soon()); }, attempt);
         b.expect(b.take(std::move(cleaned), "clean answers") <= 1, "clean-up deletes no record that counts");
-        // A begin that meets clean-up's row lock may say that somebody is alive (store.hpp); the next one may not.
+        // A begin that hits clean-up's row lock may return `in_progress` (store.hpp), but the next one must not.
         if (begun && begun->kind == Kind::in_progress) attempt();
         const BeginOutcome won = b.take(std::move(begun), "begin answers");
         b.require(won.kind == Kind::acquired, "a key whose record is over is free, clean-up or not");

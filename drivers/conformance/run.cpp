@@ -11,7 +11,7 @@ CaseResult run_one(const Fixture& fixture, const Case& one) {
     CaseResult result;
     result.name = one.name;
     try {
-        // The bench's own constructor already asks the driver something; what it breaks is this case's, too.
+        // The bench's constructor already calls the driver, so a failure there also fails this case.
         auto bench = std::make_unique<Bench>(fixture);
         try {
             one.run(*bench);

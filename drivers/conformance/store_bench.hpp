@@ -10,7 +10,7 @@
 
 namespace nebis::conformance {
 
-/// One call's fields with the defaults of an ordinary attempt.
+/// The fields of a begin, with the defaults of an ordinary attempt.
 struct Try {
     std::int64_t lease = 60'000;
     std::int64_t retention = 3'600'000;
@@ -27,7 +27,7 @@ struct Try {
     std::string_view snapshot = "{}";
 };
 
-/// What a finish says beyond who and what.
+/// The optional fields of a finish.
 struct End {
     std::int64_t retention = 3'600'000;
     bool from_processing = true;
@@ -41,7 +41,7 @@ Owner owner(std::uint64_t number);
 RequestHash request_hash(std::uint8_t digest, std::uint8_t scheme = 1);
 Response response(std::string body, int status = 200);
 
-/// A store on the test bench: single calls without ceremony, a second view of the rows, a clock.
+/// The store under test, with helpers for single calls, a second session and a clock.
 class StoreBench : public Probe {
 public:
     explicit StoreBench(const StoreFixture& fixture);
@@ -56,17 +56,17 @@ public:
 
     static Deadline soon() { return std::chrono::steady_clock::now() + std::chrono::seconds(20); }
     StoreMillis now() { return take(session().now(soon()), "now answers"); }
-    /// After this the store's clock shows at least `span` more.
+    /// Returns after the store's clock has advanced by at least `span`.
     void pass(std::chrono::milliseconds span);
-    /// A lease that has time to be seen alive.
+    /// A short lease that is still long enough for a case to observe it before it expires.
     std::int64_t short_lease() const { return fixture_.advance ? 1000 : fixture_.patience.count(); }
-    /// Time enough for it to be over.
+    /// Lets a `short_lease` expire.
     void pass_lease() { pass(std::chrono::milliseconds(short_lease() + 1)); }
 
     Result<BeginOutcome> try_begin(std::string_view key, const Owner& owner, const Try& how = {},
                                    StoreSession* session = nullptr);
     BeginOutcome begin(std::string_view key, const Owner& owner, const Try& how = {}, StoreSession* session = nullptr);
-    /// The version won; the case ends when the key isn't.
+    /// Returns the acquired version. Ends the case if the key is not acquired.
     std::uint64_t acquire(std::string_view key, const Owner& owner, const Try& how = {},
                           StoreSession* session = nullptr);
     FinishOutcome finish(std::string_view key, std::uint64_t version, const Owner& owner, RecordStatus status,
@@ -74,10 +74,10 @@ public:
     RenewOutcome::Kind renew(std::string_view key, std::uint64_t version, const Owner& owner, std::int64_t lease,
                              bool ask = false, StoreSession* session = nullptr);
     std::optional<Record> find(std::string_view key, StoreSession* session = nullptr);
-    /// The row, which must be there.
+    /// Returns the row. Ends the case if there is none.
     Record row(std::string_view key, StoreSession* session = nullptr);
 
-    /// A row in that status, final ones with a response, its owner being `owner(number)`.
+    /// Creates a row in `status`, owned by `owner(number)`. Terminal statuses get a response.
     Record prepared(std::string_view key, RecordStatus status, std::uint64_t number, const Try& how = {},
                     std::int64_t retention = 3'600'000);
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <thread>
 
-// recover, clean, purge, now, key_rule, verify, open, and what other handles see.
+// The cases for recover, clean, purge, now, key_rule, verify and open, and for visibility to other handles.
 namespace nebis::conformance {
 namespace {
 
@@ -20,7 +20,7 @@ std::size_t clean(StoreBench& b, std::size_t limit = 100) {
 }
 
 void recovery_moves_the_abandoned(StoreBench& b) {
-    // C51: nothing that is alive is touched.
+    // Recovery must not change a record whose lease is still valid.
     const std::uint64_t dead = b.acquire("dead", owner(1), {.lease = b.short_lease(), .snapshot = "{7}"});
     b.acquire("alive", owner(2), {.lease = 600'000});
     const std::uint64_t renewed = b.acquire("renewed", owner(3), {.lease = b.short_lease()});
@@ -55,7 +55,6 @@ void recovery_heeds_age_instance_and_limit(StoreBench& b) {
 }
 
 void clean_up_deletes_expired_finals_only(StoreBench& b) {
-    // C50, C51.
     const std::int64_t soon = b.short_lease();
     int number = 1;
     for (const auto status : {RecordStatus::success, RecordStatus::rejected, RecordStatus::fail, RecordStatus::marked,
@@ -185,7 +184,7 @@ void rows_outlive_their_sessions(StoreBench& b) {
 
 void waiters_are_woken(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1));
-    // Wakes may be spurious, so wait for quiet first, bounded, then for the change.
+    // Wake-ups may be spurious, so first wait a limited time for them to stop, and then wait for the change.
     const auto until = StoreBench::soon();
     for (int i = 0; i < 50 && b.other_store().wait_for_change(std::chrono::steady_clock::now() + milliseconds(10));
          ++i) {}
