@@ -30,7 +30,9 @@ build: deps  ## build everything into build/dev/ (PRESET=release, asan, …: int
 	$(call BUILD,$(PRESET))
 
 # `run`, `run-orders` and `example` have a build folder of their own, configured without the parts that need more packages.
-BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run $(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null \
+# It is not optimized, so that it builds sooner; PRESET=release is.
+BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run -DCMAKE_CXX_FLAGS_DEBUG=-O0 \
+	$(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) >/dev/null \
 	&& cmake --build build/$(PRESET)-run -j$(JOBS)
 
 run:       ## a toy shop behind `nebis gateway`: one order, sent fifty times, then traffic for the dashboard; ONCE=1 ends after the show
