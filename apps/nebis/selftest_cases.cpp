@@ -164,7 +164,7 @@ public:
                        answer.outcome == Outcome::in_progress,
                    "one of several at once", answer);
         }
-        if (fresh != 1) wrong(std::to_string(fresh) + " of several at once ran");
+        if (fresh != 1) wrong(std::to_string(fresh) + " concurrent duplicates ran; expected 1");
     }
 
     /// Sends the retry from a new instance, which shares no memory or lock service connections with the first.

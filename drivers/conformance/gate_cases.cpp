@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <barrier>
+#include <future>
 #include <string>
 #include <thread>
 
@@ -239,13 +240,13 @@ void one_of_two_is_granted(GateBench& b) {
         const EnterRequest one{key, owner(1), request_hash(1), 60'000}, two{key, owner(2), request_hash(1), 60'000};
         Result<EnterOutcome> first = Error(ErrorKind::internal, "not set"), second = first;
         std::barrier start(2);
-        std::thread other([&] {
+        auto other = std::async(std::launch::async, [&] {
             start.arrive_and_wait();
             b.other_session().enter({&two, 1}, {&second, 1}, GateBench::soon());
         });
         start.arrive_and_wait();
         b.session().enter({&one, 1}, {&first, 1}, GateBench::soon());
-        other.join();
+        other.get();
         b.require(first && second, "enter answers");
         b.expect((first->kind == Entered::granted) != (second->kind == Entered::granted),
                  "exactly one of two is granted");

@@ -65,8 +65,8 @@ public:
         for (const auto& promise : result.broken) ADD_FAILURE() << driver_ << " breaks a promise: " << promise;
         if (result.not_asked.empty()) return;
         RecordProperty("not_asked", result.not_asked);
-        EXPECT_TRUE(may_lack_) << driver_ << " couldn't be asked (" << result.not_asked
-                               << "). If it isn't meant to be, name the case in StoreFixture::not_asked";
+        EXPECT_TRUE(may_lack_) << driver_ << " skipped this case (" << result.not_asked
+                               << "). If that is intended, name the case in StoreFixture::not_asked";
     }
 
 private:

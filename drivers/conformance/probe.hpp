@@ -11,7 +11,9 @@
 namespace nebis::conformance {
 
 /// Thrown to end a case that cannot continue.
-struct Stop {};
+struct Stop {
+    std::string reason = {};
+};
 
 template <class T>
 concept Printable = requires(std::ostream& out, const T& value) {
@@ -47,18 +49,18 @@ public:
     T take(Result<T> result, std::string_view promise, Place where = Place::here()) {
         if (result) return std::move(*result);
         note(promise, result.error().text(), where);
-        throw Stop{};
+        throw Stop{broken_.back()};
     }
     void take(Result<void> result, std::string_view promise, Place where = Place::here()) {
         if (result) return;
         note(promise, result.error().text(), where);
-        throw Stop{};
+        throw Stop{broken_.back()};
     }
 
     void require(bool kept, std::string_view promise, Place where = Place::here()) {
         if (kept) return;
         note(promise, {}, where);
-        throw Stop{};
+        throw Stop{broken_.back()};
     }
 
     void not_asked(std::string why) {

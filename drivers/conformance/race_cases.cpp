@@ -6,6 +6,7 @@
 #include <barrier>
 #include <chrono>
 #include <functional>
+#include <future>
 #include <string>
 #include <thread>
 
@@ -16,16 +17,16 @@ namespace {
 using Kind = BeginOutcome::Kind;
 constexpr int rounds = 100;
 
-/// Runs both functions concurrently. They must not throw; the caller checks their results afterwards.
+/// Runs both functions concurrently. An exception from either reaches the caller when both have ended.
 void together(const std::function<void()>& one, const std::function<void()>& two) {
     std::barrier start(2);
-    std::thread other([&] {
+    auto other = std::async(std::launch::async, [&] {
         start.arrive_and_wait();
         two();
     });
     start.arrive_and_wait();
     one();
-    other.join();
+    other.get();
 }
 
 Result<BeginOutcome> begin(StoreSession& session, std::string_view key, const Owner& who,
@@ -126,17 +127,22 @@ void finish_against_recovery(StoreBench& b) {
         versions.push_back(b.acquire("k" + std::to_string(round), owner(9), {.lease = b.short_lease()}));
     b.pass_lease();
     std::atomic<bool> done{false};
-    std::thread recovery([&] {
+    auto recovery = std::async(std::launch::async, [&] {
         while (!done) (void)b.other_session().recover({.limit = 3}, StoreBench::soon());
     });
     bool all = true;
-    for (int round = 0; round < rounds; ++round) {
-        const auto out = finish(b.session(), "k" + std::to_string(round), versions[static_cast<std::size_t>(round)],
-                                owner(9), RecordStatus::success);
-        all = all && out && out->applied;
+    try {
+        for (int round = 0; round < rounds; ++round) {
+            const auto out = finish(b.session(), "k" + std::to_string(round), versions[static_cast<std::size_t>(round)],
+                                    owner(9), RecordStatus::success);
+            all = all && out && out->applied;
+        }
+    } catch (...) {
+        done = true;
+        throw;
     }
     done = true;
-    recovery.join();
+    recovery.get();
     b.expect(all, "recovery never keeps the owner from finishing");
     for (int round = 0; round < rounds; ++round)
         b.expect(b.row("k" + std::to_string(round)).status == RecordStatus::success,

@@ -18,8 +18,8 @@ CaseResult run_one(const Fixture& fixture, const Case& one) {
         } catch (const Stop&) {}
         result.broken = std::move(bench->broken());
         result.not_asked = bench->why_not_asked();
-    } catch (const Stop&) {
-        result.broken.emplace_back("no store or gate could be had from the fixture");
+    } catch (const Stop& stop) {
+        result.broken.emplace_back("the fixture's store or gate cannot be opened: " + stop.reason);
     } catch (const std::exception& thrown) {
         result.broken.emplace_back(std::string("the driver threw: ") + thrown.what());
     } catch (...) {

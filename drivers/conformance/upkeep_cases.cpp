@@ -3,8 +3,8 @@
 #include "nebis/rewrite.hpp"
 #include "store_bench.hpp"
 
+#include <future>
 #include <string>
-#include <thread>
 
 // The cases for recover, clean, purge, now, key_rule, verify and open, and for visibility to other handles.
 namespace nebis::conformance {
@@ -189,7 +189,7 @@ void waiters_are_woken(StoreBench& b) {
     for (int i = 0; i < 50 && b.other_store().wait_for_change(std::chrono::steady_clock::now() + milliseconds(10));
          ++i) {}
     bool woken = false;
-    std::thread waiter([&] {
+    auto waiter = std::async(std::launch::async, [&] {
         while (!woken && std::chrono::steady_clock::now() < until) {
             b.other_store().wait_for_change(until);
             const FindRequest request{"k"};
@@ -199,7 +199,7 @@ void waiters_are_woken(StoreBench& b) {
         }
     });
     b.finish("k", version, owner(1), RecordStatus::success);
-    waiter.join();
+    waiter.get();
     b.expect(woken, "a waiter is woken after a finish and finds it");
 }
 

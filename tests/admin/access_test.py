@@ -205,8 +205,9 @@ class Proxy(AdminTest):
 
     def test_configurations_of_the_guide(self):
         self.htpasswd("ada", "secret", "-B")
+        pages = GUIDE + (ROOT / "docs/operate/monitor.md").read_text()
         [passwords, header, canary] = [text.replace("/etc/nebis/users", "users")
-                                       for text in re.findall("```yaml\n(nebis:.*?)```", GUIDE, re.DOTALL)]
+                                       for text in re.findall("```yaml\n(nebis:.*?)```", pages, re.DOTALL)]
         self.start_admin()
         for text, headers in ((header, {"X-Forwarded-User": "ada", "X-Forwarded-Groups": "sre"}), (canary, {}),
                               (passwords, basic("ada", "secret"))):

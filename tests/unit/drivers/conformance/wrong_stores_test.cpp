@@ -171,7 +171,7 @@ private:
 };
 
 template <class Session>
-class Wrong final : public nebis::Store {
+class Wrong : public nebis::Store {
 public:
     explicit Wrong(std::shared_ptr<nebis::Store> inner) : inner_(std::move(inner)) {}
     std::string_view name() const noexcept override { return "wrong"; }
@@ -217,6 +217,29 @@ TEST(WrongStores, blind_repetition_is_convicted) {
 
 TEST(WrongStores, clean_up_by_an_old_list_is_convicted) {
     EXPECT_THAT(broken_by<CleansByAnOldList>(), ElementsAre("race_clean_against_begin"));
+}
+
+struct ThrowsInFinish : Passing {
+    using Passing::Passing;
+    void finish(std::span<const FinishRequest>, std::span<Result<FinishOutcome>>, Deadline) override {
+        throw std::runtime_error("a bug in the driver");
+    }
+};
+
+TEST(WrongStores, an_exception_during_a_race_fails_only_its_case) {
+    const auto broken = broken_by<ThrowsInFinish>();
+    EXPECT_THAT(broken, Contains("race_finish_against_recovery"));
+    EXPECT_THAT(broken, testing::Not(Contains("race_one_of_two_begins_wins")));
+}
+
+TEST(WrongStores, a_store_that_cannot_be_opened_is_reported_with_its_error) {
+    struct Unverified : Wrong<Passing> {
+        using Wrong::Wrong;
+        Result<void> verify(Deadline) override { return nebis::Error(nebis::ErrorKind::misconfigured, "no table"); }
+    };
+    nebis::conformance::StoreFixture fixture;
+    fixture.make = [] { return std::make_shared<Unverified>(nebis::memory::store()); };
+    EXPECT_THAT(nebis::conformance::run_store(fixture).front().broken, ElementsAre(testing::HasSubstr("no table")));
 }
 
 // ---- gates
