@@ -36,7 +36,7 @@ std::vector<Result<FinishOutcome>> unset_finishes(std::size_t size) {
 
 void full_batch_of_fresh_keys(StoreBench& b) {
     const std::size_t size = b.store().traits().batch_max;
-    b.expect(size >= 1, "a batch holds at least one row");
+    b.expect(size >= 1, "`batch_max` is at least 1");
     std::vector<std::string> keys;
     std::vector<BeginRequest> begins;
     for (std::size_t i = 0; i < size; ++i) keys.push_back(numbered("k", i));
@@ -47,8 +47,9 @@ void full_batch_of_fresh_keys(StoreBench& b) {
     for (const auto& key : keys) answers.push_back(response(key));
     std::vector<FinishRequest> finishes(size);
     for (std::size_t i = 0; i < size; ++i) {
-        const BeginOutcome out = b.take(std::move(begun[i]), "every outcome is set");
-        b.expect(out.kind == Kind::acquired, "all are acquired");
+        const BeginOutcome out =
+            b.take(std::move(begun[i]), "begin sets every outcome of a full batch, without errors");
+        b.expect(out.kind == Kind::acquired, "begin acquires every new key of a full batch");
         finishes[i].trace_id = keys[i];
         finishes[i].owner = owner(i);
         finishes[i].version = out.version;
@@ -62,10 +63,11 @@ void full_batch_of_fresh_keys(StoreBench& b) {
     std::vector<Result<FindOutcome>> found(size, Error(ErrorKind::internal, "not set"));
     b.other_session().find(finds, found, StoreBench::soon());
     for (std::size_t i = 0; i < size; ++i) {
-        b.expect(b.take(std::move(finished[i]), "every outcome is set").applied, "all are finished");
-        const FindOutcome row = b.take(std::move(found[i]), "every outcome is set");
+        b.expect(b.take(std::move(finished[i]), "finish sets every outcome of a full batch, without errors").applied,
+                 "every finish of a full batch is applied");
+        const FindOutcome row = b.take(std::move(found[i]), "find sets every outcome of a full batch, without errors");
         b.expect(row.record && row.record->trace_id == keys[i] && row.record->response == answers[i],
-                 "each outcome lies where its request lay");
+                 "find returns each key's record and response in the order of the requests");
     }
 }
 
@@ -86,9 +88,12 @@ void mixed_batch_gives_each_its_own(StoreBench& b) {
     const Kind wanted[] = {Kind::acquired, Kind::in_progress, Kind::finished, Kind::acquired, Kind::unknown,
                            Kind::mismatch, Kind::finished,    Kind::late,     Kind::acquired};
     for (std::size_t i = 0; i < keys.size(); ++i) {
-        const BeginOutcome outcome = b.take(std::move(out[i]), "every outcome is set");
-        b.expect(outcome.kind == wanted[i], "each row of a batch has its own outcome: " + keys[i]);
-        if (outcome.record) b.expect(outcome.record->trace_id == keys[i], "and its own record");
+        const BeginOutcome outcome =
+            b.take(std::move(out[i]), "begin sets every outcome of a mixed batch, without errors");
+        b.expect(outcome.kind == wanted[i], "begin in a mixed batch returns the right outcome for key " + keys[i]);
+        if (outcome.record)
+            b.expect(outcome.record->trace_id == keys[i],
+                     "each record returned for a batch belongs to its request's key");
     }
 }
 
@@ -100,12 +105,13 @@ void bad_row_harms_no_other(StoreBench& b) {
     auto out = unset_begins(keys.size());
     b.session().begin(begins, out, StoreBench::soon());
     b.expect(out[0] && out[0]->kind == Kind::acquired && out[2] && out[2]->kind == Kind::acquired,
-             "its neighbours are acquired");
-    b.expect(!out[1] || out[1]->kind == Kind::acquired, "it is acquired or refused");
+             "an oversized key does not stop begin from acquiring the other keys of its batch");
+    b.expect(!out[1] || out[1]->kind == Kind::acquired, "begin of an oversized key returns acquired or an error");
     b.expect(
         out[1] || (out[1].error().kind() != ErrorKind::maybe_applied && out[1].error().kind() != ErrorKind::internal),
-        "and a refusal says that nothing happened");
-    b.expect(b.find("a").has_value() && b.find("c").has_value(), "which is so");
+        "the error for an oversized key is neither `maybe_applied` nor `internal`");
+    b.expect(b.find("a").has_value() && b.find("c").has_value(),
+             "the other keys in a batch with an oversized key are stored");
 }
 
 void finishes_of_a_batch_are_judged_apart(StoreBench& b) {
@@ -122,10 +128,12 @@ void finishes_of_a_batch_are_judged_apart(StoreBench& b) {
     }
     auto out = unset_finishes(4);
     b.session().finish(finishes, out, StoreBench::soon());
-    b.expect(out[0] && out[0]->applied && out[3] && out[3]->applied, "good ones are applied");
+    b.expect(out[0] && out[0]->applied && out[3] && out[3]->applied,
+             "valid finishes are applied even if others in the batch are not");
     b.expect(out[1] && !out[1]->applied && out[1]->current && out[1]->current->version == fenced,
-             "a fenced one is not and sees the row");
-    b.expect(out[2] && !out[2]->applied && !out[2]->current, "an absent one is not and sees none");
+             "in a batch, a finish with an old version is not applied and returns the current row");
+    b.expect(out[2] && !out[2]->applied && !out[2]->current,
+             "in a batch, a finish of a missing key is not applied and returns no row");
 }
 
 void renewals_of_a_batch_are_judged_apart(StoreBench& b) {
@@ -135,10 +143,11 @@ void renewals_of_a_batch_are_judged_apart(StoreBench& b) {
         {"a", one, owner(1), 90'000}, {"b", two, owner(1), 90'000}, {"c", two, owner(1), 90'000}};
     std::vector<Result<RenewOutcome>> out(3, Error(ErrorKind::internal, "not set"));
     b.session().renew(requests, out, StoreBench::soon());
-    b.expect(out[0] && out[0]->kind == RenewOutcome::Kind::renewed, "ours is renewed");
-    b.expect(out[1] && out[1]->kind == RenewOutcome::Kind::lost, "another owner's is not");
-    b.expect(out[2] && out[2]->kind == RenewOutcome::Kind::lost, "an absent one is not");
-    b.expect(b.row("b").lease_expire_time < b.row("a").lease_expire_time, "really");
+    b.expect(out[0] && out[0]->kind == RenewOutcome::Kind::renewed, "in a batch, renew by the owner returns renewed");
+    b.expect(out[1] && out[1]->kind == RenewOutcome::Kind::lost, "in a batch, renew by another owner returns lost");
+    b.expect(out[2] && out[2]->kind == RenewOutcome::Kind::lost, "in a batch, renew of a missing key returns lost");
+    b.expect(b.row("b").lease_expire_time < b.row("a").lease_expire_time,
+             "in a batch, renew extends only the lease whose owner matches");
 }
 
 void write_finishes_first(StoreBench& b) {
@@ -154,15 +163,15 @@ void write_finishes_first(StoreBench& b) {
     auto finished = unset_finishes(1);
     auto begun = unset_begins(2);
     b.session().write(finishes, finished, begins, begun, StoreBench::soon());
-    b.expect(finished[0] && finished[0]->applied, "the finish is applied");
+    b.expect(finished[0] && finished[0]->applied, "write applies its finish");
     b.expect(begun[0] && begun[0]->kind == Kind::finished && begun[0]->record && begun[0]->record->response == answer,
-             "and counts as first for a begin of the same key beside it");
-    b.expect(begun[1] && begun[1]->kind == Kind::acquired, "other begins go their way");
+             "in one write, a begin returns the response stored by a finish of the same key");
+    b.expect(begun[1] && begun[1]->kind == Kind::acquired, "a write with a finish also acquires a new key");
     begun = unset_begins(2);
     const std::vector<BeginRequest> more{plain("c", owner(4)), plain("d", owner(5))};
     b.session().write({}, {}, more, begun, StoreBench::soon());
     b.expect(begun[0] && begun[0]->kind == Kind::acquired && begun[1] && begun[1]->kind == Kind::acquired,
-             "begins alone are written, too");
+             "a write without finishes acquires its new keys");
 }
 
 void empty_spans_are_nothing(StoreBench& b) {
@@ -181,13 +190,15 @@ void passed_deadline_is_no_disaster(StoreBench& b) {
     const auto start = std::chrono::steady_clock::now();
     b.session().begin({&request, 1}, out, past);
     b.expect(std::chrono::steady_clock::now() - start < std::chrono::seconds(5),
-             "a deadline that has passed is not waited for");
+             "begin with a past deadline returns within 5 seconds");
     const bool there = b.find("k").has_value();
     if (out[0])
-        b.expect(there == (out[0]->kind == Kind::acquired), "what is reported as done is done");
+        b.expect(there == (out[0]->kind == Kind::acquired),
+                 "begin with a past deadline stores a row if and only if it returns acquired");
     else if (out[0].error().kind() != ErrorKind::maybe_applied)
-        b.expect(!there, "what is reported as not done is not");
-    b.expect(out[0] || out[0].error().kind() != ErrorKind::internal, "the outcome is set");
+        b.expect(!there, "begin with a past deadline stores no row if its error is not `maybe_applied`");
+    b.expect(out[0] || out[0].error().kind() != ErrorKind::internal,
+             "begin with a past deadline sets an outcome or an error other than `internal`");
     b.acquire("later", owner(2));
 }
 

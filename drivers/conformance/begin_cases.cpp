@@ -20,49 +20,51 @@ void fresh_key_is_acquired(StoreBench& b) {
         b.begin("k", owner(1),
                 {.lease = 60'000, .retention = 90'000, .operation = "pay", .instance = "i-1", .snapshot = "{1}"});
     const StoreMillis after = b.now();
-    b.expect(out.kind == Kind::acquired, "a key that was never seen is acquired");
-    b.equal(out.attempts, 1U, "it is the first attempt");
-    b.expect(!out.took_over && !out.counts_as_new, "nothing was there before");
-    b.expect(out.now >= before && out.now <= after, "`now` is the store's clock of the decision");
+    b.expect(out.kind == Kind::acquired, "begin acquires a new key");
+    b.equal(out.attempts, 1U, "begin of a new key returns `attempts` 1");
+    b.expect(!out.took_over && !out.counts_as_new, "begin of a new key sets neither `took_over` nor `counts_as_new`");
+    b.expect(out.now >= before && out.now <= after, "begin returns the store's current time in `now`");
     b.expect(out.version >= static_cast<std::uint64_t>(before) * 1000,
-             "the first version is the store's clock in microseconds");
+             "the first version is at least the store's time in microseconds");
 
     const Record row = b.row("k");
-    b.expect(row.status == RecordStatus::processing, "the row is PROCESSING");
-    b.equal(row.version, out.version, "the row has the version that was won");
-    b.expect(row.owner == owner(1), "the row has its owner");
-    b.equal(row.attempts, 1U, "the row counts one attempt");
-    b.expect(row.request_hash == request_hash(1), "the row has the request's hash and scheme");
-    b.equal(row.lease_expire_time, out.now + 60'000, "the lease ends one lease after now");
-    b.equal(row.expire_time, out.now + 90'000, "the retention ends one retention after now");
-    b.equal(row.operation, "pay", "the operation is kept");
-    b.equal(row.instance, "i-1", "the instance is kept");
-    b.equal(row.request_body, "{1}", "the request snapshot is kept");
-    b.expect(!row.response, "there is no response yet");
-    b.expect(row.create_time == out.now && row.update_time == out.now, "both times are now");
-    b.equal(row.trace_id, "k", "the key comes back as it was given");
+    b.expect(row.status == RecordStatus::processing, "a new row is PROCESSING");
+    b.equal(row.version, out.version, "a new row has the version that begin returned");
+    b.expect(row.owner == owner(1), "a new row has the request's owner");
+    b.equal(row.attempts, 1U, "a new row has `attempts` 1");
+    b.expect(row.request_hash == request_hash(1), "a new row has the request's hash and scheme");
+    b.equal(row.lease_expire_time, out.now + 60'000, "begin sets `lease_expire_time` to now + lease");
+    b.equal(row.expire_time, out.now + 90'000, "begin sets `expire_time` to now + retention");
+    b.equal(row.operation, "pay", "begin stores the operation");
+    b.equal(row.instance, "i-1", "begin stores the instance");
+    b.equal(row.request_body, "{1}", "begin stores the request snapshot");
+    b.expect(!row.response, "a new row has no response");
+    b.expect(row.create_time == out.now && row.update_time == out.now,
+             "begin sets `create_time` and `update_time` to now");
+    b.equal(row.trace_id, "k", "find returns the key unchanged");
 }
 
 void held_key_is_in_progress(StoreBench& b) {
     b.acquire("k", owner(1), {.lease = 60'000});
     const Record before = b.row("k");
     const BeginOutcome out = b.begin("k", owner(2), {}, &b.other_session());
-    b.expect(out.kind == Kind::in_progress, "a key that another attempt holds is in progress");
-    b.expect(out.owner == owner(1), "the holder is named");
-    b.equal(out.version, before.version, "the holder's version is told");
-    b.expect(out.remaining_millis > 0 && out.remaining_millis <= 60'000, "the rest of the holder's lease is told");
+    b.expect(out.kind == Kind::in_progress, "begin of a key that another attempt holds returns in_progress");
+    b.expect(out.owner == owner(1), "an in_progress outcome has the holder's owner");
+    b.equal(out.version, before.version, "an in_progress outcome has the holder's version");
+    b.expect(out.remaining_millis > 0 && out.remaining_millis <= 60'000,
+             "an in_progress outcome has the holder's remaining lease");
     const Record after = b.row("k");
     b.expect(after.owner == before.owner && after.version == before.version &&
                  after.lease_expire_time == before.lease_expire_time,
-             "nothing was changed");
+             "begin of a held key leaves owner, version and lease unchanged");
 }
 
 void own_row_found_again_shows_itself(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1));
     const BeginOutcome out = b.begin("k", owner(1), {.take_over_lease = true});
     b.expect(out.kind == Kind::in_progress && out.owner == owner(1),
-             "a begin whose reply was lost finds its own row, and can tell");
-    b.equal(out.version, version, "with the version that it had won");
+             "a repeated begin by the same owner returns in_progress with that owner");
+    b.equal(out.version, version, "a repeated begin by the same owner returns the acquired version");
 }
 
 void another_request_is_a_mismatch(StoreBench& b) {
@@ -73,8 +75,9 @@ void another_request_is_a_mismatch(StoreBench& b) {
         const Record before = b.prepared(key, status, number);
         const BeginOutcome out =
             b.begin(key, owner(100), {.take_over_lease = true, .take_over_unknown = true, .lapse = true, .hash = 2});
-        b.expect(out.kind == Kind::mismatch, "same key, other request: mismatch, whatever the status");
-        b.expect(b.row(key).version == before.version && b.row(key).status == status, "and nothing was changed");
+        b.expect(out.kind == Kind::mismatch, "begin with another request hash returns mismatch for every status");
+        b.expect(b.row(key).version == before.version && b.row(key).status == status,
+                 "a mismatch leaves the row's version and status unchanged");
         ++number;
     }
 }
@@ -86,8 +89,9 @@ void another_scheme_is_named(StoreBench& b) {
         b.prepared(key, status, number, {.scheme = 1});
         const BeginOutcome out =
             b.begin(key, owner(100), {.take_over_lease = true, .take_over_unknown = true, .hash = 1, .scheme = 2});
-        b.expect(out.kind == Kind::other_scheme, "hashes of different schemes are neither equal nor a mismatch");
-        b.expect(out.record && out.record->request_hash.scheme == 1, "the row's scheme is told");
+        b.expect(out.kind == Kind::other_scheme, "begin with another hash scheme returns other_scheme");
+        b.expect(out.record && out.record->request_hash.scheme == 1,
+                 "an other_scheme outcome has the record with its stored scheme");
         ++number;
     }
 }
@@ -95,28 +99,30 @@ void another_scheme_is_named(StoreBench& b) {
 void late_arrival_changes_nothing(StoreBench& b) {
     const StoreMillis past = b.now() - 1;
     BeginOutcome out = b.begin("fresh", owner(1), {.not_after = past});
-    b.expect(out.kind == Kind::late, "a begin that arrives after `not_after` is late");
-    b.expect(!b.find("fresh"), "and inserts nothing");
+    b.expect(out.kind == Kind::late, "a begin after `not_after` returns late");
+    b.expect(!b.find("fresh"), "a late begin inserts no row");
     const Record before = b.prepared("failed", RecordStatus::fail, 2);
     out = b.begin("failed", owner(3), {.not_after = past});
-    b.expect(out.kind == Kind::late && b.row("failed").version == before.version, "and takes nothing over");
+    b.expect(out.kind == Kind::late && b.row("failed").version == before.version,
+             "a late begin of a FAIL row returns late and keeps the row's version");
     out = b.begin("fresh", owner(1), {.not_after = b.now() + 60'000});
-    b.expect(out.kind == Kind::acquired, "one that arrives in time is not");
+    b.expect(out.kind == Kind::acquired, "a begin before `not_after` acquires a new key");
 }
 
 void failed_key_runs_again(StoreBench& b) {
     const Record before = b.prepared("k", RecordStatus::fail, 1);
     const BeginOutcome out = b.begin("k", owner(2), {.operation = "second", .instance = "i-2", .snapshot = "{2}"});
-    b.expect(out.kind == Kind::acquired, "FAIL runs again");
-    b.expect(out.version > before.version, "under a greater version");
-    b.equal(out.attempts, 2U, "as the second attempt");
-    b.expect(!out.took_over, "and not as a take-over: its owner had finished");
+    b.expect(out.kind == Kind::acquired, "begin acquires a FAIL row");
+    b.expect(out.version > before.version, "a retry of a FAIL row gets a greater version");
+    b.equal(out.attempts, 2U, "a retry of a FAIL row increments `attempts`");
+    b.expect(!out.took_over, "a retry of a FAIL row does not set `took_over`");
     const Record row = b.row("k");
-    b.expect(row.status == RecordStatus::processing && row.owner == owner(2), "the row is the new attempt's");
-    b.expect(!row.response, "the old response is gone");
+    b.expect(row.status == RecordStatus::processing && row.owner == owner(2),
+             "a retried FAIL row is PROCESSING and has the new owner");
+    b.expect(!row.response, "a retried FAIL row has no response");
     b.expect(row.operation == "second" && row.instance == "i-2" && row.request_body == "{2}",
-             "with what the new attempt gave");
-    b.equal(row.create_time, before.create_time, "the record is as old as it was");
+             "a retry of a FAIL row stores the new operation, instance and snapshot");
+    b.equal(row.create_time, before.create_time, "a retry of a FAIL row keeps `create_time`");
 }
 
 void finished_key_replays(StoreBench& b) {
@@ -130,14 +136,16 @@ void finished_key_replays(StoreBench& b) {
 
     BeginOutcome out =
         b.begin("ok", owner(3), {.take_over_lease = true, .take_over_unknown = true}, &b.other_session());
-    b.expect(out.kind == Kind::finished && out.record, "SUCCESS inside its retention is finished");
+    b.expect(out.kind == Kind::finished && out.record,
+             "begin of an unexpired SUCCESS row returns finished with the record");
     b.expect(out.record && out.record->status == RecordStatus::success && out.record->response == success,
-             "with the response that was recorded, byte for byte, headers in order");
-    b.expect(out.record && out.record->version == one, "and the version that recorded it");
+             "begin of a SUCCESS row returns its status and its exact response");
+    b.expect(out.record && out.record->version == one,
+             "begin of a SUCCESS row returns a record with the stored version");
     out = b.begin("no", owner(3));
     b.expect(out.kind == Kind::finished && out.record && out.record->status == RecordStatus::rejected &&
                  out.record->response == refusal,
-             "REJECTED replays its refusal");
+             "begin of a REJECTED row returns finished with the stored refusal");
 }
 
 void expired_final_counts_as_new(StoreBench& b) {
@@ -150,11 +158,13 @@ void expired_final_counts_as_new(StoreBench& b) {
     for (std::size_t i = 0; i < before.size(); ++i) {
         const std::string key = "k" + std::to_string(i + 1);
         const BeginOutcome out = b.begin(key, owner(50), {.hash = 9, .scheme = 2});
-        b.expect(out.kind == Kind::acquired, "a final row past its retention counts as new, for any request");
-        b.expect(out.version > before[i].version, "under a greater version");
-        b.equal(out.attempts, 1U, "as a first attempt");
-        b.expect(!out.took_over && out.counts_as_new, "which is no take-over, and is said");
-        b.expect(b.row(key).create_time > before[i].create_time, "and is as old as this attempt");
+        b.expect(out.kind == Kind::acquired, "begin acquires an expired final row, whatever its request hash");
+        b.expect(out.version > before[i].version, "replacing an expired final row gives a greater version");
+        b.equal(out.attempts, 1U, "replacing an expired final row resets `attempts` to 1");
+        b.expect(!out.took_over && out.counts_as_new,
+                 "replacing an expired final row sets `counts_as_new` but not `took_over`");
+        b.expect(b.row(key).create_time > before[i].create_time,
+                 "replacing an expired final row sets a new `create_time`");
     }
 }
 
@@ -163,71 +173,80 @@ void living_lease_is_never_taken_over(StoreBench& b) {
     b.pass(milliseconds(5));
     const BeginOutcome out =
         b.begin("k", owner(2), {.take_over_lease = true, .take_over_unknown = true, .lapse = true});
-    b.expect(out.kind == Kind::in_progress, "a living lease is in progress, whatever the caller may take over");
-    b.expect(b.row("k").status == RecordStatus::processing, "and doesn't lapse");
+    b.expect(out.kind == Kind::in_progress,
+             "begin returns in_progress for an unexpired lease, even with the take-over flags");
+    b.expect(b.row("k").status == RecordStatus::processing, "`lapse` leaves a row with an unexpired lease PROCESSING");
 }
 
 void lease_over_is_taken_over_when_allowed(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1), {.lease = b.short_lease()});
     b.pass_lease();
     BeginOutcome out = b.begin("k", owner(2));
-    b.expect(out.kind == Kind::in_progress, "without permission it stays in progress");
-    b.equal(out.remaining_millis, 0, "with no lease left");
+    b.expect(out.kind == Kind::in_progress, "begin without `take_over_lease` returns in_progress for an expired lease");
+    b.equal(out.remaining_millis, 0, "`remaining_millis` is 0 for an expired lease");
     out = b.begin("k", owner(2), {.take_over_lease = true});
-    b.expect(out.kind == Kind::acquired && out.took_over, "with `take_over_lease` it is taken over, and that is said");
-    b.expect(out.version > version, "under a greater version");
-    b.equal(out.attempts, 2U, "as the second attempt");
-    b.expect(b.row("k").lease_expire_time > b.now(), "with a lease of its own");
+    b.expect(out.kind == Kind::acquired && out.took_over,
+             "begin with `take_over_lease` acquires an expired lease and sets `took_over`");
+    b.expect(out.version > version, "a take-over gets a greater version");
+    b.equal(out.attempts, 2U, "a take-over increments `attempts`");
+    b.expect(b.row("k").lease_expire_time > b.now(), "a take-over starts a new lease");
 }
 
 void lease_over_lapses_when_asked(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1), {.lease = b.short_lease()});
     b.pass_lease();
     BeginOutcome out = b.begin("k", owner(2), {.lapse = true});
-    b.expect(out.kind == Kind::unknown && out.record, "an abandoned attempt becomes UNKNOWN in begin");
-    b.expect(out.record && out.record->version == version && out.record->owner == owner(1), "and is still its owner's");
-    b.expect(b.row("k").status == RecordStatus::unknown, "the row says so");
+    b.expect(out.kind == Kind::unknown && out.record,
+             "begin with `lapse` returns unknown and the record for an expired lease");
+    b.expect(out.record && out.record->version == version && out.record->owner == owner(1),
+             "`lapse` keeps the record's version and owner");
+    b.expect(b.row("k").status == RecordStatus::unknown, "`lapse` sets a row with an expired lease to UNKNOWN");
     b.acquire("t", owner(3), {.lease = b.short_lease()});
     b.pass_lease();
     out = b.begin("t", owner(4), {.take_over_lease = true, .lapse = true});
-    b.expect(out.kind == Kind::acquired, "taking over goes before lapsing");
+    b.expect(out.kind == Kind::acquired, "`take_over_lease` has priority over `lapse`");
 }
 
 void unknown_is_held(StoreBench& b) {
     const Record before = b.prepared("k", RecordStatus::unknown, 1);
     BeginOutcome out = b.begin("k", owner(2), {.take_over_lease = true, .lapse = true});
-    b.expect(out.kind == Kind::unknown, "UNKNOWN is held from whoever may only take leases over");
+    b.expect(out.kind == Kind::unknown, "begin of an UNKNOWN row returns unknown, even with `take_over_lease`");
     b.expect(out.record && out.record->status == RecordStatus::unknown && out.record->version == before.version,
-             "and shown");
+             "an unknown outcome has the UNKNOWN record with its version unchanged");
     out = b.begin("k", owner(2), {.take_over_unknown = true});
-    b.expect(out.kind == Kind::acquired && out.took_over, "with `take_over_unknown` it is taken over");
-    b.expect(out.version > before.version && out.attempts == 2, "as a second attempt under a greater version");
+    b.expect(out.kind == Kind::acquired && out.took_over,
+             "begin with `take_over_unknown` acquires an UNKNOWN row and sets `took_over`");
+    b.expect(out.version > before.version && out.attempts == 2,
+             "a take-over of an UNKNOWN row increases the version and `attempts`");
 }
 
 void unknown_ends_only_after_its_own_retention(StoreBench& b) {
     b.prepared("k", RecordStatus::unknown, 1, {}, b.short_lease());
     b.pass_lease();
     BeginOutcome out = b.begin("k", owner(2));
-    b.expect(out.kind == Kind::unknown, "past its retention UNKNOWN still stays until settled");
+    b.expect(out.kind == Kind::unknown,
+             "begin of an expired UNKNOWN row returns unknown if `unknown_retention_millis` is 0");
     out = b.begin("k", owner(2), {.unknown_retention = 600'000});
-    b.expect(out.kind == Kind::unknown, "and until the retention for UNKNOWN has ended as well");
+    b.expect(out.kind == Kind::unknown,
+             "begin of an expired UNKNOWN row returns unknown within `unknown_retention_millis`");
     out = b.begin("k", owner(2), {.unknown_retention = 1, .hash = 2});
-    b.expect(out.kind == Kind::mismatch, "even then not for another request");
+    b.expect(out.kind == Kind::mismatch, "begin of an expired UNKNOWN row with another request hash returns mismatch");
     b.pass(milliseconds(2));
     out = b.begin("k", owner(2), {.unknown_retention = 1});
-    b.expect(out.kind == Kind::acquired && out.took_over, "after that it is taken over");
+    b.expect(out.kind == Kind::acquired && out.took_over,
+             "begin takes over an expired UNKNOWN row after `unknown_retention_millis`");
 }
 
 void marked_has_no_lease(StoreBench& b) {
     const BeginOutcome first = b.begin("k", owner(1), {.lease = b.short_lease(), .status = RecordStatus::marked});
-    b.expect(first.kind == Kind::acquired, "a key is marked once");
+    b.expect(first.kind == Kind::acquired, "begin with status MARKED acquires a new key");
     b.pass_lease();
     const BeginOutcome again =
         b.begin("k", owner(2),
                 {.take_over_lease = true, .take_over_unknown = true, .lapse = true, .status = RecordStatus::marked});
     b.expect(again.kind == Kind::finished && again.record && again.record->status == RecordStatus::marked,
-             "and found marked from then on");
-    b.expect(again.record && again.record->owner == owner(1), "by whom is told, so that its own mark is known again");
+             "begin of a MARKED row returns finished with the record, even after the lease time");
+    b.expect(again.record && again.record->owner == owner(1), "begin of a MARKED row returns the owner that marked it");
 }
 
 void a_row_without_a_lease_is_held(StoreBench& b) {
@@ -235,27 +254,29 @@ void a_row_without_a_lease_is_held(StoreBench& b) {
     const BeginOutcome mark = b.begin("k", owner(1), {.status = RecordStatus::marked});
     End end;
     end.from_marked = true;
-    b.expect(b.finish("k", mark.version, owner(1), RecordStatus::processing, nullptr, end).applied, "the row is there");
-    b.equal(b.row("k").lease_expire_time, 0, "without a lease");
+    b.expect(b.finish("k", mark.version, owner(1), RecordStatus::processing, nullptr, end).applied,
+             "finish with `from_marked` moves a MARKED row to PROCESSING");
+    b.equal(b.row("k").lease_expire_time, 0, "a row moved from MARKED to PROCESSING has no lease");
     b.pass(milliseconds(2));
     const BeginOutcome out = b.begin("k", owner(2), {.take_over_lease = true, .lapse = true});
-    b.expect(out.kind == Kind::in_progress, "it is held until its retention ends, not free at once");
-    b.expect(b.take(b.session().recover({.limit = 10}, StoreBench::soon()), "recover answers").empty(),
-             "and isn't recovered before");
+    b.expect(out.kind == Kind::in_progress, "begin of an unexpired PROCESSING row without a lease returns in_progress");
+    b.expect(b.take(b.session().recover({.limit = 10}, StoreBench::soon()), "recover returns no error").empty(),
+             "recover skips an unexpired PROCESSING row without a lease");
 }
 
 void version_grows_over_deletes(StoreBench& b) {
     const std::uint64_t first = b.acquire("k", owner(1));
-    b.expect(b.take(b.session().purge("k", first, StoreBench::soon()), "purge answers"), "the row was there");
+    b.expect(b.take(b.session().purge("k", first, StoreBench::soon()), "purge returns no error"),
+             "purge of an existing row returns true");
     const std::uint64_t second = b.acquire("k", owner(2));
-    b.expect(second > first, "after a purge the fencing token still grows");
+    b.expect(second > first, "a key gets a greater version after its row is purged");
     End end;
     end.retention = 1;
     b.finish("k", second, owner(2), RecordStatus::fail, nullptr, end);
     b.pass(milliseconds(2));
-    b.equal(b.take(b.session().clean({.limit = 10}, StoreBench::soon()), "clean answers"), std::size_t{1},
-            "the expired row is deleted");
-    b.expect(b.acquire("k", owner(3)) > second, "after clean-up it still grows");
+    b.equal(b.take(b.session().clean({.limit = 10}, StoreBench::soon()), "clean returns no error"), std::size_t{1},
+            "clean deletes an expired FAIL row");
+    b.expect(b.acquire("k", owner(3)) > second, "a key gets a greater version after clean deletes its row");
 }
 
 void keys_are_equal_only_byte_by_byte(StoreBench& b) {
@@ -321,11 +342,11 @@ void keys_are_equal_only_byte_by_byte(StoreBench& b) {
     std::vector<Result<BeginOutcome>> out(keys.size(), BeginOutcome{});
     b.session().begin(requests, out, StoreBench::soon());
     for (std::size_t i = 0; i < keys.size(); ++i) {
-        const BeginOutcome outcome = b.take(std::move(out[i]), "begin answers for every key");
+        const BeginOutcome outcome = b.take(std::move(out[i]), "begin returns no error for a key with unusual bytes");
         b.expect(outcome.kind == Kind::acquired, "keys that differ in a byte are different keys");
         const auto found = b.find(keys[i], &b.other_session());
         b.expect(found && found->trace_id == keys[i] && found->owner == owner(i),
-                 "a key is found by its bytes and comes back unchanged");
+                 "find matches a key byte for byte and returns it unchanged");
     }
 }
 

@@ -16,13 +16,13 @@ void finish_records_the_response(StoreBench& b) {
     End end;
     end.retention = 70'000;
     const FinishOutcome out = b.finish("k", version, owner(1), RecordStatus::success, &answer, end);
-    b.expect(out.applied, "the owner finishes its attempt");
+    b.expect(out.applied, "a finish by the owner is applied");
     const Record row = b.row("k", &b.other_session());
-    b.expect(row.status == RecordStatus::success, "the row is SUCCESS");
-    b.expect(row.response == answer, "the response is kept: status, headers in order with repeats, body bytes");
-    b.equal(row.expire_time, out.now + 70'000, "its retention begins now");
-    b.expect(row.version == version && row.owner == owner(1), "version and owner stay");
-    b.expect(row.lease_expire_time <= out.now, "its lease has ended");
+    b.expect(row.status == RecordStatus::success, "a finish to SUCCESS stores that status");
+    b.expect(row.response == answer, "finish stores the exact response: status, body, and all headers in order");
+    b.equal(row.expire_time, out.now + 70'000, "finish sets `expire_time` to now + retention");
+    b.expect(row.version == version && row.owner == owner(1), "finish keeps the version and the owner");
+    b.expect(row.lease_expire_time <= out.now, "a finish to SUCCESS ends the lease");
 }
 
 void every_end_is_kept(StoreBench& b) {
@@ -31,10 +31,11 @@ void every_end_is_kept(StoreBench& b) {
          {RecordStatus::success, RecordStatus::rejected, RecordStatus::fail, RecordStatus::unknown}) {
         const std::string key = "k" + std::to_string(number);
         const std::uint64_t version = b.acquire(key, owner(number));
-        b.expect(b.finish(key, version, owner(number), status).applied, "each end can be written");
+        b.expect(b.finish(key, version, owner(number), status).applied,
+                 "a finish to SUCCESS, REJECTED, FAIL or UNKNOWN is applied");
         const Record row = b.row(key);
-        b.expect(row.status == status, "and is what is found");
-        b.expect(!row.response, "without a response when none was given");
+        b.expect(row.status == status, "find returns the status that finish wrote");
+        b.expect(!row.response, "a finish without a response stores none");
         ++number;
     }
 }
@@ -54,7 +55,7 @@ void sizes_of_responses(StoreBench& b) {
         const std::string key = "k" + std::to_string(number++);
         b.finish(key, b.acquire(key, owner(1)), owner(1), RecordStatus::success, one);
         b.expect(b.row(key).response == *one,
-                 "an empty, a large, a many-headed response and a tombstone come back as they were");
+                 "a response is stored unchanged if it is empty, large, a tombstone or has 200 headers");
     }
 }
 
@@ -63,17 +64,18 @@ void only_owner_and_version_finish(StoreBench& b) {
     const Response answer = response("mine");
     for (const auto wrong : {version - 1, version + 1}) {
         const FinishOutcome out = b.finish("k", wrong, owner(1), RecordStatus::success, &answer);
-        b.expect(!out.applied, "another version doesn't finish");
+        b.expect(!out.applied, "a finish with the wrong version is not applied");
         b.expect(out.current && out.current->version == version && out.current->status == RecordStatus::processing,
-                 "and is shown the row");
+                 "a finish with the wrong version returns the current row");
     }
     FinishOutcome out = b.finish("k", version, owner(2), RecordStatus::fail);
     b.expect(!out.applied && out.current && out.current->owner == owner(1),
-             "another owner doesn't finish and is shown the row");
-    b.expect(b.row("k").status == RecordStatus::processing, "nothing was changed");
+             "a finish by another owner is not applied and returns the current row");
+    b.expect(b.row("k").status == RecordStatus::processing,
+             "a finish with the wrong version or owner leaves the row PROCESSING");
     out = b.finish("absent", version, owner(1), RecordStatus::success);
-    b.expect(!out.applied && !out.current, "a row that isn't there is neither finished nor made");
-    b.expect(!b.find("absent"), "really");
+    b.expect(!out.applied && !out.current, "a finish of a missing key is not applied and returns no row");
+    b.expect(!b.find("absent"), "a finish of a missing key creates no row");
 }
 
 void second_finish_sees_the_first(StoreBench& b) {
@@ -81,39 +83,42 @@ void second_finish_sees_the_first(StoreBench& b) {
     const Response first = response("first"), second = response("second");
     b.finish("k", version, owner(1), RecordStatus::success, &first);
     const FinishOutcome out = b.finish("k", version, owner(1), RecordStatus::fail, &second);
-    b.expect(!out.applied, "what is final is not finished again, not even by its owner");
+    b.expect(!out.applied, "a finish of a SUCCESS row is not applied, even for its owner");
     b.expect(out.current && out.current->status == RecordStatus::success && out.current->response == first,
-             "the row's answer is the answer");
-    b.expect(b.row("k").response == first, "and it stays");
+             "a second finish returns the status and response of the first");
+    b.expect(b.row("k").response == first, "a second finish leaves the stored response unchanged");
 }
 
 void finish_moves_only_from_named_statuses(StoreBench& b) {
     const std::uint64_t processing = b.acquire("p", owner(1));
     b.expect(!b.finish("p", processing, owner(1), RecordStatus::success, nullptr, {.from_processing = false}).applied,
-             "PROCESSING left out");
-    b.expect(b.finish("p", processing, owner(1), RecordStatus::unknown).applied, "PROCESSING named");
+             "a finish without `from_processing` is not applied to a PROCESSING row");
+    b.expect(b.finish("p", processing, owner(1), RecordStatus::unknown).applied,
+             "a finish with `from_processing` is applied to a PROCESSING row");
     b.expect(!b.finish("p", processing, owner(1), RecordStatus::success, nullptr, {.from_unknown = false}).applied,
-             "UNKNOWN left out");
+             "a finish without `from_unknown` is not applied to an UNKNOWN row");
     b.expect(b.finish("p", processing, owner(1), RecordStatus::success, nullptr, {.from_processing = false}).applied,
-             "UNKNOWN named");
+             "a finish with `from_unknown` is applied to an UNKNOWN row");
     const std::uint64_t marked = b.acquire("m", owner(2), {.status = RecordStatus::marked});
-    b.expect(!b.finish("m", marked, owner(2), RecordStatus::fail).applied, "MARKED left out");
+    b.expect(!b.finish("m", marked, owner(2), RecordStatus::fail).applied,
+             "a finish without `from_marked` is not applied to a MARKED row");
     b.expect(b.finish("m", marked, owner(2), RecordStatus::fail, nullptr, {.from_marked = true}).applied,
-             "MARKED named");
+             "a finish with `from_marked` is applied to a MARKED row");
 }
 
 void owner_may_finish_late(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1), {.lease = b.short_lease()});
     b.pass_lease();
-    b.expect(b.begin("k", owner(2), {.lapse = true}).kind == BeginOutcome::Kind::unknown, "the attempt was given up");
+    b.expect(b.begin("k", owner(2), {.lapse = true}).kind == BeginOutcome::Kind::unknown,
+             "begin with `lapse` returns unknown for an expired lease");
     const Response answer = response("late");
     b.expect(b.finish("k", version, owner(1), RecordStatus::success, &answer).applied,
-             "its owner finishes late all the same");
-    b.expect(b.row("k").response == answer, "and that is recorded");
+             "the owner can finish a row that has lapsed to UNKNOWN");
+    b.expect(b.row("k").response == answer, "a finish of a row that has lapsed to UNKNOWN stores the response");
     const std::uint64_t other = b.acquire("over", owner(1), {.lease = b.short_lease()});
     b.pass_lease();
     b.expect(b.finish("over", other, owner(1), RecordStatus::success).applied,
-             "a lease that is over doesn't stop its owner either");
+             "the owner can finish a PROCESSING row whose lease has expired");
 }
 
 void taken_over_attempt_is_fenced_off(StoreBench& b) {
@@ -122,10 +127,13 @@ void taken_over_attempt_is_fenced_off(StoreBench& b) {
     const std::uint64_t fresh = b.acquire("k", owner(2), {.take_over_lease = true});
     const Response answer = response("old");
     const FinishOutcome out = b.finish("k", old, owner(1), RecordStatus::success, &answer, {}, &b.other_session());
-    b.expect(!out.applied, "an attempt that was taken over doesn't finish");
-    b.expect(out.current && out.current->version == fresh, "and learns by whom");
-    b.expect(b.renew("k", old, owner(1), 60'000) == Renewed::lost, "nor renews");
-    b.expect(b.finish("k", fresh, owner(2), RecordStatus::success).applied, "the new one does");
+    b.expect(!out.applied, "after a take-over, a finish by the old owner is not applied");
+    b.expect(out.current && out.current->version == fresh,
+             "after a take-over, a finish by the old owner returns the row with the new version");
+    b.expect(b.renew("k", old, owner(1), 60'000) == Renewed::lost,
+             "after a take-over, renew by the old owner returns lost");
+    b.expect(b.finish("k", fresh, owner(2), RecordStatus::success).applied,
+             "after a take-over, a finish by the new owner is applied");
 }
 
 void outcome_ref_and_owner(StoreBench& b) {
@@ -133,71 +141,80 @@ void outcome_ref_and_owner(StoreBench& b) {
     const StoreMillis lease = b.row("k").lease_expire_time;
     const Response early = response("early");
     b.expect(b.finish("k", version, owner(1), RecordStatus::processing, &early, {.outcome_ref = "tx-1"}).applied,
-             "PROCESSING over PROCESSING");
+             "a finish from PROCESSING to PROCESSING is applied");
     Record row = b.row("k");
     b.expect(row.status == RecordStatus::processing && row.outcome_ref == "tx-1" && row.response == early,
-             "keeps reference and response");
-    b.equal(row.lease_expire_time, lease, "and the lease as it is");
-    b.expect(b.finish("k", version, owner(1), RecordStatus::unknown, &early).applied, "an empty reference");
-    b.equal(b.row("k").outcome_ref, "tx-1", "leaves the column alone");
+             "a finish to PROCESSING keeps the status and stores `outcome_ref` and the response");
+    b.equal(row.lease_expire_time, lease, "a finish to PROCESSING leaves the lease unchanged");
+    b.expect(b.finish("k", version, owner(1), RecordStatus::unknown, &early).applied,
+             "a finish with an empty `outcome_ref` is applied");
+    b.equal(b.row("k").outcome_ref, "tx-1", "a finish with an empty `outcome_ref` keeps the stored one");
     b.expect(b.finish("k", version, owner(1), RecordStatus::success, &early, {.new_owner = owner(9)}).applied,
-             "an operator's write");
+             "a finish with `new_owner` is applied");
     row = b.row("k");
-    b.expect(row.owner == owner(9), "replaces the owner");
-    b.equal(row.version, version, "and not the version");
+    b.expect(row.owner == owner(9), "a finish with `new_owner` replaces the owner");
+    b.equal(row.version, version, "a finish with `new_owner` keeps the version");
     const std::uint64_t again = b.acquire("f", owner(1));
     b.finish("f", again, owner(1), RecordStatus::fail, &early, {.outcome_ref = "tx-2"});
     b.acquire("f", owner(2));
     row = b.row("f");
-    b.expect(row.outcome_ref.empty() && !row.response, "a new attempt starts without reference and response");
+    b.expect(row.outcome_ref.empty() && !row.response, "a retry of a FAIL row clears `outcome_ref` and the response");
 }
 
 void renew_prolongs(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1), {.lease = 10'000, .retention = 20'000});
     const Record before = b.row("k");
     b.expect(b.renew("k", version, owner(1), 90'000, false, &b.other_session()) == Renewed::renewed,
-             "the owner renews");
+             "renew by the owner returns renewed");
     const Record after = b.row("k");
-    b.expect(after.lease_expire_time >= before.lease_expire_time + 80'000, "the lease ends one lease after now");
-    b.expect(after.expire_time >= after.lease_expire_time, "and the retention never before it");
+    b.expect(after.lease_expire_time >= before.lease_expire_time + 80'000,
+             "renew sets `lease_expire_time` to now + lease");
+    b.expect(after.expire_time >= after.lease_expire_time,
+             "renew raises `expire_time` to at least the end of the lease");
     b.expect(after.version == version && after.owner == owner(1) && after.status == RecordStatus::processing,
-             "nothing else changed");
-    b.expect(b.renew("k", version, owner(1), 90'000) == Renewed::renewed, "twice in the same moment is twice renewed");
+             "renew keeps the version, owner and status");
+    b.expect(b.renew("k", version, owner(1), 90'000) == Renewed::renewed,
+             "an immediate second renew also returns renewed");
 }
 
 void renew_late_is_renewed_while_ours(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1), {.lease = b.short_lease()});
     b.pass_lease();
-    b.expect(b.renew("k", version, owner(1), 60'000) == Renewed::renewed, "a late renewal of a row nobody took over");
+    b.expect(b.renew("k", version, owner(1), 60'000) == Renewed::renewed,
+             "renew of an expired lease returns renewed if the row was not taken over");
     b.expect(b.begin("k", owner(2), {.take_over_lease = true}).kind == BeginOutcome::Kind::in_progress,
-             "keeps the others out again");
+             "after a late renewal, begin with `take_over_lease` returns in_progress");
 }
 
 void renew_is_lost(StoreBench& b) {
     const std::uint64_t version = b.acquire("k", owner(1));
-    b.expect(b.renew("k", version + 1, owner(1), 1000) == Renewed::lost, "another version");
-    b.expect(b.renew("k", version, owner(2), 1000) == Renewed::lost, "another owner");
-    b.expect(b.renew("absent", version, owner(1), 1000) == Renewed::lost, "no row");
-    b.expect(b.renew("k", version, owner(1), 1000, true) == Renewed::lost, "asking about an attempt that is at work");
+    b.expect(b.renew("k", version + 1, owner(1), 1000) == Renewed::lost, "renew with the wrong version returns lost");
+    b.expect(b.renew("k", version, owner(2), 1000) == Renewed::lost, "renew by another owner returns lost");
+    b.expect(b.renew("absent", version, owner(1), 1000) == Renewed::lost, "renew of a missing key returns lost");
+    b.expect(b.renew("k", version, owner(1), 1000, true) == Renewed::lost,
+             "renew with `ask` returns lost for a PROCESSING row");
     for (const auto status : {RecordStatus::success, RecordStatus::rejected, RecordStatus::fail, RecordStatus::unknown,
                               RecordStatus::marked}) {
         const Record row = b.prepared("k" + std::to_string(static_cast<int>(status)), status, 5);
-        b.expect(b.renew(row.trace_id, row.version, row.owner, 1000) == Renewed::lost, "a row that isn't PROCESSING");
-        b.expect(b.row(row.trace_id).lease_expire_time == row.lease_expire_time, "stays as it was");
+        b.expect(b.renew(row.trace_id, row.version, row.owner, 1000) == Renewed::lost,
+                 "renew without `ask` returns lost for a row that is not PROCESSING");
+        b.expect(b.row(row.trace_id).lease_expire_time == row.lease_expire_time,
+                 "a renew that returns lost leaves the lease unchanged");
     }
 }
 
 void one_asks(StoreBench& b) {
     const Record row = b.prepared("k", RecordStatus::unknown, 1);
     b.expect(b.renew("k", row.version, row.owner, b.short_lease(), true) == Renewed::renewed,
-             "an asker reserves an UNKNOWN row");
-    b.expect(b.row("k").status == RecordStatus::unknown, "which stays UNKNOWN");
+             "renew with `ask` reserves an UNKNOWN row");
+    b.expect(b.row("k").status == RecordStatus::unknown, "renew with `ask` leaves the row UNKNOWN");
     b.expect(b.renew("k", row.version, row.owner, b.short_lease(), true, &b.other_session()) == Renewed::lost,
-             "so that a second one doesn't");
+             "renew with `ask` returns lost for a row that is already reserved");
     b.pass_lease();
     b.expect(b.renew("k", row.version, row.owner, 60'000, true) == Renewed::renewed,
-             "until the first one's time is over");
-    b.expect(b.finish("k", row.version, row.owner, RecordStatus::success).applied, "and settles it");
+             "renew with `ask` reserves a row whose earlier reservation has expired");
+    b.expect(b.finish("k", row.version, row.owner, RecordStatus::success).applied,
+             "finish settles a reserved UNKNOWN row");
 }
 
 }  // namespace

@@ -14,9 +14,9 @@ using std::chrono::milliseconds;
 using Entered = EnterOutcome::Kind;
 
 GateBench::GateBench(const GateFixture& fixture) : fixture_(fixture), gate_(fixture.make()) {
-    require(gate_ != nullptr, "the fixture makes a gate");
-    session_ = take(gate_->open(soon()), "a session opens");
-    other_session_ = take(gate_->open(soon()), "a second session opens");
+    require(gate_ != nullptr, "the fixture's `make` returns a gate");
+    session_ = take(gate_->open(soon()), "the gate opens a session");
+    other_session_ = take(gate_->open(soon()), "the gate opens a second session");
 }
 
 void GateBench::pass(milliseconds span) {
@@ -29,21 +29,21 @@ EnterOutcome GateBench::enter(std::string_view key, std::uint64_t owner_number, 
     const EnterRequest request{key, owner(owner_number), request_hash(hash, scheme), lease};
     Result<EnterOutcome> out = Error(ErrorKind::internal, "not set");
     session().enter({&request, 1}, {&out, 1}, soon());
-    return take(std::move(out), "enter answers");
+    return take(std::move(out), "enter returns no error");
 }
 
 bool GateBench::leave(std::string_view key, std::uint64_t owner_number, const CachedResult* result, std::int64_t ttl) {
     const LeaveRequest request{key, owner(owner_number), result, ttl};
     Result<bool> out = Error(ErrorKind::internal, "not set");
     session().leave({&request, 1}, {&out, 1}, soon());
-    return take(std::move(out), "leave answers");
+    return take(std::move(out), "leave returns no error");
 }
 
 bool GateBench::renew(std::string_view key, std::uint64_t owner_number, std::int64_t lease) {
     const LockRenewRequest request{key, owner(owner_number), lease};
     Result<bool> out = Error(ErrorKind::internal, "not set");
     session().renew({&request, 1}, {&out, 1}, soon());
-    return take(std::move(out), "renew answers");
+    return take(std::move(out), "renew returns no error");
 }
 
 Result<void> GateBench::evict(std::string_view key, std::optional<std::uint64_t> taker) {
@@ -65,76 +65,80 @@ CachedResult cached(std::string_view key, std::uint64_t version = 7) {
 }
 
 void free_key_is_granted(GateBench& b) {
-    b.expect(b.granted("k", 1), "a free key is granted");
-    b.expect(b.granted("other", 2), "another key is not in its way");
+    b.expect(b.granted("k", 1), "enter of a free key returns granted");
+    b.expect(b.granted("other", 2), "enter of a free key returns granted while another key is held");
 }
 
 void held_key_is_held(GateBench& b) {
     b.enter("k", 1, 60'000);
     const EnterOutcome out = b.enter("k", 2);
-    b.expect(out.kind == Entered::held, "a held key is held against others");
+    b.expect(out.kind == Entered::held, "enter of a key that another owner holds returns held");
     b.expect(out.remaining_millis > 0 && out.remaining_millis <= 60'000,
-             "with the rest of the holder's lease, or 1 when it can't tell");
-    b.expect(b.granted("k", 1), "its own holder is granted again: a lost reply does no harm");
+             "a held outcome has the holder's remaining lease, or 1 if that is unknown");
+    b.expect(b.granted("k", 1), "a repeated enter by the holder returns granted");
 }
 
 void lease_ends(GateBench& b) {
     b.enter("k", 1, b.short_lease());
     b.pass_lease();
-    b.expect(b.granted("k", 2), "a lock has a time limit");
-    b.expect(!b.leave("k", 1), "after it the old holder can't drop the new one's");
-    b.expect(b.enter("k", 3).kind == Entered::held, "which is still held");
+    b.expect(b.granted("k", 2), "enter returns granted after the previous holder's lease expires");
+    b.expect(!b.leave("k", 1), "leave by a previous holder returns false");
+    b.expect(b.enter("k", 3).kind == Entered::held,
+             "leave by a previous holder does not release the new holder's lock");
 }
 
 void leave_frees_only_ours(GateBench& b) {
     b.enter("k", 1);
-    b.expect(!b.leave("k", 2), "somebody else's lock isn't dropped");
-    b.expect(b.enter("k", 2).kind == Entered::held, "really");
-    b.expect(b.leave("k", 1), "ours is");
-    b.expect(!b.leave("k", 1), "once");
-    b.expect(b.granted("k", 2), "then it is free");
-    b.expect(!b.leave("absent", 1), "there is nothing to drop where nothing is held");
+    b.expect(!b.leave("k", 2), "leave by another owner returns false");
+    b.expect(b.enter("k", 2).kind == Entered::held, "leave by another owner does not release the lock");
+    b.expect(b.leave("k", 1), "leave by the holder returns true");
+    b.expect(!b.leave("k", 1), "a second leave returns false");
+    b.expect(b.granted("k", 2), "enter returns granted after the holder leaves");
+    b.expect(!b.leave("absent", 1), "leave of a key that is not held returns false");
 }
 
 void renew_prolongs_only_ours(GateBench& b) {
     b.enter("k", 1, b.short_lease());
-    b.expect(b.renew("k", 1, 60'000), "the holder renews");
-    b.expect(!b.renew("k", 2, 60'000), "nobody else does");
+    b.expect(b.renew("k", 1, 60'000), "renew by the holder returns true");
+    b.expect(!b.renew("k", 2, 60'000), "renew by another owner returns false");
     b.pass_lease();
-    b.expect(b.enter("k", 2).kind == Entered::held, "the renewed lock outlives its first lease");
+    b.expect(b.enter("k", 2).kind == Entered::held, "a renewed lock is still held after its original lease ends");
     b.enter("short", 1, b.short_lease());
     b.pass_lease();
-    b.expect(!b.renew("short", 1, 60'000), "what is over is not brought back");
-    b.expect(b.granted("short", 2), "and is free");
-    b.expect(!b.renew("absent", 1, 60'000), "nor is what never was");
+    b.expect(!b.renew("short", 1, 60'000), "renew of an expired lock returns false");
+    b.expect(b.granted("short", 2), "an expired lock stays free after an attempt to renew it");
+    b.expect(!b.renew("absent", 1, 60'000), "renew of a key that was never locked returns false");
 }
 
 void result_is_replayed(GateBench& b) {
     if (!b.fixture().keeps_results) {
         const CachedResult kept = cached("k");
         b.enter("k", 1);
-        b.expect(b.leave("k", 1, &kept), "a lock alone is left as ever");
-        b.expect(b.granted("k", 2), "and keeps no result");
-        return b.not_asked("keeps no results");
+        b.expect(b.leave("k", 1, &kept), "leave with a result returns true on a gate without a result cache");
+        b.expect(b.granted("k", 2),
+                 "on a gate without a result cache, enter returns granted after a leave with a result");
+        return b.not_asked("the gate has no result cache");
     }
     CachedResult kept = cached("k");
     b.enter("k", 1);
-    b.expect(b.leave("k", 1, &kept), "the holder leaves its result");
+    b.expect(b.leave("k", 1, &kept), "leave with a result by the holder returns true");
     const EnterOutcome out = b.enter("k", 2);
-    b.expect(out.kind == Entered::finished && out.result, "who comes after finds it");
+    b.expect(out.kind == Entered::finished && out.result,
+             "enter of a key with a cached result returns finished with a result");
     if (out.result)
         b.expect(out.result->status == kept.status && out.result->version == kept.version &&
                      out.result->attempts == kept.attempts && out.result->request_hash == kept.request_hash &&
                      out.result->trace_id == kept.trace_id && out.result->response == kept.response,
-                 "whole and unchanged");
-    b.expect(b.enter("K", 2).kind == Entered::granted, "and nobody else's key does");
+                 "enter returns every field of the cached result unchanged");
+    b.expect(b.enter("K", 2).kind == Entered::granted,
+             "enter returns granted for a key that differs from a cached key only in case");
     kept = cached("r");
     kept.status = RecordStatus::rejected;
     b.enter("r", 1);
     b.leave("r", 1, &kept);
     const EnterOutcome refused = b.enter("r", 2);
     b.expect(refused.kind == Entered::finished && refused.result && refused.result->status == RecordStatus::rejected,
-             "REJECTED as well");
+             "enter returns finished with a cached REJECTED result");
 }
 
 void result_is_kept_only_with_the_lock(GateBench& b) {
@@ -142,47 +146,49 @@ void result_is_kept_only_with_the_lock(GateBench& b) {
     b.enter("k", 1, b.short_lease());
     b.pass_lease();
     b.enter("k", 2);
-    b.expect(!b.leave("k", 1, &stale), "who lost the lock");
-    b.expect(b.enter("k", 3).kind == Entered::held, "leaves no result behind");
-    b.expect(b.leave("k", 2), "and the holder isn't disturbed");
-    b.expect(b.granted("k", 3), "really none");
-    b.expect(!b.leave("never", 1, &stale), "who never had it doesn't either");
-    b.expect(b.granted("never", 2), "really none");
+    b.expect(!b.leave("k", 1, &stale), "leave with a result by a previous holder returns false");
+    b.expect(b.enter("k", 3).kind == Entered::held,
+             "enter still returns held after a previous holder leaves with a result");
+    b.expect(b.leave("k", 2), "leave by the holder returns true after a previous holder's leave");
+    b.expect(b.granted("k", 3), "leave by a previous holder caches no result");
+    b.expect(!b.leave("never", 1, &stale), "leave with a result returns false for a key that was never locked");
+    b.expect(b.granted("never", 2), "leave of a key that was never locked caches no result");
 }
 
 void result_fits_the_request(GateBench& b) {
-    if (!b.fixture().keeps_results) return b.not_asked("keeps no results");
+    if (!b.fixture().keeps_results) return b.not_asked("the gate has no result cache");
     const CachedResult kept = cached("k");
     b.enter("k", 1);
     b.leave("k", 1, &kept);
-    b.expect(b.enter("k", 2, 60'000, 9).kind != Entered::finished, "another request's hash gets no result");
+    b.expect(b.enter("k", 2, 60'000, 9).kind != Entered::finished,
+             "enter with another request hash does not return the cached result");
     b.expect(b.enter("k", 2, 60'000, 1, 2).kind != Entered::finished,
-             "the same digest of another scheme doesn't either");
+             "enter with the same digest but another hash scheme does not return the cached result");
 }
 
 void result_ends(GateBench& b) {
-    if (!b.fixture().keeps_results) return b.not_asked("keeps no results");
+    if (!b.fixture().keeps_results) return b.not_asked("the gate has no result cache");
     const CachedResult kept = cached("k");
     b.enter("k", 1);
     b.leave("k", 1, &kept, b.short_lease());
     b.pass_lease();
-    b.expect(b.granted("k", 2), "a result lives as long as it was given");
+    b.expect(b.granted("k", 2), "a cached result expires after `result_ttl_millis`");
     const CachedResult none = cached("z");
     b.enter("z", 1);
-    b.expect(b.leave("z", 1, &none, 0), "given no time");
-    b.expect(b.granted("z", 2), "it isn't kept at all");
+    b.expect(b.leave("z", 1, &none, 0), "leave with `result_ttl_millis` 0 returns true");
+    b.expect(b.granted("z", 2), "leave with `result_ttl_millis` 0 caches no result");
 }
 
 void evict_takes_and_drops(GateBench& b) {
     const CachedResult kept = cached("k");
     b.enter("k", 1);
     b.leave("k", 1, &kept);
-    b.take(b.evict("k", 50), "step A of an operator's change");
-    b.expect(b.enter("k", 2).kind == Entered::held, "drops the result and takes the lock");
-    b.take(b.evict("k", std::nullopt), "step C");
-    b.expect(b.granted("k", 2), "drops both");
+    b.take(b.evict("k", 50), "evict with `take` succeeds on a free lock");
+    b.expect(b.enter("k", 2).kind == Entered::held, "evict with `take` removes the cached result and takes the lock");
+    b.take(b.evict("k", std::nullopt), "evict without `take` succeeds after an evict with `take`");
+    b.expect(b.granted("k", 2), "evict without `take` leaves neither a lock nor a cached result");
     b.leave("k", 2);
-    b.take(b.evict("absent", std::nullopt), "step C where nothing is");
+    b.take(b.evict("absent", std::nullopt), "evict without `take` succeeds for a key that was never locked");
 }
 
 void evict_is_stronger_than_a_holder(GateBench& b) {
@@ -191,17 +197,17 @@ void evict_is_stronger_than_a_holder(GateBench& b) {
     const Result<void> taken = b.evict("k", 50);
     if (!b.fixture().takes_from_holder) {
         b.expect(!taken && taken.error().kind() == ErrorKind::overloaded,
-                 "while an attempt holds the lock, the operator is told to come again");
-        b.expect(b.leave("k", 1), "the holder isn't disturbed");
-        b.take(b.evict("k", 50), "afterwards step A");
+                 "without `takes_from_holder`, evict with `take` of a held lock returns `overloaded`");
+        b.expect(b.leave("k", 1), "the holder keeps its lock after a refused evict");
+        b.take(b.evict("k", 50), "evict with `take` succeeds after the holder leaves");
     } else {
-        b.expect(static_cast<bool>(taken), "step A takes a held lock");
-        b.expect(!b.leave("k", 1, &late), "so that the attempt it was taken from leaves no result");
-        b.expect(!b.renew("k", 1, 60'000), "nor renews");
+        b.expect(static_cast<bool>(taken), "with `takes_from_holder`, evict with `take` succeeds on a held lock");
+        b.expect(!b.leave("k", 1, &late), "leave by an evicted holder returns false");
+        b.expect(!b.renew("k", 1, 60'000), "renew by an evicted holder returns false");
     }
-    b.expect(b.enter("k", 2).kind == Entered::held, "the lock is the operator's");
-    b.take(b.evict("k", std::nullopt), "step C");
-    b.expect(b.granted("k", 2), "nothing is left");
+    b.expect(b.enter("k", 2).kind == Entered::held, "enter returns held after an evict with `take`");
+    b.take(b.evict("k", std::nullopt), "evict without `take` succeeds after an evict with `take`");
+    b.expect(b.granted("k", 2), "evict without `take` leaves neither a lock nor a cached result");
 }
 
 void batches_are_answered_apart(GateBench& b) {
@@ -220,8 +226,9 @@ void batches_are_answered_apart(GateBench& b) {
     for (std::size_t i = 0; i < size; ++i) {
         const bool free = i % 2 == 1;
         b.expect(entered[i] && (entered[i]->kind == Entered::granted) == free,
-                 "each key of a batch has its own answer");
-        b.expect(left[i] && *left[i] == free, "in entering and in leaving");
+                 "in a batch, enter grants exactly the free keys");
+        b.expect(left[i] && *left[i] == free,
+                 "in a batch, leave returns true for exactly the keys that the owner holds");
     }
 }
 
@@ -231,7 +238,7 @@ void names_are_bytes(GateBench& b) {
         "a:b", "'", "\r\n", std::string(128, 'x'), std::string(127, 'x')};
     std::uint64_t number = 1;
     for (const auto& name : names)
-        b.expect(b.granted(name, number++), "names that differ in a byte are different locks");
+        b.expect(b.granted(name, number++), "keys that differ in a byte have different locks");
 }
 
 void one_of_two_is_granted(GateBench& b) {
@@ -247,9 +254,9 @@ void one_of_two_is_granted(GateBench& b) {
         start.arrive_and_wait();
         b.session().enter({&one, 1}, {&first, 1}, GateBench::soon());
         other.get();
-        b.require(first && second, "enter answers");
+        b.require(first && second, "enter returns no error");
         b.expect((first->kind == Entered::granted) != (second->kind == Entered::granted),
-                 "exactly one of two is granted");
+                 "exactly one of two concurrent enters of a key returns granted");
     }
 }
 

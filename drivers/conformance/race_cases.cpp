@@ -63,12 +63,12 @@ void one_of_two_begins_wins(StoreBench& b) {
         Result<BeginOutcome> one = BeginOutcome{}, two = BeginOutcome{};
         together([&] { one = begin(b.session(), key, owner(1)); },
                  [&] { two = begin(b.other_session(), key, owner(2)); });
-        const BeginOutcome first = b.take(std::move(one), "begin answers"),
-                           second = b.take(std::move(two), "begin answers");
+        const BeginOutcome first = b.take(std::move(one), "begin returns no error"),
+                           second = b.take(std::move(two), "begin returns no error");
         const int won = (first.kind == Kind::acquired ? 1 : 0) + (second.kind == Kind::acquired ? 1 : 0);
-        b.equal(won, 1, "exactly one of two begins of a key acquires it");
+        b.equal(won, 1, "exactly one of two concurrent begins of a key acquires it");
         const BeginOutcome& loser = first.kind == Kind::acquired ? second : first;
-        b.expect(loser.kind == Kind::in_progress, "the other one is told that it is in progress");
+        b.expect(loser.kind == Kind::in_progress, "the loser of two concurrent begins returns in_progress");
     }
 }
 
@@ -85,14 +85,15 @@ void one_of_two_take_overs_wins(StoreBench& b) {
             Result<BeginOutcome> one = BeginOutcome{}, two = BeginOutcome{};
             together([&] { one = begin(b.session(), key, owner(1), true); },
                      [&] { two = begin(b.other_session(), key, owner(2), true); });
-            const BeginOutcome first = b.take(std::move(one), "begin answers"),
-                               second = b.take(std::move(two), "begin answers");
+            const BeginOutcome first = b.take(std::move(one), "begin returns no error"),
+                               second = b.take(std::move(two), "begin returns no error");
             won = (first.kind == Kind::acquired ? 1 : 0) + (second.kind == Kind::acquired ? 1 : 0);
             rest = std::min(first.remaining_millis, second.remaining_millis);
             if (won == 0 && rest > 0) b.pass(std::chrono::milliseconds(rest));
         }
-        b.equal(won, 1, "exactly one of two take-overs wins");
-        b.expect(b.row(key).version > versions[static_cast<std::size_t>(round)], "under a greater version");
+        b.equal(won, 1, "exactly one of two concurrent take-overs acquires the key");
+        b.expect(b.row(key).version > versions[static_cast<std::size_t>(round)],
+                 "the row has a greater version after two concurrent take-overs");
     }
 }
 
@@ -108,16 +109,16 @@ void finish_against_take_over(StoreBench& b) {
         Result<BeginOutcome> taken = BeginOutcome{};
         together([&] { ended = finish(b.session(), key, version, owner(9), RecordStatus::success); },
                  [&] { taken = begin(b.other_session(), key, owner(1), true); });
-        const bool applied = b.take(std::move(ended), "finish answers").applied;
-        const BeginOutcome begun = b.take(std::move(taken), "begin answers");
+        const bool applied = b.take(std::move(ended), "finish returns no error").applied;
+        const BeginOutcome begun = b.take(std::move(taken), "begin returns no error");
         b.expect(applied != (begun.kind == Kind::acquired),
-                 "either the owner finishes or another takes over, never both, never neither");
+                 "when a finish races with a take-over, exactly one of them succeeds");
         if (!applied) continue;
         // A begin that hits the finish's row lock may return `in_progress` (store.hpp), but the next one must not.
         b.expect(begun.kind == Kind::finished || begun.kind == Kind::in_progress,
-                 "who meets a finish sees it, or that somebody is alive");
-        b.equal(b.take(begin(b.other_session(), key, owner(1), true), "begin answers").kind, Kind::finished,
-                "and who comes after a finish sees it");
+                 "a begin that races with an applied finish returns finished or in_progress");
+        b.equal(b.take(begin(b.other_session(), key, owner(1), true), "begin returns no error").kind, Kind::finished,
+                "a begin after an applied finish returns finished");
     }
 }
 
@@ -143,10 +144,10 @@ void finish_against_recovery(StoreBench& b) {
     }
     done = true;
     recovery.get();
-    b.expect(all, "recovery never keeps the owner from finishing");
+    b.expect(all, "a finish by the owner is applied while recover runs");
     for (int round = 0; round < rounds; ++round)
         b.expect(b.row("k" + std::to_string(round)).status == RecordStatus::success,
-                 "and never overwrites what was finished");
+                 "a concurrent recover never overwrites a SUCCESS row");
 }
 
 void finish_of_two_statuses(StoreBench& b) {
@@ -156,13 +157,15 @@ void finish_of_two_statuses(StoreBench& b) {
         Result<FinishOutcome> one = FinishOutcome{}, two = FinishOutcome{};
         together([&] { one = finish(b.session(), key, version, owner(1), RecordStatus::success); },
                  [&] { two = finish(b.other_session(), key, version, owner(1), RecordStatus::fail); });
-        const FinishOutcome first = b.take(std::move(one), "finish answers"),
-                            second = b.take(std::move(two), "finish answers");
-        b.expect(first.applied != second.applied, "exactly one end is written");
+        const FinishOutcome first = b.take(std::move(one), "finish returns no error"),
+                            second = b.take(std::move(two), "finish returns no error");
+        b.expect(first.applied != second.applied, "exactly one of two concurrent finishes is applied");
         const RecordStatus written = first.applied ? RecordStatus::success : RecordStatus::fail;
-        b.expect(b.row(key).status == written, "and stays");
+        b.expect(b.row(key).status == written,
+                 "after two concurrent finishes, the row has the status of the applied one");
         const FinishOutcome& loser = first.applied ? second : first;
-        b.expect(loser.current && loser.current->status == written, "and is shown to the other");
+        b.expect(loser.current && loser.current->status == written,
+                 "the loser of two concurrent finishes returns the row with the winner's status");
     }
 }
 
@@ -184,19 +187,23 @@ void clean_against_begin(StoreBench& b) {
                 ended = finish(b.session(), key, begun->version, owner(1), end);
         };
         together([&] { cleaned = b.other_session().clean({}, StoreBench::soon()); }, attempt);
-        b.expect(b.take(std::move(cleaned), "clean answers") <= 1, "clean-up deletes no record that counts");
+        b.expect(b.take(std::move(cleaned), "clean returns no error") <= 1,
+                 "a clean that races with a begin deletes at most the one expired row");
         // A begin that hits clean-up's row lock may return `in_progress` (store.hpp), but the next one must not.
         if (begun && begun->kind == Kind::in_progress) attempt();
-        const BeginOutcome won = b.take(std::move(begun), "begin answers");
-        b.require(won.kind == Kind::acquired, "a key whose record is over is free, clean-up or not");
-        b.expect(won.version > old.version, "under a greater version");
-        b.expect(b.take(std::move(ended), "finish answers").applied, "who began it finishes it");
+        const BeginOutcome won = b.take(std::move(begun), "begin returns no error");
+        b.require(won.kind == Kind::acquired, "begin acquires an expired final row despite a concurrent clean");
+        b.expect(won.version > old.version,
+                 "a begin that races with clean gets a greater version than the expired row");
+        b.expect(b.take(std::move(ended), "finish returns no error").applied,
+                 "a new attempt's finish is applied despite a concurrent clean");
         const auto row = b.find(key);
-        b.require(row.has_value(), "clean-up never takes the new attempt with the old record");
-        b.expect(row->version == won.version && row->owner == owner(1) && row->status == end, "which stays as it is");
-        b.expect(b.take(begin(b.other_session(), key, owner(2)), "begin answers").kind ==
+        b.require(row.has_value(), "clean never deletes a row that a concurrent begin has acquired");
+        b.expect(row->version == won.version && row->owner == owner(1) && row->status == end,
+                 "a concurrent clean keeps the new attempt's version, owner and status");
+        b.expect(b.take(begin(b.other_session(), key, owner(2)), "begin returns no error").kind ==
                      (end == RecordStatus::success ? Kind::finished : Kind::in_progress),
-                 "so that nobody runs it a second time");
+                 "after a race with clean, a duplicate returns finished for SUCCESS, else in_progress");
     }
 }
 

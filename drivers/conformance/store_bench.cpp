@@ -30,15 +30,17 @@ Response response(std::string body, int status) {
 }
 
 StoreBench::StoreBench(const StoreFixture& fixture) : fixture_(fixture), store_(fixture.make()) {
-    require(store_ != nullptr, "the fixture makes a store");
-    take(store_->verify(soon()), "a new store verifies");
+    require(store_ != nullptr, "the fixture's `make` returns a store");
+    take(store_->verify(soon()), "verify succeeds on a new store");
     other_store_ = fixture.another ? fixture.another(store_) : store_;
-    require(other_store_ != nullptr, "the fixture gives another handle");
+    require(other_store_ != nullptr, "the fixture's `another` returns a store");
     session_ = open(*store_);
     other_session_ = open(*other_store_);
 }
 
-std::unique_ptr<StoreSession> StoreBench::open(Store& store) { return take(store.open(soon()), "a session opens"); }
+std::unique_ptr<StoreSession> StoreBench::open(Store& store) {
+    return take(store.open(soon()), "the store opens a session");
+}
 
 void StoreBench::pass(milliseconds span) {
     if (fixture_.advance) return fixture_.advance(span);
@@ -69,12 +71,12 @@ Result<BeginOutcome> StoreBench::try_begin(std::string_view key, const Owner& ow
 }
 
 BeginOutcome StoreBench::begin(std::string_view key, const Owner& owner, const Try& how, StoreSession* session) {
-    return take(try_begin(key, owner, how, session), "begin answers");
+    return take(try_begin(key, owner, how, session), "begin returns no error");
 }
 
 std::uint64_t StoreBench::acquire(std::string_view key, const Owner& owner, const Try& how, StoreSession* session) {
     const BeginOutcome out = begin(key, owner, how, session);
-    require(out.kind == BeginOutcome::Kind::acquired, "the key is acquired");
+    require(out.kind == BeginOutcome::Kind::acquired, "begin acquires a key that the case expects to be available");
     return out.version;
 }
 
@@ -94,7 +96,7 @@ FinishOutcome StoreBench::finish(std::string_view key, std::uint64_t version, co
     request.new_owner = how.new_owner;
     Result<FinishOutcome> out = Error(ErrorKind::internal, "not set");
     (session ? *session : *session_).finish({&request, 1}, {&out, 1}, soon());
-    return take(std::move(out), "finish answers");
+    return take(std::move(out), "finish returns no error");
 }
 
 RenewOutcome::Kind StoreBench::renew(std::string_view key, std::uint64_t version, const Owner& owner,
@@ -102,19 +104,19 @@ RenewOutcome::Kind StoreBench::renew(std::string_view key, std::uint64_t version
     const RenewRequest request{key, version, owner, lease, ask};
     Result<RenewOutcome> out = Error(ErrorKind::internal, "not set");
     (session ? *session : *session_).renew({&request, 1}, {&out, 1}, soon());
-    return take(std::move(out), "renew answers").kind;
+    return take(std::move(out), "renew returns no error").kind;
 }
 
 std::optional<Record> StoreBench::find(std::string_view key, StoreSession* session) {
     const FindRequest request{key};
     Result<FindOutcome> out = Error(ErrorKind::internal, "not set");
     (session ? *session : *session_).find({&request, 1}, {&out, 1}, soon());
-    return take(std::move(out), "find answers").record;
+    return take(std::move(out), "find returns no error").record;
 }
 
 Record StoreBench::row(std::string_view key, StoreSession* session) {
     auto found = find(key, session);
-    require(found.has_value(), "the row is there");
+    require(found.has_value(), "find returns a row that the case stored earlier");
     return std::move(*found);
 }
 
@@ -131,7 +133,7 @@ Record StoreBench::prepared(std::string_view key, RecordStatus status, std::uint
         End end;
         end.retention = retention;
         require(finish(key, version, owner(number), status, is_terminal(status) ? &answer : nullptr, end).applied,
-                "the row is prepared");
+                "the owner's finish that prepares a row for the case is applied");
     }
     return row(key);
 }
