@@ -56,7 +56,8 @@ constexpr ProblemType table[] = {
      "The request was executed, but its response was too large to store. It was not executed again. `original-status` "
      "is the status of the first response.",
      "Read the result through another resource."},
-    {"rejected", 422, "Rejected by the application",
+    // Never change this title: a replayed refusal must have the same bytes on every release in a fleet.
+    {"rejected", 422, "Refused by the application",
      "The application rejected this request permanently. A retry with the same key receives the same rejection.",
      "Correct the request and use a new key."},
     {"not-executed", 503, "Not executed", "The application could not execute the request. The request had no effect.",

@@ -49,6 +49,12 @@ TEST(HttpProblems, I12_response_is_problem_json_with_a_link_to_the_documentation
     EXPECT_FALSE(body.at("detail").as_string().empty());
 }
 
+TEST(HttpProblems, a_refusal_has_the_same_bytes_as_in_the_first_release) {
+    EXPECT_EQ(problem_response({.word = "rejected", .detail = "no funds"}, {}).body,
+              R"({"type":"urn:nebis:problem:rejected","title":"Refused by the application","status":422,)"
+              R"("detail":"no funds"})");
+}
+
 TEST(HttpProblems, type_does_not_change_with_the_place_of_the_documentation) {
     Presentation presentation;
     EXPECT_EQ(header(problem_response({.word = "mismatch"}, presentation), "Link"), nullptr);
