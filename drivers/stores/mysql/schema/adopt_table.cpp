@@ -224,8 +224,9 @@ std::vector<PlannedStep> TableAdoption::steps() const {
                                  " AS made ON made.id=was.id\nWHERE was.id>=$from AND "
                                  "was.id<=$to AND made.id IS NULL"},
                             StepKind::batches));
-    steps.push_back(step_of("swap the new table with the old one", {"RENAME TABLE " + table + " TO " + quoted(before_of(table_)) +
-                                                     ", " + copy + " TO " + table}));
+    steps.push_back(
+        step_of("swap the new table with the old one",
+                {"RENAME TABLE " + table + " TO " + quoted(before_of(table_)) + ", " + copy + " TO " + table}));
     steps.push_back(step_of("drop the old table's triggers", std::move(drop_triggers)));
     return steps;
 }

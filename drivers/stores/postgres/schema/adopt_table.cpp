@@ -215,13 +215,13 @@ void TableAdoption::require_values(std::vector<PlannedStep>& steps) const {
     const std::string alter = "ALTER TABLE " + quoted() + "\n    ";
     if (!check.empty()) {
         // With a validated check, SET NOT NULL skips its table scan, which would block writers.
-        steps.push_back({{"add a NOT NULL check for new rows", alter +
-                                                           "DROP CONSTRAINT IF EXISTS nebis_whole,\n    ADD CONSTRAINT "
-                                                           "nebis_whole CHECK (" +
-                                                           check + ") NOT VALID;"},
-                         StepKind::quick});
         steps.push_back(
-            {{"validate existing rows", alter + "VALIDATE CONSTRAINT nebis_whole;"}, StepKind::long_});
+            {{"add a NOT NULL check for new rows", alter +
+                                                       "DROP CONSTRAINT IF EXISTS nebis_whole,\n    ADD CONSTRAINT "
+                                                       "nebis_whole CHECK (" +
+                                                       check + ") NOT VALID;"},
+             StepKind::quick});
+        steps.push_back({{"validate existing rows", alter + "VALIDATE CONSTRAINT nebis_whole;"}, StepKind::long_});
         steps.push_back({{"set the columns NOT NULL", alter + change + ";"}, StepKind::quick});
     }
     if (!check.empty() || catalogue_.checking)
@@ -244,7 +244,7 @@ void TableAdoption::make_indexes(std::vector<PlannedStep>& steps) const {
         }
         steps.push_back(
             {{"create the index " + name, std::string("CREATE ") + (unique ? "UNIQUE " : "") + "INDEX CONCURRENTLY " +
-                                            quoted_name + " ON " + quoted() + " (\"" + on + "\"" + rest + ";"},
+                                              quoted_name + " ON " + quoted() + " (\"" + on + "\"" + rest + ";"},
              StepKind::concurrent});
     };
     const std::string status = "\"" + live("status") + "\"";

@@ -221,8 +221,9 @@ TEST(WrongStores, clean_up_by_an_old_list_is_convicted) {
 
 struct ThrowsInFinish : Passing {
     using Passing::Passing;
-    void finish(std::span<const FinishRequest>, std::span<Result<FinishOutcome>>, Deadline) override {
-        throw std::runtime_error("a bug in the driver");
+    void finish(std::span<const FinishRequest> in, std::span<Result<FinishOutcome>> out, Deadline d) override {
+        if (!in.empty() && in.front().trace_id == "k7") throw std::runtime_error("a bug in the driver");
+        Passing::finish(in, out, d);
     }
 };
 

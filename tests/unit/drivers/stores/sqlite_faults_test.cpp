@@ -349,7 +349,9 @@ TEST_F(SqliteLocked, what_needs_no_write_is_answered_all_the_same) {
 }
 
 TEST_F(SqliteLocked, the_response_to_another_request_is_not_read) {
-    ASSERT_TRUE(finish(*session_, "done", acquire("done", owner(1)), owner(1))->applied);
+    const Response response{200, {}, "a secret"};
+    ASSERT_TRUE(
+        finish(*session_, "done", acquire("done", owner(1)), owner(1), RecordStatus::success, &response)->applied);
     Sql other(path());
     other.run("BEGIN IMMEDIATE");
     BeginRequest request = begin_request("done", owner(2));
