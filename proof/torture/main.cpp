@@ -24,12 +24,12 @@ struct Options {
     TrialOptions trial;
 };
 
-/// What the two instances run in each round of an upgrade: up with the setting that allows a rollback, back, and up
-/// again without any setting.
+/// What the two instances run in each round: up, back, and up again as docs/operate/upgrade.md recommends.
 std::vector<std::array<Release, 2>> upgrade_stages(const std::string& program) {
     if (program.empty()) return {};
     const Release old{program}, careful{{}, {"--set", "request-hash-scheme=2"}}, plain;
-    return {{old, old}, {careful, old}, {careful, careful}, {old, careful}, {old, old}, {plain, old}, {plain, plain}};
+    return {{old, old}, {careful, old},     {careful, careful}, {old, careful},
+            {old, old}, {careful, careful}, {plain, careful},   {plain, plain}};
 }
 
 class Torture {
