@@ -64,6 +64,7 @@ inline Problem problem_of(const std::exception_ptr& failure) {
 inline std::string_view word_of(const Error& error) {
     const std::string& code = error.code();
     if (code == "request-too-large") return "body-too-large";
+    if (code == "scheme-unknown") return "unavailable";  // a retry may reach an instance of the later release
     for (const std::string_view word :
          {"key-missing", "key-invalid", "body-invalid", "body-too-large", "caller-missing", "token-unknown",
           "token-forged", "token-foreign", "token-expired", "too-many-new-keys"})

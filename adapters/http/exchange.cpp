@@ -35,6 +35,7 @@ long long seconds(std::chrono::milliseconds wait, const Presentation& presentati
 std::string_view word_for(const Error& error) {
     if (!error.code().empty() && problem_type(error.code()).word == error.code())
         return problem_type(error.code()).word;
+    if (error.code() == "scheme-unknown") return "unavailable";  // a retry may reach an instance of the later release
     switch (error.kind()) {
         case ErrorKind::rejected_input: return "bad-request";
         case ErrorKind::unavailable:

@@ -206,7 +206,7 @@ std::vector<Row> upkeep_rows() {
          .about = "The request hash scheme for new records. Every release reads all earlier schemes. Set 2 while "
                   "release 0.1.0 is still running or you may roll back to it; see docs/operate/upgrade.md.",
          .too_low = "requests that only the newest scheme distinguishes count as equal",
-         .too_high = "an older release answers retries of new records with 503"},
+         .too_high = "an older release refuses retries of new records"},
         {.path = "instance",
          .field = [](T& t) -> Field { return &t.settings.instance; },
          .kind = Kind::text,

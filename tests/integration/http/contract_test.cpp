@@ -2,6 +2,7 @@
 #include "nebis/testing.hpp"
 #include "shop.hpp"
 #include "support/planted.hpp"
+#include "support/temporary_folder.hpp"
 
 #include <nebis/sqlite.hpp>
 #include <unistd.h>
@@ -253,6 +254,29 @@ TEST_F(HttpContract, C11_a_fenced_off_attempt_is_503_and_a_retry_reads_what_coun
     EXPECT_TRUE(replayed(retry));
     EXPECT_EQ(retry.body, "of the other");
     EXPECT_EQ(runs, 1);
+}
+
+TEST_F(HttpContract, a_record_of_a_later_release_is_503_and_is_not_executed) {
+    const test::TemporaryFolder folder;
+    const sqlite::Database db(sqlite::Options{.path = folder.file("shop.db"), .create_schema = true});
+    const Engine shop = Engine::make({.store = sqlite::store(db),
+                                      .configuration = "nebis: {idempotent: {local-cache-millis: 0}}",
+                                      .options = {.sets = {}, .use_environment = false},
+                                      .log = test::quiet_log})
+                            .value();
+    open({}, shop).post("/orders", by_header("createOrder"), [&](const Request& request) { return order(request); });
+    serve();
+    EXPECT_EQ(post("k").status, 201);
+    const char* later = "UPDATE idempotent_record SET request_hash = CAST(x'7f' || substr(request_hash, 2) AS BLOB)";
+    ASSERT_EQ(sqlite3_exec(db.borrow(Deadline::clock::now() + std::chrono::seconds(30)).value().get(), later, nullptr,
+                           nullptr, nullptr),
+              SQLITE_OK);
+    const auto reply = post("k");
+    EXPECT_EQ(reply.status, 503);
+    EXPECT_EQ(word(reply), "unavailable");
+    EXPECT_GE(std::stoi(reply.header("Retry-After")), 1);
+    EXPECT_EQ(runs, 1);
+    web.reset();
 }
 
 // Rows of a real file, edited by hand: named, counted, never executed, whatever may be done when a store is away.
