@@ -52,7 +52,7 @@ std::string message_body(std::string_view message) {
 /// A result that is not JSON becomes a JSON string, so that dtm's words can be escaped in it.
 std::string dtm_result_body(std::string result) {
     if (result.empty()) return R"({"dtm_result":"SUCCESS"})";
-    boost::json::error_code invalid;
+    boost::system::error_code invalid;
     (void)boost::json::parse(result, invalid);
     return without_dtm_words(invalid ? base::json_string(result) : std::move(result));
 }

@@ -21,7 +21,7 @@ inline boost::json::parse_options json_options() {
 
 /// Returns nothing unless `text` is one JSON object.
 inline std::optional<boost::json::object> parse_object(std::string_view text) {
-    boost::json::error_code error;
+    boost::system::error_code error;
     auto value = boost::json::parse(text, error, {}, json_options());
     if (error || !value.is_object()) return std::nullopt;
     return std::move(value.get_object());

@@ -17,7 +17,7 @@ namespace nebis {
 namespace {
 
 std::string guess_content_type(const std::string& body) {
-    boost::json::error_code error;
+    boost::system::error_code error;
     const std::string_view text = base::trim(body);
     (void)boost::json::parse(text, error);
     if (!error && (text.starts_with('{') || text.starts_with('['))) return "application/json";

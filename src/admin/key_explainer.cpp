@@ -48,7 +48,7 @@ FieldDigests digests_of(const Request& request) {
     add_value(fields, "(path)", request.path);
     add_value(fields, "(credential)", request.binding);
     add_pairs(fields, "?", request.query);
-    boost::json::error_code error;
+    boost::system::error_code error;
     if (const auto json = boost::json::parse(request.body, error); !error)
         add_json(fields, {}, json);
     else if (request.content_type.starts_with("application/x-www-form-urlencoded"))

@@ -160,7 +160,7 @@ Result<void> read_capture(std::string_view text, const OnRequest& on_request) {
     json::parse_options options;
     options.max_depth = 128;
     options.allow_invalid_utf8 = true;
-    json::error_code error;
+    boost::system::error_code error;
     const json::value whole = json::parse(without_blanks(text), error, {}, options);
     std::size_t number = 0;
     if (!error) {

@@ -19,7 +19,7 @@ constexpr std::size_t longest_message = 500;
 
 /// Returns null for invalid JSON.
 json::value parsed(std::string_view text) {
-    json::error_code invalid;
+    boost::system::error_code invalid;
     return json::parse(text, invalid);
 }
 

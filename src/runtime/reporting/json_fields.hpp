@@ -13,7 +13,7 @@
 namespace nebis::runtime::note_json {
 
 inline boost::json::value parse(std::string_view text) {
-    boost::json::error_code ignored;
+    boost::system::error_code ignored;
     return boost::json::parse(text, ignored);
 }
 
