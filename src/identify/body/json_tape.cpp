@@ -59,7 +59,12 @@ struct TapeWriter {
     bool on_number_part(View text, Code&) { return part(text); }
     bool on_int64(std::int64_t, View text, Code&) { return add(JsonKind::number, whole(text)); }
     bool on_uint64(std::uint64_t, View text, Code&) { return add(JsonKind::number, whole(text)); }
-    bool on_double(double, View text, Code&) { return add(JsonKind::number, whole(text)); }
+    bool on_double(double, View text, Code& code) {
+        const std::string_view number = whole(text);
+        if (!exponent_overflows(number)) return add(JsonKind::number, number);
+        code = boost::json::error::exponent_overflow;
+        return false;
+    }
     bool on_bool(bool value, Code&) { return add(JsonKind::boolean, value ? "true" : "false"); }
     bool on_null(Code&) { return add(JsonKind::null, {}); }
     bool on_comment_part(View, Code&) { return true; }
@@ -72,6 +77,14 @@ struct TapeWriter {
     }
 
 private:
+    /// Boost 1.81 refuses such a number and later versions accept it. Every build must treat a body alike.
+    static bool exponent_overflows(std::string_view number) noexcept {
+        const std::size_t letter = number.find_first_of("eE");
+        if (letter == std::string_view::npos) return false;
+        const std::string_view digits = number.substr(number.find_first_not_of("+-", letter + 1));
+        std::int32_t exponent = 0;
+        return std::from_chars(digits.data(), digits.data() + digits.size(), exponent).ec != std::errc{};
+    }
     bool open_node(JsonKind kind, Code& code) {
         if (open.size() >= max_depth) {
             code = boost::json::error::too_deep;

@@ -192,7 +192,7 @@ TEST(Callbacks, xml_has_elements_and_attributes_but_no_doctype) {
     };
     EXPECT_THAT(refusal("<!DOCTYPE x [<!ENTITY e 'e'>]><x><a>&e;</a></x>"), HasSubstr("DOCTYPE"));
     EXPECT_THAT(refusal("<x>\n<a>1</x>"), HasSubstr("line 2"));
-    EXPECT_THAT(refusal("<x><a>1</a><a>2</a></x>"), HasSubstr("duplicate member"));
+    EXPECT_THAT(refusal("<x><a>1</a><a>2</a></x>"), HasSubstr("occurs twice"));
     std::string deep;
     for (int i = 0; i < 100'000; ++i) deep += "<a>";
     EXPECT_THAT(refusal(deep), HasSubstr("nested"));

@@ -35,7 +35,8 @@ using namespace std::chrono_literals;
 using nebis::test::eventually;
 using std::chrono::system_clock;
 
-constexpr std::chrono::sys_seconds midnight = std::chrono::sys_days(std::chrono::year(2031) / 5 / 6);
+// In the past, because a libstdc++ without pthread_cond_clockwait passes this clock's times to the kernel.
+constexpr std::chrono::sys_seconds midnight = std::chrono::sys_days(std::chrono::year(2021) / 5 / 6);
 constexpr std::chrono::sys_seconds due = midnight + 3h + 15min + 30s;
 
 void set_clock(system_clock::time_point to) { ahead = ahead.load() + (to - system_clock::now()); }
