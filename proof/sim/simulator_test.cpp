@@ -137,25 +137,28 @@ TEST(Simulator, workloads_run_side_by_side) {
     EXPECT_EQ(workers.run(plan).operations, 1U);
 }
 
-Tally rolling_upgrades(std::string_view seals) {
+Tally rolling_upgrades(std::initializer_list<std::string_view> knobs) {
     Workers workers(1);
     Tally tally;
     for (std::uint64_t seed = 1; seed <= 20; ++seed) {
         Plan plan = draw(seed);
-        EXPECT_TRUE(set(plan, "nodes=2") && set(plan, "keys=8") && set(plan, "mixed_schemes=1") && set(plan, seals));
+        EXPECT_TRUE(set(plan, "nodes=2") && set(plan, "keys=8") && set(plan, "mixed_schemes=1"));
+        for (const std::string_view knob : knobs) EXPECT_TRUE(set(plan, knob));
         tally.add(plan, workers.run(plan));
     }
     return tally;
 }
 
 TEST(Simulator, S57_two_record_formats_and_two_hash_schemes_share_a_table) {
-    const Tally tally = rolling_upgrades("seals=2");
+    const Tally tally = rolling_upgrades({"seals=2"});
     EXPECT_GE(tally.two_releases, 10U) << "of 20 seeds";
     EXPECT_EQ(tally.convicted.size(), 0U);
 }
 
 TEST(Simulator, S57_convicts_a_fleet_that_writes_a_format_before_all_can_read_it) {
-    EXPECT_GE(rolling_upgrades("seals=4").convicted.size(), 10U) << "of 20 seeds";
+    // Schedules differ between compilers. With this load, about nine seeds in ten replay across the two instances.
+    const Tally tally = rolling_upgrades({"seals=4", "workload=0", "second=0", "third=0", "calls=25", "clients=6"});
+    EXPECT_GE(tally.convicted.size(), 10U) << "of 20 seeds";
 }
 
 TEST(Knobs, a_command_line_repeats_a_plan) {
