@@ -344,7 +344,7 @@ TEST_F(PostgresMigrate, two_at_once_do_it_once_and_the_wait_is_bounded) {
         const Ended first = one.wait(), second = other.wait();
         EXPECT_EQ(first.code, 0) << first.err;
         EXPECT_EQ(second.code, 0) << second.err;
-        constexpr const char* step = "done: let the new columns";
+        constexpr const char* step = "done: swap the old and new columns";
         EXPECT_NE(first.err.find(step) == std::string::npos, second.err.find(step) == std::string::npos);
     }
     sql("SELECT pg_advisory_lock(hashtextextended('nebis schema', 0))");
