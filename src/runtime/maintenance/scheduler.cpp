@@ -258,16 +258,21 @@ Result<std::size_t> Scheduler::clean_now() {
     std::size_t all = 0;
     for (const auto& table : tables) {
         for (bool more = true; more;) {
+            auto start = Clock::now();
             auto cleaned = clean(*table->store);
-            // Another instance is cleaning. Its batch takes only milliseconds, so retry.
-            for (const auto until = Clock::now() + pass_wait;
-                 !cleaned && cleaned.error().code() == "upkeep-elsewhere" && Clock::now() < until;
-                 cleaned = clean(*table->store))
+            // Another instance is cleaning. It pauses after each batch, so retry.
+            for (const auto until = start + pass_wait;
+                 !cleaned && cleaned.error().code() == "upkeep-elsewhere" && Clock::now() < until;) {
                 std::this_thread::sleep_for(cleanup_poll);
+                start = Clock::now();
+                cleaned = clean(*table->store);
+            }
             if (!cleaned) return cleaned.error();
             all += cleaned->rows;
             const bool files = clean_spill_files();
             more = cleaned->more || files;
+            // The maintenance lock has no queue. Without a pause, other instances would never find it free.
+            if (more) std::this_thread::sleep_for((Clock::now() - start) / 4);
         }
     }
     return all;

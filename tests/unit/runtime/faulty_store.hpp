@@ -26,7 +26,7 @@ enum class Fault {
     hang,        ///< a driver stuck in the kernel: keeps no deadline; goes on when released
     damage,      ///< the row can't be trusted
     busy,        ///< it is there, and says "not now"; of a clean-up: time is over after one row
-    locked,      ///< of a renewal: a transaction of its owner holds the row
+    locked,      ///< of a renewal: a transaction of its owner holds the row; of a clean-up: another instance cleans
 };
 
 /// A store in front of another one that does what a test says. It isn't in-process, so that it goes through queue and
@@ -136,7 +136,9 @@ private:
             return inner_->recover(r, d);
         }
         Result<std::size_t> clean(const CleanRequest& r, Deadline d) override {
-            if (of_->meets("clean", 1) != Fault::busy) return inner_->clean(r, d);
+            const Fault fault = of_->meets("clean", 1);
+            if (fault == Fault::locked) return not_now().with_code("upkeep-elsewhere");
+            if (fault != Fault::busy) return inner_->clean(r, d);
             auto first = inner_->clean({1}, d);
             std::this_thread::sleep_until(d);
             return first;

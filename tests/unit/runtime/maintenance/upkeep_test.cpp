@@ -192,6 +192,45 @@ TEST(Ticks, clean_up_that_runs_out_of_time_goes_on_with_the_rest) {
     EXPECT_EQ(engine.clean_now().value(), 3U);
 }
 
+TEST(Ticks, two_instances_that_clean_a_large_backlog_take_turns) {
+    constexpr std::size_t rows = 1000;
+    const fakes::VirtualClock clock;
+    const auto table = memory::store({.clock = clock});
+    const auto first_store = std::make_shared<FaultyStore>(table), second_store = std::make_shared<FaultyStore>(table);
+    const Engine first = keeper(first_store, ", cleanup-batch: 1", false);
+    const Engine second = keeper(second_store, {}, false);
+    Policy policy = policy_of("order");
+    policy.retention = std::chrono::hours(1);
+    const Operation order = first.operation(policy).value();
+    ASSERT_TRUE(second.operation(policy));
+    for (std::size_t row = 0; row < rows; ++row)
+        first.run(order, request_with(std::to_string(row)), Counting().handler());
+    clock.advance(std::chrono::hours(1) + milliseconds(1));
+
+    // The first instance holds the lock during each slow batch, until the second has had a turn.
+    std::atomic<bool> held{false}, second_had_a_turn{false};
+    first_store->script([&](const std::string& operation) {
+        if (operation != "clean" || second_had_a_turn) return Fault::none;
+        held = true;
+        std::this_thread::sleep_for(milliseconds(50));
+        held = false;
+        return Fault::none;
+    });
+    second_store->script([&](const std::string& operation) {
+        if (operation != "clean") return Fault::none;
+        if (held && !second_had_a_turn) return Fault::locked;
+        second_had_a_turn = true;
+        return Fault::none;
+    });
+    auto by_first = std::async(std::launch::async, [&] { return first.clean_now(); });
+    EXPECT_TRUE(eventually([&] { return held.load(); }));
+    const auto by_second = second.clean_now();
+    second_had_a_turn = true;
+    ASSERT_TRUE(by_second) << by_second.error().message();
+    EXPECT_GT(*by_second, 0U);
+    EXPECT_EQ(by_first.get().value() + *by_second, rows);
+}
+
 // ---- S20: own-rows-only
 
 constexpr const char* own_rows = ", own-rows-only: true, own-rows-millis: 600000";
