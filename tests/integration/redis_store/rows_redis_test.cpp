@@ -152,7 +152,8 @@ TEST(RedisStoreRows, answers_that_are_too_long_for_one_reply_come_in_several) {
     begins.push_back(begin_of("new"));
     std::vector<Result<FinishOutcome>> finished(finishes.size(), FinishOutcome{});
     std::vector<Result<BeginOutcome>> begun(begins.size(), BeginOutcome{});
-    table.session().write(finishes, finished, begins, begun, soon());
+    // More than 100 MB travel, which is slow under a sanitizer.
+    table.session().write(finishes, finished, begins, begun, nebis::test::in(std::chrono::minutes(2)));
     for (std::size_t i = 0; i < keys.size(); ++i) {
         EXPECT_TRUE(finished[i].value().current.value().response->body == large.body) << i;
         EXPECT_TRUE(begun[i].value().record.value().response->body == large.body) << i;
