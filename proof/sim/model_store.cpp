@@ -10,8 +10,7 @@
 namespace nebis::sim {
 namespace {
 
-/// How long a statement waits for a row that a transaction holds, and how often it looks.
-constexpr Nanos longest_lock_wait = 100 * milli;
+/// How often a statement looks at a row that a transaction holds.
 constexpr Nanos lock_look = 2 * milli;
 
 Error refused() { return {ErrorKind::unavailable, "the model store refuses connections"}; }
@@ -22,7 +21,7 @@ Error no_word(bool writes) {
 
 class Session : public StoreSession {
 public:
-    Session(Wire& wire, RecordServer& server) : wire_(wire), server_(server) {}
+    Session(Wire& wire, RecordServer& server, Nanos lock_wait) : wire_(wire), server_(server), lock_wait_(lock_wait) {}
 
     void begin(std::span<const BeginRequest> in, std::span<Result<BeginOutcome>> out, Deadline deadline) override {
         batch(in, out, deadline, [node = Schedule::the().node()](RecordServer& server, const BeginRequest& one) {
@@ -41,7 +40,7 @@ public:
     /// It waits for rows that a transaction holds, for a bounded time: an ambiguous commit is looked for this way.
     void finish(std::span<const FinishRequest> in, std::span<Result<FinishOutcome>> out, Deadline deadline) override {
         using Outcomes = std::vector<Result<FinishOutcome>>;
-        const auto work = std::make_shared<Finishing>(copies(in));
+        const auto work = std::make_shared<Finishing>(copies(in), lock_wait_);
         auto delivery = wire_.ask<Outcomes>(
             [&server = server_, work](const auto& answer) {
                 finish_some(server, std::make_shared<Finishing>(*work), answer, Schedule::the().now());
@@ -114,15 +113,16 @@ private:
     }
 
     struct Finishing {
-        explicit Finishing(std::shared_ptr<const Copies<FinishRequest>> batch)
-            : kept(std::move(batch)), done(kept->requests.size()) {}
+        Finishing(std::shared_ptr<const Copies<FinishRequest>> batch, Nanos wait)
+            : kept(std::move(batch)), done(kept->requests.size()), lock_wait(wait) {}
         std::shared_ptr<const Copies<FinishRequest>> kept;
         std::vector<std::optional<Result<FinishOutcome>>> done;
+        Nanos lock_wait;
     };
     template <class Answer>
     static void finish_some(RecordServer& server, const std::shared_ptr<Finishing>& work, const Answer& answer,
                             Nanos began) {
-        const bool patient = Schedule::the().now() < began + longest_lock_wait;
+        const bool patient = Schedule::the().now() < began + work->lock_wait;
         bool waits = false;
         for (std::size_t i = 0; i < work->done.size(); ++i) {
             if (work->done[i]) continue;
@@ -148,6 +148,7 @@ private:
 
     Wire& wire_;
     RecordServer& server_;
+    Nanos lock_wait_;
 };
 
 class CountingSession final : public Session, public BacklogCensus {
@@ -161,8 +162,8 @@ public:
 
 class ModelStore final : public Store {
 public:
-    ModelStore(Wire& wire, RecordServer& server, std::size_t sessions, bool counts)
-        : wire_(wire), server_(server), sessions_(sessions), counts_(counts) {}
+    ModelStore(Wire& wire, RecordServer& server, std::size_t sessions, bool counts, Nanos lock_wait)
+        : wire_(wire), server_(server), sessions_(sessions), counts_(counts), lock_wait_(lock_wait) {}
 
     std::string_view name() const noexcept override { return "model"; }
     StoreTraits traits() const noexcept override {
@@ -171,14 +172,15 @@ public:
         return traits;
     }
     Result<void> verify(Deadline deadline) override {
-        const auto now = Session(wire_, server_).now(deadline);
+        const auto now = Session(wire_, server_, lock_wait_).now(deadline);
         return now ? Result<void>() : Result<void>(now.error());
     }
     Result<void> create_schema(Deadline) override { return {}; }
     Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override {
         if (const auto reached = verify(deadline); !reached) return reached.error();
-        if (counts_) return std::unique_ptr<StoreSession>(std::make_unique<CountingSession>(wire_, server_));
-        return std::unique_ptr<StoreSession>(std::make_unique<Session>(wire_, server_));
+        if (counts_)
+            return std::unique_ptr<StoreSession>(std::make_unique<CountingSession>(wire_, server_, lock_wait_));
+        return std::unique_ptr<StoreSession>(std::make_unique<Session>(wire_, server_, lock_wait_));
     }
 
 private:
@@ -186,12 +188,14 @@ private:
     RecordServer& server_;
     const std::size_t sessions_;
     const bool counts_;
+    const Nanos lock_wait_;
 };
 
 }  // namespace
 
-std::shared_ptr<Store> model_store(Wire& wire, RecordServer& server, std::size_t sessions, bool counts) {
-    return std::make_shared<ModelStore>(wire, server, sessions, counts);
+std::shared_ptr<Store> model_store(Wire& wire, RecordServer& server, std::size_t sessions, bool counts,
+                                   Nanos lock_wait) {
+    return std::make_shared<ModelStore>(wire, server, sessions, counts, lock_wait);
 }
 
 }  // namespace nebis::sim
