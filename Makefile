@@ -3,7 +3,7 @@
 PRESET ?= dev
 JOBS   ?= $(shell nproc)
 # Tests wait for servers, leases and disks more than they compute.
-TESTS  ?= $(shell expr 2 '*' $$(nproc))
+TESTS  ?= $(shell expr 2 '*' $$(nproc) + 1)
 ARGS   ?=
 T      ?= 60
 STORE  ?=

@@ -1,5 +1,5 @@
 # The preset release measures; the others only want to know that it compiles.
-add_compile_options($<$<CONFIG:Debug>:-O0>)
+add_compile_options(${NEBIS_UNOPTIMIZED})
 
 # How figures are taken, and the work that all cases share.
 add_library(nebis_bench_harness STATIC main.cpp harness.cpp machine.cpp workload.cpp in_flight.cpp filled.cpp

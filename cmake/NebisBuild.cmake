@@ -56,6 +56,9 @@ if(PROJECT_IS_TOP_LEVEL)
     endif()
 endif()
 
+# For tests, examples and other code that takes longer to compile than to run.
+set(NEBIS_UNOPTIMIZED $<$<CONFIG:Debug>:-O0>)
+
 # Linked by the few that read files of the sources when they run. An absolute path on everybody's command line would keep
 # clones from sharing objects.
 add_library(nebis_source_dir INTERFACE)

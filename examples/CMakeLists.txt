@@ -1,9 +1,11 @@
+add_subdirectory(order_service)  # stays optimized, because the torture tests put it under load
+
+add_compile_options(${NEBIS_UNOPTIMIZED})
 add_subdirectory(01_wrap_a_function)
 add_subdirectory(02_http_server)
 add_subdirectory(03_custom_key_generator)
 add_subdirectory(04_asio_coroutine)
 add_subdirectory(dtm)
-add_subdirectory(order_service)
 if(NEBIS_BUILD_C_API)
     add_subdirectory(c)
 endif()

@@ -2,6 +2,8 @@
 set(NEBIS_LABELLED_PARSER tests/unit/identify tests/unit/codec tests/unit/config
     http_test http_wire_test redis_unit_test etcd_unit_test)
 
+add_compile_options(${NEBIS_UNOPTIMIZED})
+
 add_subdirectory(support)
 add_subdirectory(servers)
 add_subdirectory(unit)

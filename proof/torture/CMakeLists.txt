@@ -21,6 +21,8 @@ add_dependencies(nebis_torture_stage nebis-torture-service nebis-torture-upstrea
 nebis_program(nebis-torture SOURCES main.cpp straw_man.cpp LINK nebis_torture_stage nebis_strawman_engines CLI11::CLI11)
 nebis_program(nebis-soak SOURCES soak.cpp drift.cpp straw_man.cpp LINK nebis_torture_stage nebis_strawman_engines
               CLI11::CLI11)
+target_compile_options(nebis-torture PRIVATE ${NEBIS_UNOPTIMIZED})
+target_compile_options(nebis-soak PRIVATE ${NEBIS_UNOPTIMIZED})
 
 nebis_script_test(torture.straw_man COMMAND nebis-torture --straw-man --seed 1 LABELS integration TIMEOUT 90)
 nebis_script_test(torture.straw_man_on_servers COMMAND nebis-torture --straw-man --seed 1 --store postgres --gate redis

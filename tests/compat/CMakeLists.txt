@@ -2,7 +2,7 @@ nebis_program(compat_user SOURCES 0.1.0/user.cpp LINK Nebis::starter Nebis::http
 nebis_program(compat_user_0_2 SOURCES 0.2.0/user.cpp LINK Nebis::starter)
 foreach(program IN ITEMS compat_user compat_user_0_2)
     # The source is frozen, so a new warning in it cannot be fixed.
-    target_compile_options(${program} PRIVATE -w $<$<CONFIG:Debug>:-O0>)
+    target_compile_options(${program} PRIVATE -w)
 endforeach()
 
 function(nebis_compat_test release part)

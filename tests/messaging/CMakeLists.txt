@@ -3,7 +3,6 @@ nebis_test(messaging_test SOURCES consumer_test.cpp processor_test.cpp settings_
 
 # The cases and the chaos run that every broker's consumer passes. A broker's program defines what broker.hpp declares.
 add_library(nebis_messaging_suite OBJECT chaos.cpp fixture.cpp main.cpp suite.cpp)
-target_compile_options(nebis_messaging_suite PRIVATE $<$<CONFIG:Debug>:-O0>)
 target_link_libraries(nebis_messaging_suite PRIVATE nebis_flags
                       PUBLIC Nebis::starter Nebis::messaging Nebis::sqlite nebis_test_servers GTest::gmock GTest::gtest)
 

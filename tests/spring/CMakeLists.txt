@@ -31,7 +31,7 @@ nebis_script_test(spring.transactions
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run mariadb postgres --
             "${maven}" --projects transaction-tests --also-make test "-Dtest=io.nebis.transactions.*Test"
             -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
-    LABELS integration TIMEOUT 900 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 set_tests_properties(spring.transactions PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 nebis_script_test(spring.orders

@@ -4,7 +4,6 @@ nebis_script_test(tooling.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py
 # The benchmark harness with made-up figures: a missed bound fails a run, a missed aim does not.
 if(NEBIS_BUILD_BENCH)
     nebis_program(bench_verdicts SOURCES bench_verdicts.cpp LINK nebis_bench_harness)
-    target_compile_options(bench_verdicts PRIVATE $<$<CONFIG:Debug>:-O0>)
     nebis_script_test(tooling.bench_verdicts
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_verdicts_test" $<TARGET_FILE:bench_verdicts> LABELS integration)
     if(TARGET nebis AND TARGET nebis_gateway)

@@ -1,5 +1,4 @@
 nebis_program(coap_test_server SOURCES server.cpp LINK Nebis::coap Nebis::starter)
-target_compile_options(coap_test_server PRIVATE $<$<CONFIG:Debug>:-O0>)
 foreach(suite IN ITEMS WithCoapClient WithDatagrams)
     nebis_script_test(coap.${suite}
         COMMAND python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/coap_test.py" ${suite}

@@ -1,6 +1,5 @@
 # To run one: tests/integration/dtm/outcomes_test.py build/dev/bin/dtm_test_service build/dev/bin/nebis [-k NAME]
 nebis_program(dtm_test_service SOURCES service.cpp LINK Nebis::http Nebis::starter)
-target_compile_options(dtm_test_service PRIVATE $<$<CONFIG:Debug>:-O0>)
 set(programs $<TARGET_FILE:dtm_test_service> $<TARGET_FILE:nebis>)
 # The first test to run builds dtm, and the others wait for it.
 nebis_script_test(dtm.outcomes COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/outcomes_test.py" ${programs}

@@ -1,6 +1,5 @@
 nebis_program(grpc_test_server SOURCES server.cpp LINK Nebis::grpc Nebis::starter)
 nebis_protobuf(grpc_test_server bank.proto)
-target_compile_options(grpc_test_server PRIVATE $<$<CONFIG:Debug>:-O0>)
 foreach(suite IN ITEMS Synchronous Callback Wrapping)
     # Debian's python3-grpcio is installed for this interpreter.
     nebis_script_test(grpc.${suite}
