@@ -65,6 +65,13 @@ private:
 
     static bool refused(std::size_t key) { return key % 4 == 0; }  // not each third: those lose a reply
 
+    /// Makes an owner late however slow the database is. The wait is limited, because no other owner may be left.
+    static void wait_for_take_over(const Key& state, std::uint64_t version) {
+        const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(100);
+        while (state.newest == version && std::chrono::steady_clock::now() < until)
+            std::this_thread::sleep_for(std::chrono::milliseconds(1));
+    }
+
     void want_all(std::size_t owner) {
         const auto until = std::chrono::steady_clock::now() + longest;
         const RecordTable records(database_.store(), "idempotent_record");
@@ -98,6 +105,7 @@ private:
             for (auto newest = state.newest.load(); newest < begun->version;)
                 if (state.newest.compare_exchange_weak(newest, begun->version)) break;
             std::this_thread::sleep_for(std::chrono::milliseconds(owner));  // some are late
+            if (tries == 0) wait_for_take_over(state, begun->version);
         }
         return run(bench, claim, key, name + "/" + std::to_string(who), tries == 0);
     }
