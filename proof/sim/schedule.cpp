@@ -34,6 +34,9 @@ Schedule& Schedule::the() noexcept {
 }
 
 void Schedule::start(std::uint64_t seed, const Manners& manners) {
+    // The first call initializes a static variable. A new thread that did so while waiting for its first turn would
+    // race with the thread that has the turn.
+    real_syscall(SYS_getpid);
     threads_.clear();
     all_.clear();
     events_.clear();
