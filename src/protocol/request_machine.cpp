@@ -119,9 +119,17 @@ Action RequestMachine::after_answer(Millis now) {
     return leave(now);
 }
 
-Action RequestMachine::leave(Millis now) {
+bool RequestMachine::must_release_lock() const noexcept {
     // In `mark` mode the attempt that wrote the mark keeps the lock until it expires.
-    const bool held = lock_ && rules_->gate && !(rules_->mode == Mode::mark && acquired_);
+    return lock_ && rules_->gate && !(rules_->mode == Mode::mark && acquired_);
+}
+
+bool RequestMachine::leaves_next_without_result() const noexcept {
+    return state_ == State::answering && !recording_ && !giving_back_ && !keep_ && must_release_lock();
+}
+
+Action RequestMachine::leave(Millis now) {
+    const bool held = must_release_lock();
     lock_ = false;
     if (!held) return after_leave(now);
     state_ = State::leaving;

@@ -170,6 +170,8 @@ public:
     std::uint64_t version() const noexcept { return version_; }
     bool holds_record() const noexcept { return acquired_; }
     bool answered() const noexcept { return answered_; }
+    /// True if the current action is `answer`, and the next one is a `leave` that keeps no result.
+    bool leaves_next_without_result() const noexcept;
     bool ended() const noexcept { return state_ == State::done; }
     /// Monotonic moment after which the handler must not start, and `check()` fails unless renewed.
     Millis lease_end() const noexcept { return first_sent_ + rules_->lease - rules_->margin; }
@@ -256,6 +258,7 @@ private:
     Action finished_row(RecordStatus status);
     Action answer(Verdict verdict);
     Action after_answer(Millis now);
+    bool must_release_lock() const noexcept;
     Action leave(Millis now);
     Action after_leave(Millis now);
     Action find(State next, Millis now);

@@ -81,6 +81,7 @@ protocol::Event Call::entered(Result<EnterOutcome> outcome) {
 
 /// Releases the lock without waiting for the reply. An in-process gate caches no results.
 Call::Next Call::leave(const Action& action) {
+    if (left_before_answer_) return make_event(Event::Kind::proceed, false);
     GateClient& gate = *ctx_.operation->gate;
     LeaveRequest request{ctx_.execution.trace_id, ctx_.execution.owner, nullptr, 0, ctx_.execution.key};
     // The deadline is generous, because no caller waits and a lock that is not released blocks its key for a whole
@@ -95,6 +96,16 @@ Call::Next Call::leave(const Action& action) {
     if (action.keep) answers_.attach_result(request);
     gate.submit(std::make_shared<GateJob>(request, deadline, std::move(keeps)));
     return make_event(Event::Kind::proceed, false);
+}
+
+/// A non-blocking caller may retry a failure before this call's next step, and would be told "in progress" because of
+/// this call's lock.
+void Call::leave_before_answer() {
+    try {
+        (void)leave({.kind = Action::Kind::leave});
+        left_before_answer_ = true;
+    } catch (const std::exception&) {  // out of memory; the step after the answer tries again
+    }
 }
 
 // ---- the store

@@ -334,6 +334,7 @@ Call::Next Call::answer(const Action& action) {
         ctx_.metrics().answered(answer);
     else
         ctx_.metrics().answered(answer, ctx_.now - ctx_.started - ctx_.excluded);
+    if (options_.executor && machine_.leaves_next_without_result()) leave_before_answer();
     deliver(std::move(answer));
     return make_event(Event::Kind::proceed, false);
 }

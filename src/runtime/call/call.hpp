@@ -108,6 +108,7 @@ private:
     Next enter_blocking(const std::shared_ptr<GateJob>& job);
     Event entered(Result<EnterOutcome> outcome);
     Next leave(const Action& action);
+    void leave_before_answer();
     Next to_store(const std::shared_ptr<StoreJob>& job);
     Next from_store(StoreJob& job);
     Event lost_job(Error error);
@@ -201,6 +202,7 @@ private:
     std::uint64_t awaited_version_ = 0;              ///< of the other attempt that a duplicate waits for
     std::optional<telemetry::Resolved> ambiguous_;   ///< what is known so far about a write whose reply was lost
     bool retried_late_begin_ = false;
+    bool left_before_answer_ = false;
     bool in_drain_latch_ = false;
     bool caller_returned_ = false;  ///< the blocking caller has its answer
     bool abandon_sent_ = false;     ///< `caller_gone_` has been acted on

@@ -206,6 +206,19 @@ TEST_F(GateFaults, C39_while_hundreds_wait_for_one_key_the_others_are_answered_w
     EXPECT_EQ(counting.count(), 150);
 }
 
+TEST(InProcessGate, a_retry_sent_as_soon_as_a_failure_is_answered_runs) {
+    const Engine e = memory_engine();
+    const Operation order = e.operation(policy_of("order")).value();
+    const Counting counting;
+    std::promise<Outcome> retried;
+    e.run_async(order, request_with("k"), throwing(NotExecuted("no connection")), inline_executor(), [&](const Answer&) {
+        e.run_async(order, request_with("k"), counting.handler(), inline_executor(),
+                    [&](const Answer& answer) { retried.set_value(answer.outcome); });
+    });
+    EXPECT_EQ(retried.get_future().get(), Outcome::fresh);
+    EXPECT_EQ(counting.count(), 1);
+}
+
 TEST_F(GateFaults, C26_the_lock_is_released_on_every_way_out) {
     Engine e = engine();
     const Operation order = e.operation(policy_of("order")).value();
