@@ -211,10 +211,11 @@ TEST(InProcessGate, a_retry_sent_as_soon_as_a_failure_is_answered_runs) {
     const Operation order = e.operation(policy_of("order")).value();
     const Counting counting;
     std::promise<Outcome> retried;
-    e.run_async(order, request_with("k"), throwing(NotExecuted("no connection")), inline_executor(), [&](const Answer&) {
-        e.run_async(order, request_with("k"), counting.handler(), inline_executor(),
-                    [&](const Answer& answer) { retried.set_value(answer.outcome); });
-    });
+    e.run_async(order, request_with("k"), throwing(NotExecuted("no connection")), inline_executor(),
+                [&](const Answer&) {
+                    e.run_async(order, request_with("k"), counting.handler(), inline_executor(),
+                                [&](const Answer& answer) { retried.set_value(answer.outcome); });
+                });
     EXPECT_EQ(retried.get_future().get(), Outcome::fresh);
     EXPECT_EQ(counting.count(), 1);
 }
