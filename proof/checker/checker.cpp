@@ -166,7 +166,8 @@ private:
     /// operator has removed it, and nobody has come to an end since.
     bool over_at(Micros answered) const {
         const auto removed = [&](const RowChange& change) {
-            return by_operator(change) && !change.after && (change.at - run_.clock_strays) * 1000 <= answered;
+            const Micros earliest = change.since != 0 ? change.since : change.at * 1000;
+            return by_operator(change) && !change.after && earliest - run_.clock_strays * 1000 <= answered;
         };
         const auto ended = std::find_if(key_.rows.rbegin(), key_.rows.rend(), [](const RowChange& change) {
             return change.after && is_final(change.after->status);

@@ -347,6 +347,17 @@ TEST(Checker, I6_after_an_operator_removed_the_record_its_key_is_new) {
     EXPECT_THAT(judge(history), Not(breaks(6)));
 }
 
+TEST(Checker, I6_a_removal_without_its_own_time_counts_from_the_write_before_it) {
+    auto history = good_order();
+    history.calls.push_back(call(Said::in_progress, 5'000, 5'010, "409"));
+    history.rows.push_back({start + 5'100, history.rows.back().after, {}, true});
+    EXPECT_THAT(judge(history), breaks(6));
+    history.rows.back().since = at(5'020);
+    EXPECT_THAT(judge(history), breaks(6));
+    history.rows.back().since = at(4'990);
+    EXPECT_THAT(judge(history), Not(breaks(6)));
+}
+
 TEST(Checker, I13_an_answer_outlives_its_removal) {
     auto history = good_order();
     history.rows.push_back({start + 100, history.rows.back().after, {}, true});
