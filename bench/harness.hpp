@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <functional>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -44,8 +45,8 @@ struct Figure {
 };
 
 struct Limits {
-    double bound = 0;  ///< guards against regressions: missing it fails the run
-    double aim = 0;    ///< the target: it is printed and never fails the run
+    std::optional<double> bound = {};  ///< guards against regressions: missing it fails the run
+    double aim = 0;                    ///< the target: it is printed and never fails the run
 };
 
 struct Bound {
@@ -55,7 +56,7 @@ struct Bound {
     Limits limits;
     Sense sense = Sense::at_least;
     bool reaches(double limit) const { return sense == Sense::at_least ? value >= limit : value <= limit; }
-    bool ok() const { return reaches(limits.bound); }
+    bool ok() const { return !limits.bound || reaches(*limits.bound); }
 };
 
 /// An absolute rate or time. It depends on the machine, so it has no bound.

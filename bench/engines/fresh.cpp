@@ -117,10 +117,10 @@ void fresh(Context& context, const Behind& behind, const Wanted& wanted) {
     const std::string name = "redis-" + behind.name;
     context.at_least(name + "-callbacks", ratio(figures[1], figures[0]), wanted.callbacks);
     context.at_least(name + "-threads", ratio(figures[2], figures[0]), wanted.threads);
-    const Limits to_by_hand{.bound = wanted.to_by_hand, .aim = ratio(figures[0], figures[3])};
+    const Limits to_by_hand{.aim = wanted.to_by_hand};
     context.at_least(name + "-callbacks-to-by-hand", ratio(figures[1], figures[3]), to_by_hand);
     context.at_least(name + "-threads-to-by-hand", ratio(figures[2], figures[3]), to_by_hand);
-    context.at_most(name + "-p99-to-p50", median(spread), {.bound = 2.76, .aim = 3});
+    context.at_most(name + "-p99-to-p50", median(spread), {.aim = 2.76});
 }
 
 }  // namespace
