@@ -7,7 +7,7 @@
 #include "runtime/engine/lock_probe.hpp"
 
 #ifdef NEBIS_WITH_REDIS
-#include "redis_client/socket.hpp"
+#include "redis_client/transport.hpp"
 #endif
 
 namespace nebis::c {
@@ -24,7 +24,7 @@ Result<void> check_redis_addresses([[maybe_unused]] const config::DataSource& se
     for (std::string_view rest = configured->second; !rest.empty();) {
         const auto address = redis::parse_address(base::trim(base::next_piece(rest, ',')));
         if (!address || address->is_path()) continue;
-        const auto socket = redis::Socket::connect(*address, probe_deadline());
+        const auto socket = redis::socket_transport({}).value()->open(*address, false, probe_deadline());
         if (socket) return {};
         cause = socket.error().detail();
     }

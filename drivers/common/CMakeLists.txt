@@ -2,6 +2,6 @@
 add_subdirectory(toolkit)
 add_subdirectory(sql)
 
-if(NEBIS_WITH_REDIS)
+if(NEBIS_WITH_REDIS OR NEBIS_PORTABLE)
     add_subdirectory(redis_client)
 endif()

@@ -1,7 +1,7 @@
 # Registers the standard drivers that are built, for `Engine::open("nebis.yaml")`.
 set(drivers memory local)
 foreach(driver IN ITEMS mysql postgres redis redis_store sqlite etcd zookeeper)
-    if(TARGET Nebis::${driver})
+    if(TARGET Nebis::${driver} AND NOT NEBIS_PORTABLE)
         list(APPEND drivers ${driver})
         string(TOUPPER "NEBIS_WITH_${driver}" definition)
         list(APPEND definitions ${definition})

@@ -204,7 +204,7 @@ redis::Reply RedisServer::ask(const std::vector<std::string>& words, bool may_fa
     const auto deadline = std::chrono::steady_clock::now() + patience;
     redis::Opening how;
     how.credentials = who_;
-    how.tls = tls_;
+    how.transport = redis::socket_transport({}).value();
     auto connection = redis::Connection::open(*redis::parse_address(address()), how, deadline);
     redis::Commands command;
     command.begin(words.size());

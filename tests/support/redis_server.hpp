@@ -42,7 +42,6 @@ public:
     redis::Reply ask(std::initializer_list<std::string_view> words, bool may_fail = false) const;
     redis::Reply ask(const std::vector<std::string>& words, bool may_fail = false) const;
     void credentials(redis::Credentials who) { who_ = std::move(who); }
-    void tls(std::shared_ptr<const redis::TlsContext> context) { tls_ = std::move(context); }
 
 private:
     void wait_until_ready();
@@ -53,7 +52,6 @@ private:
     std::string folder_;
     pid_t pid_ = -1;
     redis::Credentials who_;
-    std::shared_ptr<const redis::TlsContext> tls_;
 };
 
 }  // namespace nebis::test

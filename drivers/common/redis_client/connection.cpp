@@ -45,7 +45,7 @@ void Commands::add(std::initializer_list<std::string_view> words) {
 
 Result<std::unique_ptr<Connection>> Connection::open(const Address& address, const Opening& how, Deadline deadline,
                                                      bool* closed_at_login) {
-    auto stream = Stream::open(address, how.tls.get(), deadline);
+    auto stream = how.transport->open(address, how.sentinel, deadline);
     if (!stream) return std::move(stream).error();
     std::unique_ptr<Connection> made(new Connection(address, *std::move(stream), how.limits));
     // None of the caller's commands has been sent, so a failed login is never `maybe_applied`.
@@ -85,7 +85,7 @@ Result<void> Connection::log_in(const Opening& how, Deadline deadline) {
     return {};
 }
 
-bool Connection::usable() { return !broken_ && owed_ == 0 && reader_.at_rest() && stream_.quiet(); }
+bool Connection::usable() { return !broken_ && owed_ == 0 && reader_.at_rest() && stream_->quiet(); }
 
 Error Connection::lost(Error why) {
     broken_ = true;
@@ -94,7 +94,7 @@ Error Connection::lost(Error why) {
 
 Result<void> Connection::send(const Commands& commands, Deadline deadline) {
     std::size_t sent = 0;
-    auto out = stream_.send(commands.bytes(), sent, deadline);
+    auto out = stream_->send(commands.bytes(), sent, deadline);
     if (!out) {
         broken_ = true;
         return sent == 0 ? std::move(out).error() : as_lost(std::move(out).error());
@@ -109,7 +109,7 @@ Result<std::optional<Reply>> Connection::listen(Deadline deadline) {
         auto reply = reader_.next();
         if (!reply) return lost(std::move(reply).error());
         if (*reply) return reply;
-        auto got = stream_.receive(bytes.data(), bytes.size(), deadline);
+        auto got = stream_->receive(bytes.data(), bytes.size(), deadline);
         if (!got) {
             if (got.error().code() == "redis-timeout") return std::optional<Reply>();
             return lost(std::move(got).error());

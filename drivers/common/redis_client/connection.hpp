@@ -2,7 +2,7 @@
 #pragma once
 
 #include "redis_client/reply.hpp"
-#include "redis_client/stream.hpp"
+#include "redis_client/transport.hpp"
 
 #include <cstddef>
 #include <initializer_list>
@@ -33,7 +33,8 @@ private:
 struct Opening {
     Credentials credentials;
     int database = 0;
-    std::shared_ptr<const TlsContext> tls;  ///< null: no TLS
+    std::shared_ptr<const Transport> transport;
+    bool sentinel = false;
     ReplyLimits limits;
     bool set_name = true;  ///< send CLIENT SETNAME
 };
@@ -61,13 +62,13 @@ public:
     const Address& address() const noexcept { return address_; }
 
 private:
-    Connection(Address address, Stream stream, ReplyLimits limits)
+    Connection(Address address, std::unique_ptr<Stream> stream, ReplyLimits limits)
         : address_(std::move(address)), stream_(std::move(stream)), reader_(limits) {}
     Result<void> log_in(const Opening& how, Deadline deadline);
     Error lost(Error why);
 
     Address address_;
-    Stream stream_;
+    std::unique_ptr<Stream> stream_;
     ReplyReader reader_;
     std::size_t owed_ = 0;
     bool broken_ = false;

@@ -123,6 +123,12 @@ Error error_of(const Reply& reply, std::string_view doing) {
         .with_code(code_of(reply));
 }
 
+Error took_too_long(std::string_view doing) {
+    return Error(ErrorKind::unavailable, "Redis timed out", std::string(doing) + " took too long",
+                 "check the server's load, its slow commands (SLOWLOG) and the network")
+        .with_code("redis-timeout");
+}
+
 Error of_a_read(Error error) {
     if (error.kind() != ErrorKind::maybe_applied) return error;
     return Error(ErrorKind::unavailable, error.message(), error.detail(), error.hint()).with_code(error.code());

@@ -12,6 +12,9 @@ namespace nebis::redis {
 /// Unknown errors are `maybe_applied`. So is a missing privilege inside a script, whose earlier commands have run.
 Error error_of(const Reply& reply, std::string_view doing);
 
+/// Returns the `unavailable` error for a deadline that passed during `doing`.
+Error took_too_long(std::string_view doing);
+
 /// Turns `maybe_applied` into `unavailable`, because a read changes nothing.
 Error of_a_read(Error error);
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <unistd.h>
+#include "base/fork.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -31,7 +31,7 @@ public:
     }
     ~PeriodicTask() {
         // The thread does not exist in the child of a fork, so joining it there would block for ever.
-        if (::getpid() != process_) std::ignore = state_.release();
+        if (base::process_generation() != process_) std::ignore = state_.release();
     }
     PeriodicTask(const PeriodicTask&) = delete;
     PeriodicTask& operator=(const PeriodicTask&) = delete;
@@ -42,7 +42,7 @@ private:
         std::condition_variable_any wake;
         std::jthread thread;
     };
-    const pid_t process_ = ::getpid();
+    const unsigned process_ = base::process_generation();
     std::unique_ptr<State> state_ = std::make_unique<State>();
 };
 

@@ -1,92 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "redis_client/reply.hpp"
 
-#include <hiredis/read.h>
-
-#include <new>
+#include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace nebis::redis {
 namespace {
 
-/// The limits and counters for the reply being parsed, shared by the parser's callbacks.
-struct Budget {
-    ReplyLimits limits;
-    std::size_t elements = 0;
-    const char* broken = nullptr;  ///< describes the limit that was exceeded
-};
-
-/// Returns the place for this task's value: a new root, or an element of the enclosing array.
-Reply* place_of(const redisReadTask* task) {
-    if (!task->parent) return new Reply;
-    auto* const around = static_cast<Reply*>(task->parent->obj);
-    return &around->elements[static_cast<std::size_t>(task->idx)];
-}
-
-/// No exception may pass through the C parser. Returning null stops it permanently.
-template <class Fill>
-void* made(const redisReadTask* task, Fill fill) noexcept {
-    Reply* reply = nullptr;
-    try {
-        reply = place_of(task);
-        fill(*reply, *static_cast<Budget*>(task->privdata));
-        return reply;
-    } catch (const std::bad_alloc&) {
-        if (!task->parent) delete reply;
-        return nullptr;
-    }
-}
-
-void* refused(const redisReadTask* task, const char* why) noexcept {
-    static_cast<Budget*>(task->privdata)->broken = why;
-    return nullptr;
-}
-
-void* make_text(const redisReadTask* task, char* bytes, std::size_t size) {
-    if (size > static_cast<Budget*>(task->privdata)->limits.text_bytes) return refused(task, "a string is too large");
-    return made(task, [&](Reply& reply, Budget&) {
-        reply.kind = task->type == REDIS_REPLY_ERROR    ? Reply::Kind::error
-                     : task->type == REDIS_REPLY_STATUS ? Reply::Kind::status
-                                                        : Reply::Kind::text;
-        reply.text.assign(bytes, size);
-    });
-}
-
-void* make_array(const redisReadTask* task, int announced) {
-    auto& budget = *static_cast<Budget*>(task->privdata);
-    std::size_t depth = 1;
-    for (const auto* around = task->parent; around; around = around->parent) ++depth;
-    if (depth > budget.limits.depth) return refused(task, "arrays are nested too deeply");
-    const auto count = static_cast<std::size_t>(announced);
-    if (announced < 0 || count > budget.limits.elements - budget.elements) return refused(task, "an array is too long");
-    budget.elements += count;
-    return made(task, [&](Reply& reply, Budget&) {
-        reply.kind = Reply::Kind::array;
-        reply.elements.resize(count);
-    });
-}
-
-void* make_integer(const redisReadTask* task, long long value) {
-    return made(task, [&](Reply& reply, Budget&) {
-        reply.kind = Reply::Kind::integer;
-        reply.integer = value;
-    });
-}
-
-void* make_nil(const redisReadTask* task) {
-    return made(task, [](Reply&, Budget&) {});
-}
-
-/// hiredis calls this only for roots. An array owns its elements.
-void drop(void* root) { delete static_cast<Reply*>(root); }
-
-redisReplyObjectFunctions callbacks{make_text, make_array, make_integer, make_nil, drop};
-
-Error broken(std::string detail) {
-    return Error(ErrorKind::corrupt, "the reply from Redis cannot be parsed", std::move(detail),
-                 "check that `address` is a Redis server and that `tls` matches its configuration")
-        .with_code("redis-protocol");
-}
+constexpr std::string_view line_end = "\r\n";
+/// An idle reader frees a larger buffer.
+constexpr std::size_t max_idle_buffer = 64 * 1024;
 
 }  // namespace
 
@@ -95,58 +19,95 @@ std::string_view Reply::error_word() const noexcept {
     return std::string_view(text).substr(0, text.find(' '));
 }
 
-struct ReplyReader::State {
-    Budget budget;
-    redisReader* reader = nullptr;
-    std::uint64_t fed = 0;       ///< all bytes fed so far
-    std::uint64_t finished = 0;  ///< those that belong to complete replies
-    bool spent = false;
-
-    std::uint64_t parsed() const noexcept { return fed - (reader->len - reader->pos); }
-};
-
-ReplyReader::ReplyReader(ReplyLimits limits) : state_(std::make_unique<State>()) {
-    state_->budget.limits = limits;
-    state_->reader = redisReaderCreateWithFunctions(&callbacks);
-    if (!state_->reader) throw std::bad_alloc();
-    state_->reader->privdata = &state_->budget;
-}
-
-ReplyReader::~ReplyReader() {
-    if (state_) redisReaderFree(state_->reader);
-}
-ReplyReader::ReplyReader(ReplyReader&&) noexcept = default;
-ReplyReader& ReplyReader::operator=(ReplyReader&& other) noexcept {
-    std::swap(state_, other.state_);
-    return *this;
-}
-
 void ReplyReader::feed(std::string_view bytes) {
-    if (state_->spent || bytes.empty()) return;
-    state_->fed += bytes.size();
-    if (redisReaderFeed(state_->reader, bytes.data(), bytes.size()) != REDIS_OK) state_->spent = true;
+    if (fault_) return;
+    buffer_.erase(0, std::exchange(position_, 0));
+    buffer_ += bytes;
 }
 
-bool ReplyReader::at_rest() const noexcept { return !state_->spent && state_->fed == state_->finished; }
+bool ReplyReader::at_rest() const noexcept { return !fault_ && arrays_.empty() && position_ == buffer_.size(); }
 
 Result<std::optional<Reply>> ReplyReader::next() {
-    State& state = *state_;
-    void* root = nullptr;
-    if (!state.spent && redisReaderGetReply(state.reader, &root) != REDIS_OK) state.spent = true;
-    const std::unique_ptr<Reply> reply(static_cast<Reply*>(root));
-    if (state.spent) {
-        // The parser's message may quote a few bytes from the server, in printable form.
-        return broken(state.budget.broken ? state.budget.broken : state.reader->errstr);
+    while (!fault_) {
+        Reply value;
+        std::size_t length = 0;
+        if (!read_value(value, length)) break;
+        if (length > 0) {
+            value.elements.reserve(length);
+            arrays_.push_back({std::move(value), length});
+        } else if (auto reply = place(std::move(value))) {
+            elements_ = reply_bytes_ = 0;
+            if (at_rest() && buffer_.capacity() > max_idle_buffer) {
+                std::string().swap(buffer_);
+                position_ = 0;
+            }
+            return reply;
+        }
     }
-    if (!reply) {
-        if (state.fed - state.finished <= state.budget.limits.reply_bytes) return std::optional<Reply>();
-        state.spent = true;
-        state.budget.broken = "a reply is too large";
-        return broken(state.budget.broken);
+    if (!fault_ && reply_bytes_ + buffer_.size() - position_ > limits_.reply_bytes) fault_ = "a reply is too large";
+    if (!fault_) return std::optional<Reply>();
+    return Error(ErrorKind::corrupt, "the reply from Redis cannot be parsed", fault_,
+                 "check that `address` is a Redis server and that `tls` matches its configuration")
+        .with_code("redis-protocol");
+}
+
+std::optional<Reply> ReplyReader::place(Reply value) {
+    for (; !arrays_.empty(); arrays_.pop_back()) {
+        OpenArray& array = arrays_.back();
+        array.reply.elements.push_back(std::move(value));
+        if (array.reply.elements.size() < array.length) return std::nullopt;
+        value = std::move(array.reply);
     }
-    state.finished = state.parsed();
-    state.budget.elements = 0;
-    return std::optional<Reply>(std::move(*reply));
+    return value;
+}
+
+bool ReplyReader::read_value(Reply& value, std::size_t& length) {
+    const auto refuse = [this](const char* why) {
+        fault_ = why;
+        return false;
+    };
+    const std::string_view rest = std::string_view(buffer_).substr(position_);
+    if (rest.empty()) return false;
+    const char type = rest.front();
+    if (std::string_view("+-:$*").find(type) == std::string_view::npos) return refuse("a value has an unknown type");
+    const std::size_t end = rest.find(line_end, searched_);
+    searched_ = std::min(end, rest.size() - 1);
+    if (end == std::string_view::npos) return false;
+    const std::string_view line = rest.substr(1, end - 1);
+    std::size_t size = end + line_end.size();
+
+    std::int64_t number = 0;
+    const auto digits = std::from_chars(line.data(), line.data() + line.size(), number);
+    if (type == '+' || type == '-') {
+        if (line.size() > limits_.text_bytes) return refuse("a string is too large");
+        value.kind = type == '+' ? Reply::Kind::status : Reply::Kind::error;
+        value.text = line;
+    } else if (digits.ec != std::errc() || digits.ptr != line.data() + line.size() || (type != ':' && number < -1)) {
+        return refuse("a number is invalid");
+    } else if (type == ':') {
+        value.kind = Reply::Kind::integer;
+        value.integer = number;
+    } else if (number == -1) {
+        value.kind = Reply::Kind::nil;
+    } else if (type == '$') {
+        if (std::cmp_greater(number, limits_.text_bytes)) return refuse("a string is too large");
+        const auto bytes = static_cast<std::size_t>(number);
+        if (rest.size() - size < bytes + line_end.size()) return false;
+        if (!rest.substr(size + bytes).starts_with(line_end)) return refuse("a string does not match its length");
+        value.kind = Reply::Kind::text;
+        value.text = rest.substr(size, bytes);
+        size += bytes + line_end.size();
+    } else {
+        if (arrays_.size() >= limits_.depth) return refuse("arrays are nested too deeply");
+        if (std::cmp_greater(number, limits_.elements - elements_)) return refuse("an array is too long");
+        value.kind = Reply::Kind::array;
+        length = static_cast<std::size_t>(number);
+        elements_ += length;
+    }
+    position_ += size;
+    reply_bytes_ += size;
+    searched_ = 0;
+    return true;
 }
 
 }  // namespace nebis::redis

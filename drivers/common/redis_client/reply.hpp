@@ -5,13 +5,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
-
-struct redisReader;
 
 namespace nebis::redis {
 
@@ -37,13 +34,10 @@ struct ReplyLimits {
     std::size_t reply_bytes = 32 * 1024 * 1024;  ///< size of one reply on the wire
 };
 
-/// Parses a byte stream into replies with hiredis and enforces `ReplyLimits`. It is unusable after an error.
+/// Parses a RESP2 byte stream into replies and enforces `ReplyLimits`. It is unusable after an error.
 class ReplyReader {
 public:
-    explicit ReplyReader(ReplyLimits limits = {});
-    ~ReplyReader();
-    ReplyReader(ReplyReader&&) noexcept;
-    ReplyReader& operator=(ReplyReader&&) noexcept;
+    explicit ReplyReader(ReplyLimits limits = {}) : limits_(limits) {}
 
     void feed(std::string_view bytes);
     /// Returns nothing while the next reply is incomplete. **Errors**: `corrupt` for an invalid or oversized reply.
@@ -52,8 +46,23 @@ public:
     bool at_rest() const noexcept;
 
 private:
-    struct State;
-    std::unique_ptr<State> state_;
+    struct OpenArray {
+        Reply reply;
+        std::size_t length;
+    };
+    /// Consumes a scalar, or the head of an array of `length` elements. Returns false if it is incomplete or invalid.
+    bool read_value(Reply& value, std::size_t& length);
+    /// Adds a complete value to the innermost array. Returns the whole reply if that was its last value.
+    std::optional<Reply> place(Reply value);
+
+    ReplyLimits limits_;
+    std::string buffer_;
+    std::size_t position_ = 0;       ///< of the next value in `buffer_`
+    std::size_t searched_ = 0;       ///< no line ends within this many bytes from `position_`
+    std::vector<OpenArray> arrays_;  ///< outermost first
+    std::size_t elements_ = 0;       ///< announced by the current reply
+    std::size_t reply_bytes_ = 0;    ///< consumed of the current reply
+    const char* fault_ = nullptr;
 };
 
 }  // namespace nebis::redis

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "redis_client/socket.hpp"
 
+#include "redis_client/errors.hpp"
+
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -138,12 +140,6 @@ std::optional<int> connect_to(int fd, const Place& place, Deadline deadline) {
 }
 
 }  // namespace
-
-Error took_too_long(std::string_view doing) {
-    return Error(ErrorKind::unavailable, "Redis timed out", std::string(doing) + " took too long",
-                 "check the server's load, its slow commands (SLOWLOG) and the network")
-        .with_code("redis-timeout");
-}
 
 Socket::~Socket() {
     if (fd_ >= 0) ::close(fd_);

@@ -33,7 +33,4 @@ private:
     int fd_ = -1;
 };
 
-/// Returns the `unavailable` error for a deadline that passed during `doing`.
-Error took_too_long(std::string_view doing);
-
 }  // namespace nebis::redis

@@ -63,12 +63,14 @@ Result<std::shared_ptr<ServerTopology>> ServerTopology::make(const Options& opti
     made->connect_timeout_ = options.connect_timeout;
     made->opening_.credentials = options.credentials;
     made->opening_.database = options.database;
-    if (options.tls.enabled) {
-        auto tls = TlsContext::make(options.tls);
-        if (!tls) return std::move(tls).error();
-        made->opening_.tls = *std::move(tls);
+    made->opening_.transport = options.transport;
+    if (!options.transport) {
+        auto sockets = socket_transport(options.tls);
+        if (!sockets) return std::move(sockets).error();
+        made->opening_.transport = *std::move(sockets);
     }
     made->sentinel_opening_ = made->opening_;
+    made->sentinel_opening_.sentinel = true;
     made->sentinel_opening_.credentials = options.sentinel_credentials;
     made->sentinel_opening_.database = 0;
     return made;

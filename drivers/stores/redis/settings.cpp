@@ -15,19 +15,25 @@ constexpr std::int64_t longest_wait = 60'000;
 
 }  // namespace
 
+Result<StoreOptions> store_options_of(const DriverSettings& settings) {
+    StoreOptions options;
+    driver::SettingsReader read(settings, "redis-setting");
+    read_servers(read, options.servers);
+    std::size_t replicas = 0;
+    read.number("wait-replicas", replicas, 0, most_replicas);
+    options.wait_replicas = static_cast<int>(replicas);
+    read.millis("wait-timeout-millis", options.wait_timeout, longest_wait);
+    read.number("buckets", options.buckets, 0, records::most_buckets);
+    if (read.fault()) return *read.fault();
+    options.table = settings.table;
+    return options;
+}
+
 void add_store_to(Drivers& drivers) {
     drivers.stores["redis"] = [](const DriverSettings& settings) -> Result<std::shared_ptr<Store>> {
-        StoreOptions options;
-        driver::SettingsReader read(settings, "redis-setting");
-        read_servers(read, options.servers);
-        std::size_t replicas = 0;
-        read.number("wait-replicas", replicas, 0, most_replicas);
-        options.wait_replicas = static_cast<int>(replicas);
-        read.millis("wait-timeout-millis", options.wait_timeout, longest_wait);
-        read.number("buckets", options.buckets, 0, records::most_buckets);
-        if (read.fault()) return *read.fault();
-        options.table = settings.table;
-        return store(std::move(options));
+        auto options = store_options_of(settings);
+        if (!options) return std::move(options).error();
+        return store(*std::move(options));
     };
     auto keys = server_keys();
     keys.push_back(driver::driver_key("key-prefix", DriverKey::Kind::text, "",

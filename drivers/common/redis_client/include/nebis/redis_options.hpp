@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,8 @@ struct Tls {
     std::string server_name = {};  ///< for SNI and the certificate check; empty: the address's host
 };
 
+class Transport;
+
 struct Options {
     /// "host:port", "[v6]:port" or "unix:/path".
     std::vector<std::string> addresses = {"127.0.0.1:6379"};
@@ -48,6 +51,8 @@ struct Options {
     bool v1_compat = false;
     /// The time limit for connecting, including name lookup, TLS and AUTH. A call's deadline may be earlier.
     std::chrono::milliseconds connect_timeout{500};
+    /// Set by the C API if the program opens the connections (host_redis.h). Null: Nebis opens its own sockets.
+    std::shared_ptr<const Transport> transport = {};
 };
 
 }  // namespace nebis::redis

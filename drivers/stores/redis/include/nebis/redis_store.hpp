@@ -37,6 +37,9 @@ struct StoreOptions {
 /// **Time**: every call returns by its deadline. **Threads**: safe.
 Result<std::shared_ptr<Store>> store(StoreOptions options = {});
 
+/// Converts the settings of a data source. **Errors**: `misconfigured` with the code "redis-setting".
+Result<StoreOptions> store_options_of(const DriverSettings& settings);
+
 /// Registers the store driver "redis" and its settings.
 void add_store_to(Drivers& drivers);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "redis_client/stream.hpp"
+#include "redis_client/socket.hpp"
+#include "redis_client/transport.hpp"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -46,13 +47,13 @@ Error hung_up(std::string_view doing) {
         .with_code("redis-closed");
 }
 
-}  // namespace
+using TlsContext = std::shared_ptr<SSL_CTX>;
 
-Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Tls& options) {
+Result<TlsContext> make_tls_context(const Tls& options) {
     ::ERR_clear_error();
-    ssl_ctx_st* const context = ::SSL_CTX_new(::TLS_client_method());
+    SSL_CTX* const context = ::SSL_CTX_new(::TLS_client_method());
     if (!context) throw std::bad_alloc();
-    std::shared_ptr<const TlsContext> made(new TlsContext(context, options.server_name));
+    TlsContext made(context, ::SSL_CTX_free);
     ::SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
     ::SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
     ::SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
@@ -69,32 +70,31 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const Tls& options) {
     return made;
 }
 
-TlsContext::~TlsContext() { ::SSL_CTX_free(context_); }
+/// A socket, with TLS around it after `shake_hands`.
+class SocketStream final : public Stream {
+public:
+    explicit SocketStream(Socket socket) : socket_(std::move(socket)) {}
+    ~SocketStream() override { ::SSL_free(ssl_); }
 
-Stream::~Stream() { ::SSL_free(ssl_); }
-Stream::Stream(Stream&& other) noexcept : socket_(std::move(other.socket_)), ssl_(std::exchange(other.ssl_, nullptr)) {}
-Stream& Stream::operator=(Stream&& other) noexcept {
-    std::swap(socket_, other.socket_);
-    std::swap(ssl_, other.ssl_);
-    return *this;
-}
+    Result<void> shake_hands(const std::string& name, const TlsContext& tls, Deadline deadline);
+    Result<void> send(std::string_view bytes, std::size_t& sent, Deadline deadline) override;
+    Result<std::size_t> receive(char* out, std::size_t size, Deadline deadline) override;
+    bool quiet() override;
 
-Result<Stream> Stream::open(const Address& address, const TlsContext* tls, Deadline deadline) {
-    auto socket = Socket::connect(address, deadline);
-    if (!socket) return std::move(socket).error();
-    Stream made(*std::move(socket));
-    if (tls)
-        if (auto shaken = made.shake_hands(address, *tls, deadline); !shaken) return std::move(shaken).error();
-    return made;
-}
+private:
+    Result<void> flush(std::size_t& sent, Deadline deadline);
+    Result<bool> fill(Deadline deadline);
 
-Result<void> Stream::shake_hands(const Address& address, const TlsContext& tls, Deadline deadline) {
+    Socket socket_;
+    SSL* ssl_ = nullptr;
+};
+
+Result<void> SocketStream::shake_hands(const std::string& name, const TlsContext& tls, Deadline deadline) {
     ::ERR_clear_error();
     ssl_ = ::SSL_new(tls.get());
     if (!ssl_) throw std::bad_alloc();
     // OpenSSL uses only memory buffers, so that `Socket` handles waiting, deadlines and SIGPIPE.
     ::SSL_set_bio(ssl_, ::BIO_new(::BIO_s_mem()), ::BIO_new(::BIO_s_mem()));
-    const std::string name = tls.server_name().empty() ? address.host : tls.server_name();
     if (is_numeric(name)) {
         ::X509_VERIFY_PARAM_set1_ip_asc(::SSL_get0_param(ssl_), name.c_str());
     } else {
@@ -129,7 +129,7 @@ Result<void> Stream::shake_hands(const Address& address, const TlsContext& tls, 
 }
 
 /// Sends OpenSSL's pending output.
-Result<void> Stream::flush(std::size_t& sent, Deadline deadline) {
+Result<void> SocketStream::flush(std::size_t& sent, Deadline deadline) {
     sent = 0;
     char* bytes = nullptr;
     const long size = ::BIO_get_mem_data(::SSL_get_wbio(ssl_), &bytes);
@@ -140,7 +140,7 @@ Result<void> Stream::flush(std::size_t& sent, Deadline deadline) {
 }
 
 /// Passes received bytes to OpenSSL. Returns false if the peer closed the connection.
-Result<bool> Stream::fill(Deadline deadline) {
+Result<bool> SocketStream::fill(Deadline deadline) {
     std::array<char, chunk> bytes;  // NOLINT: filled by receive
     auto got = socket_.receive(bytes.data(), bytes.size(), deadline);
     if (!got) return std::move(got).error();
@@ -148,7 +148,7 @@ Result<bool> Stream::fill(Deadline deadline) {
     return *got > 0;
 }
 
-Result<void> Stream::send(std::string_view bytes, std::size_t& sent, Deadline deadline) {
+Result<void> SocketStream::send(std::string_view bytes, std::size_t& sent, Deadline deadline) {
     if (!ssl_) return socket_.send(bytes, sent, deadline);
     ::ERR_clear_error();
     sent = 0;
@@ -165,7 +165,7 @@ Result<void> Stream::send(std::string_view bytes, std::size_t& sent, Deadline de
     return {};
 }
 
-Result<std::size_t> Stream::receive(char* out, std::size_t size, Deadline deadline) {
+Result<std::size_t> SocketStream::receive(char* out, std::size_t size, Deadline deadline) {
     if (!ssl_) return socket_.receive(out, size, deadline);
     ::ERR_clear_error();
     for (;;) {
@@ -182,7 +182,7 @@ Result<std::size_t> Stream::receive(char* out, std::size_t size, Deadline deadli
     }
 }
 
-bool Stream::quiet() {
+bool SocketStream::quiet() {
     if (!ssl_) return !socket_.has_something();
     ::ERR_clear_error();
     // TLS's own messages, such as session tickets, do not count as data.
@@ -193,6 +193,35 @@ bool Stream::quiet() {
     char byte = 0;
     const int got = ::SSL_peek(ssl_, &byte, 1);
     return got <= 0 && ::SSL_get_error(ssl_, got) == SSL_ERROR_WANT_READ;
+}
+
+class SocketTransport final : public Transport {
+public:
+    SocketTransport(TlsContext tls, std::string server_name)
+        : tls_(std::move(tls)), server_name_(std::move(server_name)) {}
+
+    Result<std::unique_ptr<Stream>> open(const Address& address, bool, Deadline deadline) const override {
+        auto socket = Socket::connect(address, deadline);
+        if (!socket) return std::move(socket).error();
+        auto stream = std::make_unique<SocketStream>(*std::move(socket));
+        if (tls_) {
+            auto shaken = stream->shake_hands(server_name_.empty() ? address.host : server_name_, tls_, deadline);
+            if (!shaken) return std::move(shaken).error();
+        }
+        return std::unique_ptr<Stream>(std::move(stream));
+    }
+
+private:
+    const TlsContext tls_;  ///< null: no TLS
+    const std::string server_name_;
+};
+
+}  // namespace
+
+Result<std::shared_ptr<const Transport>> socket_transport(const Tls& tls) {
+    auto context = tls.enabled ? make_tls_context(tls) : Result<TlsContext>(TlsContext());
+    if (!context) return std::move(context).error();
+    return std::shared_ptr<const Transport>(std::make_shared<SocketTransport>(*std::move(context), tls.server_name));
 }
 
 }  // namespace nebis::redis
