@@ -118,7 +118,7 @@ void add_driver_keys(json::object& properties,
                      const std::map<std::string, std::vector<DriverKey>, std::less<>>& drivers) {
     for (const auto& [driver, keys] : drivers) {
         for (const auto& key : keys) {
-            if (!properties.contains(key.name)) properties[key.name] = of_driver_key(key);
+            if (key.name != "url" && !properties.contains(key.name)) properties[key.name] = of_driver_key(key);
         }
     }
     const auto add = [&](const char* name, json::value type, const char* about) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/input/connections.hpp"
 
+#include "base/ascii.hpp"
 #include "config/input/url.hpp"
 #include "config/input/value_spellings.hpp"
 
@@ -28,6 +29,7 @@ public:
         : path_(std::move(path)), all_(all), drivers_(drivers), faults_(faults), warnings_(warnings) {}
 
     void translate() {
+        if (select_by_declared_scheme()) return;
         if (Written* driver = find("driver")) {
             std::string& name = driver->value.items[0];
             driver_ = built_in_driver(name);
@@ -55,6 +57,39 @@ private:
         const auto& all_keys = is_store() ? drivers_->store_keys : drivers_->gate_keys;
         const auto keys = all_keys.find(driver_);
         return keys == all_keys.end() || std::ranges::find(keys->second, key, &DriverKey::name) != keys->second.end();
+    }
+
+    /// The driver that has declared the scheme of `url` with `url_key`, or nothing.
+    std::string driver_declaring(std::string_view url) const {
+        if (!drivers_ || !looks_like_url(url)) return {};
+        const std::string scheme = lower_case(base::trim(url.substr(0, url.find("://"))));
+        for (const auto& [name, keys] : is_store() ? drivers_->store_keys : drivers_->gate_keys) {
+            const auto key = std::ranges::find(keys, "url", &DriverKey::name);
+            if (key != keys.end() && std::ranges::count(key->choices, scheme) > 0) return name;
+            // A driver that was not built has no keys. Selecting it gives the error that names its build option.
+            if (keys.empty() && built_in_driver(name).empty() && name == scheme.substr(0, scheme.find('+')))
+                return name;
+        }
+        return {};
+    }
+
+    /// Returns true if the section needs no translation, because its driver parses the URL itself.
+    bool select_by_declared_scheme() {
+        const Written* url = find("url");
+        const std::string declaring = url ? driver_declaring(url->value.items[0]) : std::string();
+        if (declaring.empty()) return false;
+        if (const Written* driver = find("driver")) {
+            driver_ = built_in_driver(driver->value.items[0]);
+            if (!driver_.empty() && !driver_takes("url")) blame_other_driver(*url, declaring);
+        } else {
+            set("driver", declaring, *url);
+        }
+        return true;
+    }
+
+    void blame_other_driver(const Written& url, const std::string& url_driver) {
+        blame(url, {"is a URL for the driver '" + url_driver + "', but the driver is '" + driver_ + "'",
+                    "change or remove '" + path_of("driver") + "'"});
     }
 
     Written* find(const std::string& key) {
@@ -118,9 +153,7 @@ private:
     }
 
     void apply_url(ConnectionUrl url, const Written& origin) {
-        if (!driver_.empty() && driver_ != url.driver)
-            return blame(origin, {"is a URL for the driver '" + url.driver + "', but the driver is '" + driver_ + "'",
-                                  "change or remove '" + path_of("driver") + "'"});
+        if (!driver_.empty() && driver_ != url.driver) return blame_other_driver(origin, url.driver);
         if (driver_.empty()) set("driver", url.driver, origin);
         driver_ = url.driver;
 

@@ -194,7 +194,8 @@ private:
         if (colon == not_found || scheme == url_schemes.end())
             return Complaint{"is not a supported connection URL",
                              "begin with postgres://, mysql://, mariadb://, redis://, rediss://, valkey://, "
-                             "jdbc:postgresql://, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite:"};
+                             "jdbc:postgresql://, jdbc:mysql://, jdbc:mariadb:// or jdbc:sqlite:; for another store, "
+                             "set `driver` too"};
         url_.driver = scheme->driver;
         if (scheme->tls) url_.values["tls"] = "true";
         text.remove_prefix(colon + 1);

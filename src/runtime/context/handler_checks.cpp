@@ -66,7 +66,9 @@ std::optional<Error> check_runner(const config::Settings& all, const config::Ope
             atomic ? "operation '" + operation.operation + "' is atomic, but its handler is not bound to a database"
                    : "the handler of operation '" + operation.operation +
                          "' is bound to a database, but the operation is not atomic",
-            atomic ? "wrap it with nebis::sqlite::atomic(db, body)" : "set mode: atomic, or leave the mode unset");
+            atomic ? "wrap it with nebis::sqlite::atomic(db, body); only SQL stores have this mode, so on any other "
+                     "set mode: execute"
+                   : "set mode: atomic, or leave the mode unset");
     }
     const auto in_other_database = [&](const Shard& shard) {
         return !runner->serves(payload::without_seals(*shard.store->store()));
