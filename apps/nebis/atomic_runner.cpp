@@ -17,6 +17,8 @@ namespace {
 template <class Database>
 Result<std::shared_ptr<TransactionRunner>> runner_on(const Engine& engine) {
     const auto database = Database::open(engine);
+    // TiDB and Galera store records, but have no runner.
+    if (!database && database.error().kind() == ErrorKind::unsupported) return std::shared_ptr<TransactionRunner>();
     if (!database) return database.error();
     return runner(*database);  // found in the namespace of Database
 }

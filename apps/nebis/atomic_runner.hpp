@@ -7,7 +7,7 @@
 
 namespace nebis::app {
 
-/// The runner of `atomic` handlers on the engine's default data source; null if that is not an SQL store.
+/// The runner of `atomic` handlers on the engine's default data source; null if that has none.
 Result<std::shared_ptr<TransactionRunner>> atomic_runner(const Engine& engine);
 
 }  // namespace nebis::app

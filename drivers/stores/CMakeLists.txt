@@ -1,4 +1,5 @@
 add_subdirectory(memory)
+add_subdirectory(plain_sql)
 if(NEBIS_WITH_MYSQL)
     add_subdirectory(mysql)
 endif()

@@ -70,37 +70,11 @@ public:
 
     /// With stale statistics, the server reads the whole index for a GROUP BY.
     Result<std::vector<SqlRow>> operations_in(const ListedTable& table, Deadline deadline) override {
-        std::vector<SqlRow> all;
-        for (std::string after;; after = " WHERE biz_type > " + text(all.back().front().bytes)) {
-            auto next = read(
-                "SELECT biz_type FROM " + quoted(table.name) + index_hint(table) + after + " ORDER BY biz_type LIMIT 1",
-                deadline);
-            if (!next) return next;
-            if (next->empty()) return all;
-            all.push_back(std::move(next->front()));
-        }
+        return operations_one_by_one(table, deadline);
     }
 
-    /// The server does not turn a comparison of rows into an index range.
-    std::string beyond(std::string_view relation, const std::string& time, const std::string& trace_id) const override {
-        const std::string compared = " " + std::string(relation) + " ";
-        return "(create_time" + compared + time + " OR (create_time = " + time + " AND trace_id" + compared + trace_id +
-               "))";
-    }
-
-    std::string or_update(std::string_view, const std::string& first, const std::string& second) const override {
-        return " ON DUPLICATE KEY UPDATE " + first + " = VALUES(" + first + "), " + second + " = VALUES(" + second +
-               ")";
-    }
-
-    /// INSERT IGNORE would also truncate values that are too long.
-    std::string or_ignore(const std::string& column) const override {
-        return " ON DUPLICATE KEY UPDATE " + column + " = " + column;
-    }
-
-    std::string notes_after(const std::string& topic, const std::string& name) const override {
-        return "(topic > " + topic + " OR (topic = " + topic + " AND name > " + name + "))";
-    }
+    bool has_row_ranges() const override { return false; }
+    std::string upsert(const driver::Upsert& rows) const override { return rows.on_duplicate_key(); }
 
 private:
     Result<void> connect(Deadline deadline) {
@@ -134,6 +108,7 @@ private:
 Result<std::unique_ptr<AdminSession>> MysqlStore::open_admin(Deadline deadline) {
     auto connection = ready(deadline);
     if (!connection) return std::move(connection).error();
+    if ((*connection)->is_tidb()) return dynamic_cast<AdminStore&>(*tidb_).open_admin(deadline);
     return driver::admin_session(std::make_unique<MysqlAdminDialect>(options_, *std::move(connection)),
                                  admin_tables_of(table_, options_.archive));
 }

@@ -27,8 +27,13 @@ public:
 
 private:
     Result<void> create_tables(Connection& connection, Deadline deadline) override;
-    void connected(const Connection& connection) override { max_packet_ = connection.max_packet(); }
+    void connected(const Connection& connection) override {
+        max_packet_ = connection.max_packet();
+        is_tidb_ = connection.is_tidb();
+    }
 
+    const std::shared_ptr<Store> tidb_;  ///< takes over if the server turns out to be TiDB
+    std::atomic<bool> is_tidb_{false};
     std::atomic<std::size_t> max_packet_{0};  ///< of the connection that was opened last; 0 before the first
     mutable std::mutex mutex_;
     std::string caution_;  ///< the replication warning from `verify`; guarded by `mutex_`

@@ -7,15 +7,17 @@
 #include "schema/schema.hpp"
 #include "session.hpp"
 #include "sql/archive_options.hpp"
+#include "tidb.hpp"
 
 namespace nebis::mysql {
 
 MysqlStore::MysqlStore(Options options, std::string table)
-    : ServerStore(std::move(options), std::move(table), table_names) {}
+    : ServerStore(std::move(options), std::move(table), table_names), tidb_(tidb_store(options_, table_)) {}
 
 Result<void> MysqlStore::verify(Deadline deadline) {
     auto connection = ready(deadline);
     if (!connection) return std::move(connection).error();
+    if ((*connection)->is_tidb()) return tidb_->verify(deadline);
     if (auto fits = verify_schema(**connection, options_, table_, deadline); !fits)
         return surely_not_applied(std::move(fits).error());
     auto caution = caution_of_replication(**connection, deadline);
@@ -32,12 +34,14 @@ std::vector<std::string> MysqlStore::cautions() const {
 }
 
 std::optional<ResponseLimit> MysqlStore::response_limit() const {
+    if (is_tidb_) return tidb_->response_limit();
     const std::size_t packet = max_packet_.load();
     if (packet == 0) return std::nullopt;
     return ResponseLimit{largest_body(packet), "max_allowed_packet"};
 }
 
 Result<void> MysqlStore::create_tables(Connection& connection, Deadline deadline) {
+    if (connection.is_tidb()) return tidb_->create_schema(deadline);
     auto created = mysql::create_schema(connection, table_, options_.archive.enabled, deadline);
     if (created) try_create_admin_schema(options_, connection, table_, deadline);
     return created;
@@ -46,6 +50,7 @@ Result<void> MysqlStore::create_tables(Connection& connection, Deadline deadline
 Result<std::unique_ptr<StoreSession>> MysqlStore::open(Deadline deadline) {
     auto connection = ready(deadline);
     if (!connection) return std::move(connection).error();
+    if ((*connection)->is_tidb()) return tidb_->open(deadline);
     // Reports a missing table now instead of at the first request, even if `verify` was not called.
     Script script;
     script.open("SELECT 1 FROM `").sql(table_).sql("`,idempotent_meta,idempotent_key_rule LIMIT 0").close();

@@ -19,12 +19,27 @@ Result<std::vector<SqlRow>> AdminDialect::operations_in(const ListedTable& table
 
 std::string AdminDialect::beyond(std::string_view relation, const std::string& time,
                                  const std::string& trace_id) const {
-    return "(create_time, trace_id) " + std::string(relation) + " (" + time + ", " + trace_id + ")";
+    const std::string compared = " " + std::string(relation) + " ";
+    if (has_row_ranges()) return "(create_time, trace_id)" + compared + "(" + time + ", " + trace_id + ")";
+    return "(create_time" + compared + time + " OR (create_time = " + time + " AND trace_id" + compared + trace_id +
+           "))";
 }
 
-std::string AdminDialect::or_update(std::string_view key, const std::string& first, const std::string& second) const {
-    return " ON CONFLICT (" + std::string(key) + ") DO UPDATE SET " + first + " = excluded." + first + ", " + second +
-           " = excluded." + second;
+std::string AdminDialect::notes_after(const std::string& topic, const std::string& name) const {
+    if (has_row_ranges()) return "(topic, name) > (" + topic + ", " + name + ")";
+    return "(topic > " + topic + " OR (topic = " + topic + " AND name > " + name + "))";
+}
+
+Result<std::vector<SqlRow>> AdminDialect::operations_one_by_one(const ListedTable& table, Deadline deadline) {
+    std::vector<SqlRow> all;
+    for (std::string after;; after = " WHERE biz_type > " + text(all.back().front().bytes)) {
+        auto next = read(
+            "SELECT biz_type FROM " + quoted(table.name) + index_hint(table) + after + " ORDER BY biz_type LIMIT 1",
+            deadline);
+        if (!next) return next;
+        if (next->empty()) return all;
+        all.push_back(std::move(next->front()));
+    }
 }
 
 std::chrono::milliseconds server_timeout(Deadline deadline) {

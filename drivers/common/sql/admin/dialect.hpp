@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/admin_store.hpp"
+#include "sql/upsert.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -62,18 +63,19 @@ public:
     virtual Result<std::vector<SqlRow>> operations_in(const ListedTable& table, Deadline deadline);
     /// True if one LATERAL subquery can read many ranges. That saves planning each of them.
     virtual bool has_lateral() const { return false; }
+    /// True if the server turns a comparison of rows into an index range.
+    virtual bool has_row_ranges() const { return true; }
     /// Compares (create_time, trace_id) with two values. `relation` is "<" or ">".
-    virtual std::string beyond(std::string_view relation, const std::string& time, const std::string& trace_id) const;
-    /// Follows an INSERT: if a row with this `key` exists, sets these two columns instead.
-    virtual std::string or_update(std::string_view key, const std::string& first, const std::string& second) const;
-    /// Follows an INSERT: leaves an existing row as it is. `column` is any of the table's columns.
-    virtual std::string or_ignore(const std::string& /*column*/) const { return " ON CONFLICT DO NOTHING"; }
+    std::string beyond(std::string_view relation, const std::string& time, const std::string& trace_id) const;
     /// Selects the notes that follow this one in the order of their primary key.
-    virtual std::string notes_after(const std::string& topic, const std::string& name) const {
-        return "(topic, name) > (" + topic + ", " + name + ")";
-    }
+    std::string notes_after(const std::string& topic, const std::string& name) const;
+    virtual std::string upsert(const Upsert& rows) const { return rows.on_conflict(); }
     /// The maximum number of search entries in one commit.
     virtual std::size_t entries_per_commit() const { return 1000; }
+
+protected:
+    /// `operations_in` with one statement for each operation, for an index that has all rows.
+    Result<std::vector<SqlRow>> operations_one_by_one(const ListedTable& table, Deadline deadline);
 };
 
 struct AdminTables {

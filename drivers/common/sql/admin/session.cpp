@@ -127,8 +127,8 @@ public:
                 append_item(rows,
                             text_row({note.topic, note.name, note.text}) + ", " + in_millis(note.keep_millis) + ")");
             }
-            auto written = write("INSERT INTO idempotent_note (topic, name, body, expire_time) VALUES " + rows +
-                                     sql_->or_update("topic, name", "body", "expire_time"),
+            auto written = write(sql_->upsert({"idempotent_note", "topic, name, body, expire_time", rows, "topic, name",
+                                               "body, expire_time"}),
                                  Durability::relaxed, deadline);
             if (!written) return std::move(written).error();
         }
@@ -162,9 +162,10 @@ public:
                                       ", " + std::to_string(entry->time) + ", " +
                                       std::to_string(static_cast<std::int64_t>(entry->version)) + ")");
             auto written = write(
-                "INSERT INTO idempotent_audit (id, actor, source, action, operation, record_id, reason, result, "
-                "detail, create_time, version) VALUES " +
-                    rows + sql_->or_update("id", "result", "detail"),
+                sql_->upsert(
+                    {"idempotent_audit",
+                     "id, actor, source, action, operation, record_id, reason, result, detail, create_time, version",
+                     rows, "id", "result, detail"}),
                 Durability::durable, deadline);
             if (!written) return std::move(written).error();
         }

@@ -41,10 +41,10 @@ std::array<std::string, transferred_columns.size()> transferred_values(AdminDial
             record.response ? sql.bytes(payload::encode_response(*record.response)) : "NULL"};
 }
 
-std::string in_parentheses(const auto& items) {
+std::string comma_list(const auto& items) {
     std::string list;
     for (const auto& item : items) append_item(list, item);
-    return "(" + list + ")";
+    return list;
 }
 
 /// The `+ 0` keeps the planner on the index of trace ids.
@@ -138,12 +138,11 @@ Result<void> SqlTransfer::insert_records(RecordArea area, std::span<const Record
             const Record& record = records[count];
             bytes += record.request_body.size() + (record.response ? record.response->body.size() : 0);
             if (bytes > insert_statement_bytes && count > 0) break;
-            append_item(rows, in_parentheses(transferred_values(dialect_, record)));
+            append_item(rows, "(" + comma_list(transferred_values(dialect_, record)) + ")");
         }
-        auto inserted =
-            commit("INSERT INTO " + dialect_.quoted(table_of(area).name) + " " + in_parentheses(transferred_columns) +
-                       " VALUES " + rows + dialect_.or_ignore("version"),
-                   deadline);
+        auto inserted = commit(dialect_.upsert({dialect_.quoted(table_of(area).name), comma_list(transferred_columns),
+                                                rows, area == RecordArea::table ? "trace_id" : "trace_id, version"}),
+                               deadline);
         if (!inserted) return inserted;
         records = records.subspan(count);
     }
@@ -187,20 +186,22 @@ Result<std::size_t> SqlTransfer::remove_records(RecordArea area, std::span<const
 }
 
 Result<std::uint64_t> SqlTransfer::version_floor(Deadline deadline) {
-    const auto rows = dialect_.read("SELECT value FROM idempotent_meta WHERE name = " + floor_name(), deadline);
+    const auto rows = dialect_.read(
+        "SELECT " + dialect_.quoted("value") + " FROM idempotent_meta WHERE name = " + floor_name(), deadline);
     if (!rows) return rows.error();
     return static_cast<std::uint64_t>(rows->empty() ? 0 : std::max<std::int64_t>(rows->front().front().number, 0));
 }
 
 Result<void> SqlTransfer::raise_version_floor(std::uint64_t floor, Deadline deadline) {
     const std::string value = std::to_string(std::min<std::uint64_t>(floor, greatest_version));
-    auto inserted = commit("INSERT INTO idempotent_meta (name, value) VALUES (" + floor_name() + ", " + value + ")" +
-                               dialect_.or_ignore("value"),
-                           deadline);
+    const std::string column = dialect_.quoted("value");  // a keyword in H2
+    auto inserted =
+        commit(dialect_.upsert({"idempotent_meta", "name, " + column, "(" + floor_name() + ", " + value + ")", "name"}),
+               deadline);
     if (!inserted) return inserted;
-    return commit(
-        "UPDATE idempotent_meta SET value = " + value + " WHERE name = " + floor_name() + " AND value < " + value,
-        deadline);
+    return commit("UPDATE idempotent_meta SET " + column + " = " + value + " WHERE name = " + floor_name() + " AND " +
+                      column + " < " + value,
+                  deadline);
 }
 
 // Entries with the same id tag name the same record, so the next page may skip the rest of them.

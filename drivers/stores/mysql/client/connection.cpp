@@ -132,7 +132,7 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     const bool mariadb = mariadb_connection(raw) != 0;
     if (mysql_get_server_version(raw) < (mariadb ? oldest_mariadb : oldest_mysql))
         return Error(ErrorKind::misconfigured, "the MySQL server is too old", {},
-                     "use MariaDB 10.6 or MySQL 8.0, or a newer version")
+                     "use MariaDB 10.6, MySQL 8.0 or TiDB 7.5, or a newer version")
             .with_code("mysql-version");
     made->spent_ = false;
     if (auto pinned = made->pin(options, deadline); !pinned) return std::move(pinned).error();
@@ -171,12 +171,14 @@ Error Connection::fault() {
         spent_ = true;
         return lost(number == 0 ? "timed out while waiting for the answer" : mysql_error(handle_));
     }
+    refusal_ = number;
     Error said = error_of(number, mysql_error(handle_));
     if (connection_is_spent(said)) spent_ = true;
     return said;
 }
 
 Result<Answers> Connection::run(const Script& script, Deadline deadline) {
+    refusal_ = 0;
     if (millis_until(deadline) <= 0) return too_late();
     if (script.sql().size() + packet_header > longest_) return too_big();
     Answers answers;

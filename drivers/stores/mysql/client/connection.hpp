@@ -33,6 +33,9 @@ public:
     /// Like `run`, for one statement.
     Result<Answer> query(std::string_view sql, Deadline deadline);
 
+    /// The number of the error with which the server answered the last `run`; 0 if it sent none.
+    unsigned refusal() const noexcept { return refusal_; }
+
     /// Rolls back and releases all named locks. If that fails, the connection becomes unusable.
     void tidy(Deadline deadline);
 
@@ -53,6 +56,8 @@ public:
     void set_resets(std::vector<std::string> statements) { resets_ = std::move(statements); }
 
     bool is_mariadb() const noexcept { return mariadb_connection(handle_) != 0; }
+    bool is_tidb() const noexcept { return tidb_; }
+    void mark_as_tidb() noexcept { tidb_ = true; }
     bool is_galera() const noexcept { return galera_; }
     void mark_as_galera() noexcept { galera_ = true; }
     /// The server's `max_allowed_packet` when this connection was opened.
@@ -90,6 +95,8 @@ private:
     StatementMonitor watch_;
     std::size_t longest_ = 0;  ///< the largest packet that the server accepts
     std::vector<std::string> resets_;
+    unsigned refusal_ = 0;
+    bool tidb_ = false;
     bool galera_ = false;
     bool spent_ = false;
 };

@@ -2,6 +2,7 @@
 #include "pool.hpp"
 
 #include "errors.hpp"
+#include "tidb.hpp"
 
 namespace nebis::mysql {
 namespace detail {
@@ -14,6 +15,7 @@ std::string quoted_name(std::string_view name) {
 }
 
 Result<void> prepare_for_bodies(Connection& connection, const Options& options, Deadline deadline) {
+    if (connection.is_tidb()) return unsupported_on_tidb("`mysql::atomic`", "use `mode: execute`");
     if (connection.is_galera())
         return Error(ErrorKind::unsupported, "`atomic` needs XA transactions, which a Galera cluster does not support",
                      {}, "use `mode: execute`, or `finish_in` in a transaction of your own")

@@ -43,7 +43,7 @@ Result<void> verify_primary(Connection& connection, const Options& options, Dead
     Script script;
     script.statement(
         "SHOW SESSION VARIABLES WHERE Variable_name IN ('read_only','super_read_only','innodb_read_only',"
-        "'transaction_read_only','tx_read_only','wsrep_on','wsrep_provider')");
+        "'transaction_read_only','tx_read_only','wsrep_on','wsrep_provider','tidb_super_read_only')");
     if (connection.is_mariadb())
         script.statement(
             "SELECT variable_name,variable_value FROM information_schema.global_status WHERE variable_name IN "
@@ -51,6 +51,11 @@ Result<void> verify_primary(Connection& connection, const Options& options, Dead
     auto answers = connection.run(script, deadline);
     if (!answers) return std::move(answers).error();
     const Facts facts(*answers);
+    if (facts.has("tidb_super_read_only")) {
+        connection.mark_as_tidb();  // it accepts the other variables, but they have no meaning
+        if (facts.text("tidb_super_read_only") == "ON") return read_only("tidb_super_read_only is ON");
+        return {};
+    }
     for (const std::string name :
          {"super_read_only", "read_only", "innodb_read_only", "transaction_read_only", "tx_read_only"})
         if (facts.has(name) && facts.text(name) != "OFF") return read_only(name + " is " + facts.text(name));

@@ -6,6 +6,7 @@
 #include "sql/archive_options.hpp"
 #include "sql/lock_retry.hpp"
 #include "table_tools.hpp"
+#include "tidb.hpp"
 
 #include <algorithm>
 
@@ -43,6 +44,7 @@ public:
             return valid;
         auto opened = Connection::open(options_, deadline_);
         if (!opened) return std::move(opened).error();
+        if ((*opened)->is_tidb()) return unsupported_on_tidb("MySQL's migration");
         connection_ = *std::move(opened);
         // A migration scans whole tables, so the deadline replaces the store's statement timeout.
         const auto left = std::chrono::ceil<std::chrono::seconds>(deadline_ - steady_clock::now()).count();
@@ -213,7 +215,7 @@ private:
 }  // namespace
 
 std::shared_ptr<Migrations> migrations(Options options, std::string table) {
-    return driver::migrator_for<MysqlDialect>(std::move(options), std::move(table));
+    return or_tidb_migrations(driver::migrator_for<MysqlDialect>(options, table), options, table);
 }
 
 }  // namespace nebis::mysql

@@ -5,6 +5,7 @@
 #include "session.hpp"
 #include "sql/split_lock.hpp"
 #include "table_tools.hpp"
+#include "tidb.hpp"
 
 #include <utility>
 
@@ -210,6 +211,8 @@ private:
             if (std::exchange(holds_lock_, false)) return driver::split_lock_lost(table_);
             auto opened = Connection::open(options_, deadline);
             if (!opened) return std::move(opened).error();
+            if ((*opened)->is_tidb())
+                return unsupported_on_tidb("`nebis split`", "keep one table, which TiDB distributes itself");
             connection_ = *std::move(opened);
             if (auto set = connection_->query(settings, deadline); !set) return std::move(set).error();
         }

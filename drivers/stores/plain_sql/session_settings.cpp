@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "session_settings.hpp"
+
+#include "rows.hpp"
+
+namespace nebis::plain_sql {
+namespace {
+
+struct SessionSetting {
+    std::string name, value;
+};
+
+/// `wait_timeout` makes the server release the locks of a frozen or unreachable client.
+std::vector<SessionSetting> mysql_settings(const Dialect& dialect) {
+    std::vector<SessionSetting> all{{"sql_mode", strict_mode},
+                                    {"character_set_results", "'utf8mb4'"},
+                                    {"innodb_lock_wait_timeout", "1"},
+                                    {"wait_timeout", "10"}};
+    if (dialect.innodb()) all.insert(all.end(), {{"lock_wait_timeout", "1"}, {"unique_checks", "1"}});
+    if (dialect.is(Product::mysql)) all.push_back({"transaction_isolation", "'READ-COMMITTED'"});
+    // Only at this level does TiDB lock a key that has no row.
+    if (dialect.is(Product::tidb)) all.push_back({"transaction_isolation", "'REPEATABLE-READ'"});
+    if (dialect.galera) all.push_back({"wsrep_sync_wait", "1"});
+    return all;
+}
+
+Statements open_mysql(const Dialect& dialect, const std::string& locks) {
+    std::string set;
+    for (const SessionSetting& setting : mysql_settings(dialect))
+        append_item(set, "@nebis_" + setting.name + " = @@session." + setting.name + ", SESSION " + setting.name +
+                             " = " + setting.value);
+    if (!locks.empty()) append_item(set, std::string(locks_variable) + " = " + locks);
+    if (dialect.is(Product::mariadb))
+        return {"SET " + set, "SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "START TRANSACTION"};
+    return {"SET " + set, dialect.is(Product::tidb) ? "BEGIN PESSIMISTIC" : "START TRANSACTION"};
+}
+
+/// Without the planner settings, a plan that was made for a small table would scan it on each request.
+Statements open_postgres(Purpose purpose, Deadline deadline, Parameters& parameters) {
+    const bool maintenance = purpose == Purpose::maintenance;
+    const SessionSetting settings[] = {
+        {"synchronous_commit",
+         "CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END"},
+        {"statement_timeout", parameters.text(std::to_string(driver::server_timeout(deadline).count()))},
+        {"lock_timeout", maintenance ? "'1000'" : "'200'"},
+        {"idle_in_transaction_session_timeout", "'10000'"},
+        {"plan_cache_mode", maintenance ? "'force_custom_plan'" : "'force_generic_plan'"},
+        {"enable_seqscan", "'off'"},
+        {"enable_hashjoin", "'off'"},
+        {"enable_mergejoin", "'off'"},
+        {"jit", "'off'"}};
+    std::string calls;
+    for (const SessionSetting& setting : settings)
+        append_item(calls, "set_config('" + setting.name + "', " + setting.value + ", true)");
+    return {"BEGIN ISOLATION LEVEL READ COMMITTED", "SELECT num_nulls(" + calls + ")"};
+}
+
+constexpr const char* h2_set_isolation = "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ";
+
+Statements open_h2(Purpose purpose) {
+    return {"SET @nebis_lock_timeout = LOCK_TIMEOUT()",
+            "SET @nebis_isolation = (SELECT ISOLATION_LEVEL FROM INFORMATION_SCHEMA.SESSIONS WHERE SESSION_ID = "
+            "SESSION_ID())",
+            purpose == Purpose::maintenance ? "SET LOCK_TIMEOUT 2000" : "SET LOCK_TIMEOUT 50",
+            std::string(h2_set_isolation) + "READ COMMITTED", "BEGIN"};
+}
+
+}  // namespace
+
+Statements opening_statements(const Dialect& dialect, Purpose purpose, Deadline deadline, const std::string& locks,
+                              Parameters& parameters) {
+    if (dialect.mysql_family()) return open_mysql(dialect, locks);
+    return dialect.is(Product::postgres) ? open_postgres(purpose, deadline, parameters) : open_h2(purpose);
+}
+
+Statements closing_statements(const Dialect& dialect, const std::string& end, std::span<const std::string> lock_names) {
+    if (dialect.is(Product::postgres)) return {end};
+    if (dialect.is(Product::h2))
+        return {end, "SET LOCK_TIMEOUT @nebis_lock_timeout",
+                "EXECUTE IMMEDIATE '" + std::string(h2_set_isolation) + "' || @nebis_isolation"};
+    // RELEASE_ALL_LOCKS would also release locks that the application has left on this connection.
+    std::string set, releases;
+    for (const std::string& name : lock_names) append_item(releases, "RELEASE_LOCK(" + name + ")");
+    if (!releases.empty()) set = std::string(locks_variable) + " = CONCAT_WS('-', " + releases + ")";
+    for (const SessionSetting& setting : mysql_settings(dialect))
+        append_item(set, "SESSION " + setting.name + " = @nebis_" + setting.name);
+    // If a later transaction fails before it has saved the settings, the NULL keeps it from restoring these.
+    return {end + " AND NO CHAIN NO RELEASE", "SET " + set + ", @nebis_sql_mode = NULL"};
+}
+
+}  // namespace nebis::plain_sql

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "parameters.hpp"
+
+/// The statements around each transaction. They apply the settings that the store relies on, and restore the
+/// application's afterwards.
+namespace nebis::plain_sql {
+
+using Statements = std::vector<std::string>;
+
+inline constexpr const char* strict_mode = "'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'";
+/// In the MySQL family, the variable that gets the value of the expression `locks` below.
+inline constexpr const char* locks_variable = "@nebis_locks";
+
+/// Ends with an open transaction. `locks` may be empty.
+Statements opening_statements(const Dialect& dialect, Purpose purpose, Deadline deadline, const std::string& locks,
+                              Parameters& parameters);
+
+/// Starts with `end`, which is COMMIT or ROLLBACK. Also releases the named locks.
+Statements closing_statements(const Dialect& dialect, const std::string& end, std::span<const std::string> lock_names);
+
+}  // namespace nebis::plain_sql

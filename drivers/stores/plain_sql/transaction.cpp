@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "transaction.hpp"
+
+#include "sql/store_errors.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace nebis::plain_sql {
+namespace {
+
+/// A rollback may run this long past the deadline. Closing connections instead would add load to a slow server.
+constexpr std::chrono::milliseconds rollback_grace{100};
+constexpr std::size_t packet_overhead = 64;
+
+void check_deadline(Deadline deadline) {
+    if (std::chrono::steady_clock::now() >= deadline)
+        fail(Error(ErrorKind::unavailable, "the database did not reply before the caller's deadline")
+                 .with_code("sql-slow"));
+}
+
+std::unique_ptr<Connection> borrow_from(const Database& database, Purpose purpose, Deadline deadline) {
+    if (!table_names.allows(database.table)) fail(table_names.error());
+    check_deadline(deadline);
+    return database.source->borrow(purpose, deadline).value();
+}
+
+Dialect dialect_of(Database& database, Connection& connection, Deadline deadline) {
+    if (const auto known = database.dialect()) return *known;
+    const Dialect detected = detect_dialect(connection, deadline).value();
+    database.set_dialect(detected);
+    return detected;
+}
+
+}  // namespace
+
+Transaction::Transaction(Database& database, Purpose purpose, Deadline deadline)
+    : database_(database),
+      purpose_(purpose),
+      deadline_(deadline),
+      connection_(borrow_from(database, purpose, deadline)),
+      dialect_(dialect_of(database, *connection_, deadline)),
+      parameters_(dialect_) {}
+
+Transaction::~Transaction() {
+    if (state_ == State::open) {
+        const Deadline until = std::max<Deadline>(deadline_, std::chrono::steady_clock::now() + rollback_grace);
+        if (connection_->run(encode(closing_statements(dialect_, "ROLLBACK", lock_names_)), until).failure)
+            state_ = State::broken;
+    }
+    if (state_ == State::broken) connection_->discard();
+}
+
+void Transaction::write(std::string sql) {
+    wrote_ = true;
+    prepare(std::move(sql));
+}
+
+void Transaction::flush() {
+    if (state_ == State::unopened || !queue_.empty()) send(false);
+}
+
+Rows Transaction::query(std::string sql) {
+    prepare(std::move(sql));
+    return send(false).rows;
+}
+
+void Transaction::commit() { send(true); }
+
+Rows Transaction::query_and_commit(std::string sql) {
+    prepare(std::move(sql));
+    return send(true).rows;
+}
+
+std::size_t Transaction::write_and_commit(const std::string& sql) {
+    const bool postgres = dialect_.is(Product::postgres);
+    write(postgres ? "WITH written AS (" + sql + " RETURNING 1) SELECT count(*) FROM written" : sql);
+    if (joins() && !postgres) prepare("SELECT ROW_COUNT()");
+    const Reply reply = send(true);
+    return static_cast<std::size_t>(joins() ? number_of(reply.rows.at(0).at(0)) : reply.changed);
+}
+
+std::string Transaction::named_lock(const std::string& name, int wait_seconds) {
+    lock_names_.push_back(name);
+    return "GET_LOCK(" + name + ", " + std::to_string(wait_seconds) + ") <=> 1";
+}
+
+std::string Transaction::lock_at_start(std::string locks) {
+    first_locks_ = std::move(locks);
+    return locks_variable;
+}
+
+void Transaction::refuse_read_only() {
+    state_ = State::broken;
+    fail(read_only_server(dialect_));
+}
+
+// Galera can acknowledge a COMMIT that lost certification, unless it is a statement of its own.
+bool Transaction::joins() const noexcept {
+    return dialect_.is(Product::postgres) || (dialect_.is(Product::mariadb) && !dialect_.galera);
+}
+
+std::vector<SqlStatement> Transaction::encode(Statements statements) const {
+    std::vector<SqlStatement> encoded;
+    if (!joins()) {
+        for (std::string& sql : statements) encoded.push_back(parameters_.bind(std::move(sql)));
+        return encoded;
+    }
+    std::string joined;
+    // MariaDB restores sql_mode at the end of each block.
+    if (dialect_.is(Product::mariadb) && state_ == State::open)
+        joined = std::string("SET SESSION sql_mode = ") + strict_mode;
+    for (const std::string& sql : statements) append_item(joined, sql, "; ");
+    if (dialect_.is(Product::mariadb)) joined = "BEGIN NOT ATOMIC " + joined + "; END";
+    encoded.push_back(parameters_.bind(std::move(joined)));
+    return encoded;
+}
+
+Reply Transaction::send(bool then_commit) {
+    check_deadline(deadline_);
+    Statements statements;
+    if (state_ == State::unopened)
+        statements = opening_statements(dialect_, purpose_, deadline_, first_locks_, parameters_);
+    for (std::string& sql : std::exchange(queue_, {})) statements.push_back(std::move(sql));
+    const std::size_t before_commit = statements.size();
+    if (then_commit)
+        for (std::string& sql : closing_statements(dialect_, "COMMIT", lock_names_))
+            statements.push_back(std::move(sql));
+    const std::vector<SqlStatement> encoded = encode(std::move(statements));
+    for (const SqlStatement& statement : encoded)
+        if (dialect_.max_packet != 0 && statement.text.size() + packet_overhead > dialect_.max_packet)
+            fail(too_big(dialect_));
+
+    Replies result = connection_->run(encoded, deadline_);
+    const bool committed = then_commit && result.replies.size() > (joins() ? 0 : before_commit);
+    if (result.failure && !committed) {
+        state_ = State::open;
+        fail_with(*result.failure, then_commit && wrote_ && result.failure->sent);
+    }
+    state_ = result.failure ? State::broken : committed ? State::closed : State::open;
+    return before_commit == 0 ? Reply{} : std::move(result.replies.at(joins() ? 0 : before_commit - 1));
+}
+
+void Transaction::fail_with(const Failure& failure, bool may_have_committed) {
+    Error error = error_of(dialect_, failure);
+    if (error.kind() == ErrorKind::maybe_applied || error.code().ends_with("-readonly")) state_ = State::broken;
+    fail(may_have_committed ? std::move(error) : driver::surely_not_applied(std::move(error)));
+}
+
+StoreMillis clock_of_primary(Transaction& transaction) {
+    const Row row =
+        transaction.query("SELECT " + transaction.dialect().millis() + ", " + transaction.dialect().read_only()).at(0);
+    if (number_of(row.at(1)) != 0) transaction.refuse_read_only();
+    return number_of(row[0]);
+}
+
+}  // namespace nebis::plain_sql
