@@ -1,6 +1,7 @@
 add_library(nebis_c_objects OBJECT
     async_calls.cpp async_steps.cpp calls.cpp engine.cpp errors.cpp inputs.cpp locations.cpp lock_check.cpp outputs.cpp
     own_transaction.cpp policy.cpp ready_queue.cpp records.cpp resolver.cpp rules.cpp steps.cpp
+    host/hosts.cpp host/sql_host.cpp
     consumers/consumer.cpp consumers/delivery.cpp consumers/failures.cpp consumers/functions.cpp consumers/messages.cpp)
 nebis_position_independent_(nebis_c_objects)
 target_include_directories(nebis_c_objects PRIVATE . include ${NEBIS_PRIVATE_INCLUDES} "${Nebis_SOURCE_DIR}/adapters/common"

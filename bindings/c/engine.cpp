@@ -5,6 +5,7 @@
 #include "dispatcher.hpp"
 #include "errors.hpp"
 #include "handles.hpp"
+#include "host/hosts.hpp"
 #include "inputs.hpp"
 #include "nebis/health.hpp"
 #include "nebis/starter.hpp"
@@ -35,8 +36,10 @@ std::function<void(const std::string&)> sink_of(std::shared_ptr<LogQueue> log) {
     };
 }
 
-std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std::shared_ptr<LogQueue>& log) {
+std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std::shared_ptr<LogQueue>& log,
+                                        const Hosts& hosts) {
     Engine::Parts parts{.drivers = standard_drivers(), .log = sink_of(log)};
+    add_host_drivers(parts.drivers, hosts);
     parts.options.sets = strings_of(options.sets);
     parts.options.use_environment = (options.flags & NEBIS_IGNORE_ENVIRONMENT) == 0;
     config::LoadOptions sources = config::load_options(parts.options, &parts.drivers);
@@ -137,14 +140,21 @@ uint32_t nebis_api_version() { return NEBIS_API_VERSION; }
 const char* nebis_version() { return nebis::version(); }
 
 nebis_status nebis_open(const nebis_options* options, nebis_engine** engine) {
+    return nebis_open_with_hosts(options, nullptr, engine);
+}
+
+nebis_status nebis_open_with_hosts(const nebis_options* options, const nebis_host* const* hosts,
+                                   nebis_engine** engine) {
     if (!options || !engine) return misuse("nebis_open: an argument is null");
     *engine = nullptr;
     return guarded([&] {
         nebis_options known{};
         if (const nebis_status status = nebis::c::read_input("nebis_open", options, known)) return status;
+        nebis::c::Hosts adopted;
+        if (const nebis_status status = nebis::c::adopt_hosts(hosts, adopted)) return status;
         auto handle = std::make_unique<nebis_engine>();
         if ((known.flags & NEBIS_QUEUE_LOG) != 0) handle->log = std::make_shared<nebis::c::LogQueue>();
-        handle->open = nebis::c::open_engine(known, handle->log);
+        handle->open = nebis::c::open_engine(known, handle->log, adopted);
         *engine = handle.release();
         return NEBIS_OK;
     });

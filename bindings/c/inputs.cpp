@@ -110,6 +110,19 @@ struct Foreign final : Base, runtime::ForeignException {
 
 }  // namespace
 
+nebis_status read_input(const char* function, const nebis_host* given, nebis_host& known) {
+    if (const nebis_status status = copy_sized(function, "host", sizeof known, given, known)) return status;
+    if (!known.section || (known.sql == nullptr) == (known.redis == nullptr))
+        return misuse(std::string(function) + ": a host needs `section`, and either `sql` or `redis`");
+    if (known.sql) {
+        nebis_host_sql sql{};
+        if (const nebis_status status = copy_sized(function, "host.sql", sizeof sql, known.sql, sql)) return status;
+        if (!sql.borrow || !sql.run || !sql.give_back)
+            return misuse(std::string(function) + ": host.sql needs `borrow`, `run` and `give_back`");
+    }
+    return NEBIS_OK;
+}
+
 nebis_status read_input(const char* function, const nebis_options* given, nebis_options& known) {
     return copy_sized(function, "options", first_options_size, given, known);
 }

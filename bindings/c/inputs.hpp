@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/extend.hpp"
+#include "nebis/host.h"
 #include "nebis/http.hpp"
 #include "nebis/nebis.h"
 
@@ -16,6 +17,7 @@ nebis_status read_input(const char* function, const nebis_options* given, nebis_
 nebis_status read_input(const char* function, const nebis_request* given, nebis_request& known);
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known);
 nebis_status read_input(const char* function, const nebis_dead_letters* given, nebis_dead_letters& known);
+nebis_status read_input(const char* function, const nebis_host* given, nebis_host& known);
 
 std::vector<Header> headers_of(const nebis_header* headers, std::size_t count);
 Request request_of(const nebis_operation& operation, const nebis_request& from);

@@ -6,4 +6,5 @@ nebis_test(c_api_test SOURCES async_test.cpp calls_test.cpp consumers_test.cpp r
            LABELS integration kill TIMEOUT 180 TOGETHER)
 nebis_script_test(c_api.exports
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/exports" $<TARGET_FILE:nebis_c> "${Nebis_SOURCE_DIR}/bindings/c/include/nebis/nebis.h"
+            "${Nebis_SOURCE_DIR}/bindings/c/include/nebis/host.h"
     LABELS golden)

@@ -2,6 +2,7 @@
 // The native methods for io.nebis.jni.NativeConsumer.
 
 #include "native.hpp"
+#include "upcall.hpp"
 
 #include <memory>
 
@@ -15,21 +16,6 @@ struct JavaConsumer {
     jmethodID is_running = nullptr, review = nullptr, resend = nullptr;
 };
 
-/// Keeps a consumer's background thread attached to the JVM until it ends.
-struct AttachedThread {
-    explicit AttachedThread(JavaVM* machine) : vm(machine) {
-        if (vm->AttachCurrentThreadAsDaemon(&env, nullptr) != JNI_OK) env = nullptr;
-    }
-    ~AttachedThread() {
-        if (env != nullptr) vm->DetachCurrentThread();
-    }
-    AttachedThread(const AttachedThread&) = delete;
-    AttachedThread& operator=(const AttachedThread&) = delete;
-
-    JavaVM* vm;
-    void* env = nullptr;
-};
-
 template <class Target>
 Target* from_handle(jlong handle) {
     return reinterpret_cast<Target*>(handle);  // NOLINT(performance-no-int-to-ptr): Java keeps handles as numbers
@@ -38,8 +24,7 @@ Target* from_handle(jlong handle) {
 /// Returns 0 if the method returns false or throws.
 int call_consumer(void* context, jmethodID JavaConsumer::*method, nebis_review* review = nullptr) {
     const auto& consumer = *static_cast<const JavaConsumer*>(context);
-    thread_local const AttachedThread thread(consumer.vm);
-    auto* env = static_cast<JNIEnv*>(thread.env);
+    JNIEnv* env = attached_env(consumer.vm);
     if (env == nullptr) return 0;
     const jvalue argument{.j = reinterpret_cast<jlong>(review)};
     const jboolean result = env->CallBooleanMethodA(consumer.object, consumer.*method, &argument);

@@ -3,6 +3,8 @@
 
 #include "native.hpp"
 
+#include "upcall.hpp"
+
 #include <poll.h>
 
 #include <memory>
@@ -84,18 +86,6 @@ nebis_result read_result(Reader& in) {
     return result;
 }
 
-jbyteArray pack_statement(JNIEnv* env, const nebis_statement& statement) {
-    Writer out;
-    out.bytes(statement.text).number(static_cast<std::int64_t>(statement.parameter_count));
-    for (std::size_t i = 0; i < statement.parameter_count; ++i) {
-        const nebis_parameter& parameter = statement.parameters[i];
-        out.number(parameter.type);
-        if (parameter.type == NEBIS_INTEGER) out.number(parameter.integer);
-        if (parameter.type == NEBIS_TEXT || parameter.type == NEBIS_BYTES) out.bytes(parameter.bytes);
-    }
-    return out.array(env);
-}
-
 void ask_java(JNIEnv* env, const JavaResolver& resolver, const nebis_question& question, nebis_resolution* resolution) {
     Writer out;
     out.bytes(question.key).bytes(question.principal).bytes(question.tenant).number(question.timeout_millis);
@@ -113,17 +103,14 @@ void ask_java(JNIEnv* env, const JavaResolver& resolver, const nebis_question& q
 /// Runs on a Java thread or on one of the engine. After any failure, the record stays UNKNOWN.
 void resolve(void* context, const nebis_question* question, nebis_resolution* resolution) {
     const auto& resolver = *static_cast<const JavaResolver*>(context);
-    void* found = nullptr;
-    const bool engine_thread = resolver.vm->GetEnv(&found, JNI_VERSION_1_8) != JNI_OK;
-    if (engine_thread && resolver.vm->AttachCurrentThreadAsDaemon(&found, nullptr) != JNI_OK) return;
-    auto* env = static_cast<JNIEnv*>(found);
+    JNIEnv* env = attached_env(resolver.vm);
+    if (env == nullptr) return;
     constexpr jint max_references = 8;
     if (env->PushLocalFrame(max_references) == JNI_OK) {
         guarded(env, [&] { ask_java(env, resolver, *question, resolution); });
         env->PopLocalFrame(nullptr);
     }
     env->ExceptionClear();
-    if (engine_thread) resolver.vm->DetachCurrentThread();
 }
 
 }  // namespace
@@ -131,23 +118,12 @@ void resolve(void* context, const nebis_question* question, nebis_resolution* re
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
 
-JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 3; }
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 4; }
 
 JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
 
 JNIEXPORT jbyteArray Java_io_nebis_jni_Native_version(JNIEnv* env, jclass) {
     return guarded(env, [&] { return to_array(env, nebis_version()); });
-}
-
-JNIEXPORT jlong Java_io_nebis_jni_Native_open(JNIEnv* env, jclass, jbyteArray packed) {
-    return guarded(env, [&] {
-        Reader in(env, packed);
-        const nebis_options options{sizeof options, in.name_or_null(), in.name_or_null(), in.names(),
-                                    static_cast<std::uint32_t>(in.number())};
-        nebis_engine* engine = nullptr;
-        check(env, nebis_open(&options, &engine));
-        return reinterpret_cast<jlong>(engine);
-    });
 }
 
 JNIEXPORT jboolean Java_io_nebis_jni_Native_drain(JNIEnv*, jclass, jlong engine, jlong millis) {
@@ -334,7 +310,7 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_prepare(JNIEnv* env, jclass, jlong
         const nebis_result result = read_result(in);
         const nebis_statement* statement = nullptr;
         if (!check(env, nebis_prepare(as_call(call), &result, &statement)) || statement == nullptr) return nullptr;
-        return pack_statement(env, *statement);
+        return Writer().statement(*statement).array(env);
     });
 }
 

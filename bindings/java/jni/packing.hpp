@@ -128,6 +128,17 @@ public:
         return bytes(value.body);
     }
 
+    Writer& statement(const nebis_statement& value) {
+        bytes(value.text).number(static_cast<std::int64_t>(value.parameter_count));
+        for (std::size_t i = 0; i < value.parameter_count; ++i) {
+            const nebis_parameter& parameter = value.parameters[i];
+            number(parameter.type);
+            if (parameter.type == NEBIS_INTEGER) number(parameter.integer);
+            if (parameter.type == NEBIS_TEXT || parameter.type == NEBIS_BYTES) bytes(parameter.bytes);
+        }
+        return *this;
+    }
+
     jbyteArray array(JNIEnv* env) const { return to_array(env, data_.data(), data_.size()); }
 
 private:

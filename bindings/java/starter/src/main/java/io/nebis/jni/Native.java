@@ -7,7 +7,7 @@ package io.nebis.jni;
  */
 final class Native {
     /** The version of this interface; the library must report the same. */
-    static final int VERSION = 3;
+    static final int VERSION = 4;
 
     private Native() { }
 
@@ -17,7 +17,9 @@ final class Native {
 
     static native byte[] version();
 
-    static native long open(byte[] options);
+    static native long open(byte[] options, Host[] hosts);
+
+    static native boolean hasDriver(byte[] name);
 
     static native boolean drain(long engine, long timeoutMillis);
 

@@ -19,6 +19,7 @@ public final class NativeEngine implements AutoCloseable {
     private static final long SLICE_MILLIS = 200;
 
     private final long handle;
+    private final List<Host> hosts;
     private final AtomicInteger users = new AtomicInteger();
     private final Map<NativeResolver, Long> resolvers = new ConcurrentHashMap<>();
     /** Guards the creation of {@code queue}. */
@@ -26,8 +27,9 @@ public final class NativeEngine implements AutoCloseable {
     private volatile ReadyQueue queue;
     private volatile boolean closed;
 
-    private NativeEngine(long handle) {
+    private NativeEngine(long handle, List<Host> hosts) {
         this.handle = handle;
+        this.hosts = hosts;
     }
 
     /**
@@ -38,8 +40,25 @@ public final class NativeEngine implements AutoCloseable {
      * @param sets overrides of the form "a.b=c"
      */
     public static NativeEngine open(String file, String text, List<String> sets, int flags) {
-        NativeLibrary.load();
-        return new NativeEngine(Native.open(new Packer(1024).name(file).name(text).names(sets).number(flags).array()));
+        return open(file, text, sets, flags, Map.of());
+    }
+
+    /**
+     * Opens an engine that uses the application's connections for some sections, such as "datasources.primary". It
+     * closes the hosts when it closes or cannot be opened.
+     */
+    public static NativeEngine open(String file, String text, List<String> sets, int flags,
+                                    Map<String, ? extends Host> bySection) {
+        List<Host> hosts = List.copyOf(bySection.values());
+        try {
+            NativeLibrary.load();
+            Packer options = new Packer(1024).name(file).name(text).names(sets).number(flags);
+            bySection.forEach((section, host) -> options.name(section).name(host.kind()));
+            return new NativeEngine(Native.open(options.array(), hosts.toArray(Host[]::new)), hosts);
+        } catch (RuntimeException e) {
+            hosts.forEach(Host::close);
+            throw e;
+        }
     }
 
     /** Returns the library's release. */
@@ -149,6 +168,7 @@ public final class NativeEngine implements AutoCloseable {
             LockSupport.parkNanos(1_000_000);
         }
         Native.close(handle);
+        hosts.forEach(Host::close);
         resolvers.values().forEach(Native::freeResolver);
         if (queue != null) {
             queue.close();

@@ -19,6 +19,12 @@ public final class NativeRules {
 
     private NativeRules() { }
 
+    /** Returns whether the loaded library has its own store or lock driver of this name, such as "postgres". */
+    public static boolean hasDriver(String name) {
+        NativeLibrary.load();
+        return Native.hasDriver(new Packer(32).name(name).array());
+    }
+
     /** Returns what an HTTP response says about the effect. */
     public static Certainty httpCertainty(int status, List<Header> headers) {
         NativeLibrary.load();

@@ -68,7 +68,7 @@ final class Packer {
 
     private ByteBuffer reserve(int size) {
         if (buffer.remaining() < size) {
-            int capacity = Math.addExact(buffer.capacity(), Math.max(size, 256));
+            int capacity = Math.addExact(buffer.capacity(), Math.max(size, 256 + buffer.capacity() / 4));
             buffer = ByteBuffer.allocate(capacity).order(ByteOrder.nativeOrder()).put(buffer.flip());
         }
         return buffer;

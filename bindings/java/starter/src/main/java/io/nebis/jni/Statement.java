@@ -6,13 +6,16 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * The UPDATE that finishes a record. If it changes no row, another attempt owns the record.
+ * An SQL statement that the application runs for the engine.
  *
  * @param parameters one for each question mark: null, Long, String or byte[]
  */
 public record Statement(String text, List<Object> parameters) {
     static Statement unpack(byte[] packed) {
-        Unpacker in = new Unpacker(packed);
+        return unpack(new Unpacker(packed));
+    }
+
+    static Statement unpack(Unpacker in) {
         String text = in.text();
         List<Object> parameters = new ArrayList<>();
         for (int left = in.integer(); left > 0; left--) {

@@ -4,11 +4,13 @@ package io.nebis.jni;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 
 /** Reads a structure in the format of {@link Packer}. */
 final class Unpacker {
     private final ByteBuffer buffer;
+    private boolean lossy;
 
     Unpacker(byte[] packed) {
         buffer = ByteBuffer.wrap(packed).order(ByteOrder.nativeOrder());
@@ -40,7 +42,17 @@ final class Unpacker {
         int size = integer();
         int start = buffer.position();
         buffer.position(start + size + 1);
-        return size == 0 ? "" : new String(buffer.array(), start, size, StandardCharsets.UTF_8);
+        String text = size == 0 ? "" : new String(buffer.array(), start, size, StandardCharsets.UTF_8);
+        if (text.indexOf('\uFFFD') >= 0) {
+            byte[] encoded = text.getBytes(StandardCharsets.UTF_8);
+            lossy |= !Arrays.equals(encoded, 0, encoded.length, buffer.array(), start, start + size);
+        }
+        return text;
+    }
+
+    /** Returns whether a text so far was not UTF-8, so that some of its bytes were replaced. */
+    boolean isLossy() {
+        return lossy;
     }
 
     Response response() {

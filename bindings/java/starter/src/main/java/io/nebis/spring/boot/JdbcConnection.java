@@ -9,6 +9,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
@@ -26,14 +27,22 @@ final class JdbcConnection {
     private static final Pattern CONNECTION_OPTIONS = Pattern.compile("user(name)?|password(file)?|db(name)?|database"
             + "|host|port|(unix|local)?socket|connecttimeout(millis)?|(current)?schema|searchpath|options|service"
             + "|.*(" + TLS_OPTIONS + ").*", Pattern.CASE_INSENSITIVE);
+    /** The options with which the JDBC plug-ins of Google Cloud, Azure and AWS log in. */
+    private static final Pattern CLOUD_LOGIN = Pattern.compile("\\b(cloudSqlInstance|alloydbInstanceName|credentialType"
+            + "|authenticationPluginClassName)=|\\bdefaultAuthenticationPlugin=com\\.azure"
+            + "|\\bwrapperPlugins=[\\w,]*(iam|secretsManager|federatedAuth|okta)", Pattern.CASE_INSENSITIVE);
 
     private final String origin;
+    private final String writtenUrl;
     private final String username;
     private final String password;
     private String url;
+    private boolean cloudLogin;
 
     private JdbcConnection(String origin, String url, String username, String password) {
         this.origin = origin;
+        this.writtenUrl = url;
+        this.cloudLogin = CLOUD_LOGIN.matcher(url).find();
         this.url = TRACING_DRIVERS.matcher(url.strip()).replaceFirst("jdbc:");
         this.username = username;
         this.password = password;
@@ -59,6 +68,10 @@ final class JdbcConnection {
                 property.apply("url"), property.apply("username"), property.apply("password"));
     }
 
+    static JdbcConnection ofUrl(String url, String origin) {
+        return new JdbcConnection(origin, url, null, null);
+    }
+
     /** Options outside the URL must not be lost if they turn on TLS or select a schema. */
     private void addOptionsOf(Object pool) {
         Map<Object, Object> options = new HashMap<>();
@@ -71,6 +84,7 @@ final class JdbcConnection {
             options.put("currentSchema", schema);
         }
         options.forEach((name, value) -> {
+            cloudLogin |= CLOUD_LOGIN.matcher(name + "=" + value).find();
             if (name.toString().matches("(?i).*(" + TLS_OPTIONS + "|currentSchema).*")
                     && !hasParameter(Pattern.quote(name.toString()))) {
                 url += (url.contains("?") ? "&" : "?") + name + "="
@@ -83,7 +97,42 @@ final class JdbcConnection {
         return Pattern.compile("[?&](" + name + ")(=|&|$)", Pattern.CASE_INSENSITIVE).matcher(url).find();
     }
 
-    /** Returns whether the database runs inside this process and cannot hold records. */
+    String origin() {
+        return origin;
+    }
+
+    String url() {
+        return url;
+    }
+
+    String username() {
+        return username;
+    }
+
+    String password() {
+        return password;
+    }
+
+    /** Returns the pool behind the bean that connects to this database, or null. */
+    DataSource poolBehind(DataSource bean) {
+        return Pools.reaching(bean, writtenUrl);
+    }
+
+    /** Returns the native driver for a database server, or null. */
+    String serverDriver() {
+        return url.matches("(?is)jdbc:(mysql|mariadb):.*") ? "mysql"
+                : url.matches("(?is)jdbc:postgresql:.*") ? "postgres" : null;
+    }
+
+    boolean hasCloudLogin() {
+        return cloudLogin;
+    }
+
+    boolean isH2() {
+        return url.startsWith("jdbc:h2:");
+    }
+
+    /** Returns whether the database runs inside this process. */
     boolean isEmbedded() {
         return EMBEDDED.matcher(url).matches();
     }
@@ -109,7 +158,7 @@ final class JdbcConnection {
             String kind = url.replaceFirst("(?s)^((jdbc:)?\\w*).*", "$1");
             throw new NebisStartupException("Nebis cannot store its records in the database of " + origin + " ("
                     + (kind.equals("jdbc:sqlite") ? "SQLite without a file" : kind)
-                    + "). It needs MySQL, MariaDB, PostgreSQL, Redis or an SQLite file.",
+                    + "). It needs MySQL, MariaDB, PostgreSQL, TiDB, Redis, an SQLite file, or a DataSource for H2.",
                     "Set " + NebisSettings.PREFIX + section + ".url to such a database, for example to "
                     + "jdbc:sqlite:nebis.db. In tests, set " + NebisSettings.PREFIX + section + ".driver=memory.");
         }

@@ -7,6 +7,8 @@ import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeLibrary;
 import io.nebis.spring.IdempotentCallerResolver;
 import io.nebis.spring.caller.SecurityCaller;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -32,6 +34,8 @@ public class NebisEngineAutoConfiguration {
     NebisSettings nebisSettings(Environment environment, ConfigurableListableBeanFactory beans,
                                 ObjectProvider<NebisSettingsCustomizer> customizers) {
         NebisSettings settings = SettingsReader.read(environment, () -> DeclaredOperations.names(beans));
+        NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
+                environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
         new SpringConnections(settings, environment, beans).apply();
         customizers.orderedStream().forEach(customizer -> customizer.customize(settings));
         return settings;
@@ -40,16 +44,13 @@ public class NebisEngineAutoConfiguration {
     @Bean
     @Lazy(false)
     @ConditionalOnMissingBean
-    NativeEngine nebisEngine(NebisSettings settings, Environment environment) {
-        NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
-                environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
-        NativeEngine engine;
-        try {
-            engine = NativeEngine.open(null, null, settings.assignments(),
-                    NativeEngine.IGNORE_ENVIRONMENT | NativeEngine.QUEUE_LOG);
-        } catch (NativeException e) {
-            throw StartupErrors.explain(e, settings);
-        }
+    NativeEngine nebisEngine(NebisSettings settings, ConfigurableListableBeanFactory beans) {
+        NativeEngine engine = open(settings);
+        // Spring destroys dependent beans first, so the engine can still write its last results.
+        Stream.of("javax.sql.DataSource", "org.springframework.data.redis.connection.RedisConnectionFactory")
+                .map(name -> Getters.firstClass(beans.getBeanClassLoader(), name)).filter(Objects::nonNull)
+                .flatMap(type -> Stream.of(beans.getBeanNamesForType(type, false, false)))
+                .filter(beans::containsSingleton).forEach(name -> beans.registerDependentBean(name, "nebisEngine"));
         try {
             RedisProbe.check(engine, settings);
         } catch (RuntimeException e) {
@@ -57,6 +58,18 @@ public class NebisEngineAutoConfiguration {
             throw e;
         }
         return engine;
+    }
+
+    private static NativeEngine open(NebisSettings settings) {
+        try {
+            return NativeEngine.open(null, null, settings.assignments(),
+                    NativeEngine.IGNORE_ENVIRONMENT | NativeEngine.QUEUE_LOG, settings.createHosts());
+        } catch (NativeException e) {
+            if (StartupErrors.concernsNativeConnection(e) && settings.fallBack(StartupErrors.problem(e, settings))) {
+                return open(settings);
+            }
+            throw StartupErrors.explain(e, settings);
+        }
     }
 
     @Bean

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import io.nebis.jni.Host;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -11,6 +13,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -24,11 +28,16 @@ import org.springframework.boot.convert.DurationStyle;
  */
 public final class NebisSettings {
     static final String PREFIX = "nebis.idempotent.";
-    private static final Duration DEFAULT_LIMIT = Duration.ofSeconds(10);
+    static final Duration DEFAULT_LIMIT = Duration.ofSeconds(10);
 
     private final Map<String, String> values = new TreeMap<>();
     private final Map<String, String> origins = new HashMap<>();
     private final Map<String, DataSource> borrowed = new HashMap<>();
+    private final Map<String, HostSupply> hosts = new HashMap<>();
+    private final Map<String, String> hostLocations = new HashMap<>();
+    private final List<Predicate<String>> fallbacks = new ArrayList<>();
+
+    private record HostSupply(String driver, Supplier<? extends Host> supplier) { }
 
     /** Returns the value, or null if it is not set. */
     public String get(String key) {
@@ -74,6 +83,48 @@ public final class NebisSettings {
         borrowed.put(name, bean);
     }
 
+    /** True if this section, such as {@code datasources.primary}, uses the application's connections. */
+    public boolean usesHost(String section) {
+        return hosts.containsKey(section) && hosts.get(section).driver().equals(get(section + ".driver"));
+    }
+
+    /** Names the database of such a section as {@code NativeRules.location} does; empty if it is not known. */
+    public String hostLocation(String section) {
+        return hostLocations.getOrDefault(section, "");
+    }
+
+    void setHostLocation(String section, String location) {
+        hostLocations.put(section, location);
+    }
+
+    void useHost(String section, String driver, String origin, Supplier<? extends Host> host) {
+        put(section + ".driver", driver, origin);
+        hosts.put(section, new HostSupply(driver, host));
+    }
+
+    Map<String, Host> createHosts() {
+        Map<String, Host> created = new TreeMap<>();
+        hosts.keySet().stream().filter(this::usesHost)
+                .forEach(section -> created.put(section, hosts.get(section).supplier().get()));
+        return created;
+    }
+
+    /** The function receives a native driver's problem, and returns whether it has switched its section to a host. */
+    void addFallback(Predicate<String> fallback) {
+        fallbacks.add(fallback);
+    }
+
+    /** Returns whether any section has been switched. */
+    boolean fallBack(String problem) {
+        return fallbacks.removeIf(fallback -> fallback.test(problem));
+    }
+
+    Map<String, String> section(String section) {
+        Map<String, String> copy = new TreeMap<>(values);
+        copy.keySet().removeIf(key -> !key.startsWith(section + "."));
+        return copy;
+    }
+
     /** Names the property that set this key and, if Spring knows it, its file and line. */
     public String origin(String key) {
         return origins.getOrDefault(key, PREFIX + key);
@@ -99,7 +150,8 @@ public final class NebisSettings {
     /** Names the property from which the address of a data source or lock service came. */
     String connectionOrigin(String section) {
         return Stream.of("url", "address", "host", "path").map(key -> section + "." + key).filter(values::containsKey)
-                .findFirst().map(this::origin).orElse(PREFIX + section);
+                .findFirst().map(this::origin)
+                .orElse(usesHost(section) ? origin(section + ".driver") : PREFIX + section);
     }
 
     boolean hasAny(String section, String... keys) {

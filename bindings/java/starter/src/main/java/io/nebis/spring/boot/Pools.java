@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import java.lang.reflect.Method;
 import java.sql.SQLException;
 import java.util.Map;
 import java.util.Objects;
@@ -9,6 +10,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.util.ClassUtils;
 
 /** Finds the connection pool behind proxies and routing data sources. Each search returns null if it finds none. */
 public final class Pools {
@@ -40,6 +42,47 @@ public final class Pools {
         return chain(source, Pools::inner).flatMap(router -> targets(router).entrySet().stream())
                 .filter(target -> name.equals(String.valueOf(target.getKey()))).findFirst()
                 .map(target -> byDefault(target.getValue())).orElse(null);
+    }
+
+    /** Returns the last of the {@link #layers}, or an earlier one that supplies the login. */
+    static DataSource innermost(DataSource source) {
+        return layers(source).filter(DataSource.class::isInstance).map(DataSource.class::cast)
+                .reduce((outer, inner) -> hasType(outer, "UserCredentialsDataSourceAdapter") ? outer : inner)
+                .orElse(null);
+    }
+
+    /** Finds the pool with this URL, also among the targets of a routing data source. */
+    static DataSource reaching(DataSource source, String url) {
+        DataSource last = innermost(source);
+        String shown = url(byDefault(source));
+        if (last == null || url.equals(shown)
+                || shown == null && layers(source).noneMatch(Pools::choosesTarget)) {
+            return last;
+        }
+        return layers(source).flatMap(router -> targets(router).values().stream())
+                .filter(target -> url.equals(url(byDefault(target)))).map(DataSource.class::cast).findFirst()
+                .orElse(null);
+    }
+
+    /** Returns whether the data source may send two statements to different databases. */
+    static boolean choosesTarget(Object source) {
+        return hasType(source, ".*(Routing|Sharding).*") || String.valueOf(url(source)).contains(":shardingsphere:");
+    }
+
+    /** Returns whether a Hikari pool asks code for each password, which is then usually a token that expires. */
+    static boolean computesPassword(DataSource pool) {
+        return hasType(pool, "HikariDataSource")
+                && (Getters.read(pool, "getCredentialsProvider", "getCredentialsProviderClassName") != null
+                || Stream.of("getPassword", "getCredentials")
+                        .map(name -> ClassUtils.getMethodIfAvailable(ClassUtils.getUserClass(pool), name))
+                        .filter(Objects::nonNull).map(Method::getDeclaringClass)
+                        .anyMatch(type -> !type.getSimpleName().equals("HikariConfig")));
+    }
+
+    /** Returns whether the simple name of the object's class, or of a superclass, matches. */
+    static boolean hasType(Object object, String pattern) {
+        return Stream.<Class<?>>iterate(object.getClass(), Objects::nonNull, Class::getSuperclass)
+                .anyMatch(type -> type.getSimpleName().matches(pattern));
     }
 
     private static Stream<Object> chain(Object source, UnaryOperator<Object> next) {

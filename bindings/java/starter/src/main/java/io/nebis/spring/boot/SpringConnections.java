@@ -23,9 +23,16 @@ final class SpringConnections {
     private final NebisSettings settings;
     private final Environment environment;
     private final ConfigurableListableBeanFactory beans;
+    private final ConnectionChoice choice;
     private boolean recordsInMemory;
 
     SpringConnections(NebisSettings settings, Environment environment, ConfigurableListableBeanFactory beans) {
+        this(settings, environment, beans, new ConnectionChoice(environment));
+    }
+
+    SpringConnections(NebisSettings settings, Environment environment, ConfigurableListableBeanFactory beans,
+                      ConnectionChoice choice) {
+        this.choice = choice;
         this.settings = settings;
         this.environment = environment;
         this.beans = beans;
@@ -37,6 +44,7 @@ final class SpringConnections {
         for (String name : dataSourceNames()) {
             String section = "datasources." + name;
             if (hasAddress(section)) {
+                new DatabaseChoice(settings, choice, section).useOwnUrl();
                 continue;
             }
             String driver = settings.get(section + ".driver");
@@ -127,7 +135,12 @@ final class SpringConnections {
             throw new NebisStartupException("The data source '" + name + "' has no address, and there is no DataSource "
                     + "bean of that name.", ownAddressRemedy(section));
         }
+        DatabaseChoice database = new DatabaseChoice(settings, choice, section);
         if (connection == null) {
+            if (database.tryUnknown(bean, "the DataSource bean")) {
+                settings.borrow(name, bean);
+                return true;
+            }
             if (dataSourceBeans().isEmpty()) {
                 return false;
             }
@@ -135,13 +148,18 @@ final class SpringConnections {
                     ? "no DataSource bean is primary." : bean.getClass().getName() + " does not show a JDBC URL."),
                     ownAddressRemedy(section));
         }
+        DataSource pool = connection.poolBehind(bean);
         if (connection.isEmbedded()) {
-            useMemory(name);
-            return true;
+            keysOf(section).forEach(settings::remove);  // they are meant for the production database
+            recordsInMemory |= name.equals(Objects.requireNonNullElse(settings.get("datasource-name"), PRIMARY));
+            if (!database.tryEmbedded(connection, pool)) {
+                useMemory(section);
+                return true;
+            }
+        } else {
+            database.borrow(connection, pool);
         }
-        connection.copyTo(settings, section);
         settings.borrow(name, bean);
-        LOG.info("Data source '{}' uses {}", name, settings.origin(section + ".url"));
         return true;
     }
 
@@ -182,16 +200,19 @@ final class SpringConnections {
         return redis != null;
     }
 
-    private void useMemory(String name) {
-        String section = "datasources." + name;
-        keysOf(section).forEach(settings::remove);  // they are meant for the production database
+    private void useMemory(String section) {
         settings.put(section + ".driver", "memory");
-        recordsInMemory |= name.equals(Objects.requireNonNullElse(settings.get("datasource-name"), PRIMARY));
         LOG.warn("Records are kept in memory, because the application's database is embedded. A restart loses them, "
                 + "and other instances do not share them. In production, set {}{}.url.", NebisSettings.PREFIX, section);
     }
 
     private void useSqlite(String section) {
+        if (!choice.hasDriver("sqlite")) {
+            throw new NebisStartupException("Nebis has no place for its records: the application has neither a "
+                    + "DataSource nor Redis, and this platform's library has no SQLite.",
+                    "Add one of them; embedded H2 is enough for development. Or set " + NebisSettings.PREFIX + section
+                    + ".driver=memory, which loses the records at each restart.");
+        }
         settings.put(section + ".driver", "sqlite");
         settings.put(section + ".path", "nebis.db");
         settings.offer(section + ".create-schema", "true", "the default");

@@ -19,12 +19,23 @@ final class StartupErrors {
     private StartupErrors() { }
 
     static NebisStartupException explain(NativeException failure, NebisSettings settings) {
+        return new NebisStartupException("Nebis cannot start: " + problem(failure, settings),
+                remedy(failure, settings));
+    }
+
+    /** True if a native SQL driver cannot use a URL, a login or a certificate. An outage is not such a failure. */
+    static boolean concernsNativeConnection(NativeException failure) {
+        return URL_KEY.matcher(failure.getMessage()).find()
+                || failure.code().matches("(mysql|postgres)-(login|tls|address)");
+    }
+
+    static String problem(NativeException failure, NebisSettings settings) {
         String problem = PLACE.matcher(failure.getMessage()).replaceAll(place -> Matcher.quoteReplacement(
                 settings.origin(place.group(1)) + (place.group().endsWith(": ") ? ": " : "")));
         if (failure.code().endsWith("-no-table")) {
             problem = problem.replaceFirst(" \\(run `nebis migrate up`.*\\)$", "");
         }
-        return new NebisStartupException("Nebis cannot start: " + problem, remedy(failure, settings));
+        return problem;
     }
 
     /** Names properties in a warning about the configuration. */

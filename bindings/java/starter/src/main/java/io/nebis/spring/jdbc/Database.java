@@ -63,16 +63,16 @@ final class Database {
 
     /** Returns why its transactions cannot write a record, or null. */
     String obstacle() {
-        if (!isMysql() && !isPostgres()) {
-            return "its transaction is on " + product + " and not on MySQL, MariaDB or PostgreSQL";
+        if (!isMysql() && !isPostgres() && !product.equals("H2")) {
+            return "its transaction is on " + product + " and not on MySQL, MariaDB, PostgreSQL, TiDB or H2";
         }
         return enabledVariables.contains(GALERA) ? "Nebis does not support that on Galera" : null;
     }
 
-    /** Above READ COMMITTED, PostgreSQL lets a transaction update only rows that have not changed since it began. */
+    /** Above READ COMMITTED, PostgreSQL and H2 let a transaction update only rows unchanged since it began. */
     boolean updatesFromSnapshot(int isolation) {
         int effective = isolation == TransactionDefinition.ISOLATION_DEFAULT ? defaultIsolation : isolation;
-        return isPostgres() && effective > Connection.TRANSACTION_READ_COMMITTED;
+        return !isMysql() && effective > Connection.TRANSACTION_READ_COMMITTED;
     }
 
     boolean isInTransaction() {

@@ -51,7 +51,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             return new ExecutePlan(transactional, false);
         }
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction)
-                : "its transaction is not known to be on the MySQL, MariaDB or PostgreSQL database of its records";
+                : "its transaction is not known to be on the database of its records";
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
             return new ExecutePlan(true, true);
@@ -82,12 +82,13 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             return false;
         }
         String name = Objects.requireNonNullElse(method.requestedSetting("datasource-name"), "primary");
-        String records = recordLocation(name);
-        if (records.isEmpty()) {
+        boolean hosted = "host-sql".equals(known.get("datasources." + name + ".driver"));
+        String records = hosted ? known.hostLocation("datasources." + name) : recordLocation(name);
+        if (records.isEmpty() && !hosted) {
             return false;
         }
         return known.borrowedDataSource(name) == transaction.dataSource()
-                || records.equals(database(transaction).location());
+                || !records.isEmpty() && records.equals(database(transaction).location());
     }
 
     private String recordLocation(String dataSource) {

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.boot;
+
+import io.nebis.jni.NativeRules;
+import io.nebis.spring.host.Connector;
+import io.nebis.spring.host.HostThreads;
+import io.nebis.spring.host.JdbcHost;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DatabaseMetaData;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+
+/** Connects one data source of the engine to a database, with the native driver or with JDBC. */
+final class DatabaseChoice {
+    private static final String DRIVER = "host-sql";
+    private static final String[] LOGIN_KEYS = {"username", "user", "password", "password-file"};
+    private static final String[] TLS_KEYS =
+        {"tls", "sslmode", "ssl-mode", "tls-ca-file", "tls-cert-file", "tls-key-file", "tls-server-name"};
+    private static final String[] TUNING_KEYS =
+        {"connect-timeout-millis", "statement-timeout-millis", "connections", "connection-wait-millis"};
+
+    private final NebisSettings settings;
+    private final ConnectionChoice choice;
+    private final String section;
+
+    DatabaseChoice(NebisSettings settings, ConnectionChoice choice, String section) {
+        this.settings = settings;
+        this.choice = choice;
+        this.section = section;
+    }
+
+    /** Uses one of the application's databases. {@code pool} is null if no DataSource is known to reach it. */
+    void borrow(JdbcConnection connection, DataSource pool) {
+        if (!connection.isSupported() && tryUnknown(pool, connection.origin())) {
+            return;
+        }
+        DataSource usable = settings.hasAny(section, "username", "user") ? null : pool;
+        boolean prefersNative = usable == null || settings.hasAny(section, LOGIN_KEYS);
+        String driver = connection.serverDriver();
+        String reason = driver == null ? null
+                : choice.reasonForApplication(driver, () -> prefersNative ? null : obstacle(connection, pool));
+        if (reason != null) {
+            useJdbc(connection, usable, reason);
+            return;
+        }
+        boolean mayFallBack = driver != null && choice.allowsApplication() && !prefersNative
+                && !settings.hasAny(section, TLS_KEYS);
+        connection.copyTo(settings, section);
+        choice.logNative(section, settings.origin(section + ".url"));
+        if (mayFallBack) {
+            Map<String, String> copied = settings.section(section);
+            settings.addFallback(problem -> {
+                // A customizer may have chosen another database or login since.
+                boolean applies = copied.equals(settings.section(section));
+                if (applies) {
+                    useJdbc(connection, pool, "the native driver cannot connect: " + problem);
+                }
+                return applies;
+            });
+        }
+    }
+
+    /** A data source with a JDBC URL of its own also works on a platform without the native driver. */
+    void useOwnUrl() {
+        String url = settings.get(section + ".url");
+        JdbcConnection connection = url == null ? null : JdbcConnection.ofUrl(url, settings.origin(section + ".url"));
+        String driver = connection == null ? null : connection.serverDriver();
+        if (driver != null && !choice.hasDriver(driver)) {
+            useJdbc(connection, null, choice.reasonForApplication(driver, () -> null));
+        }
+    }
+
+    /** Returns false if the embedded database cannot hold the records. */
+    boolean tryEmbedded(JdbcConnection connection, DataSource pool) {
+        if (pool == null || !connection.isH2() || !choice.allowsApplication()) {
+            return false;
+        }
+        settings.put(section + ".create-schema", "true");
+        useJdbc(connection, pool, "the database is H2");
+        return true;
+    }
+
+    /** Asks a DataSource whose URL is hidden or unknown what it connects to. Returns false if that is not supported. */
+    boolean tryUnknown(DataSource pool, String origin) {
+        if (pool == null || !choice.allowsApplication() || settings.hasAny(section, "username", "user")
+                || Pools.choosesTarget(Pools.innermost(pool))) {
+            return false;
+        }
+        String product = product(pool);
+        if (!product.matches("(?s)(MySQL|MariaDB|PostgreSQL|H2) .*")) {
+            return false;
+        }
+        remove(TLS_KEYS);
+        useHost(Connectors.of(pool), origin,
+                product.startsWith("H2") ? "the database is H2" : "it shows no URL that a native driver can use");
+        return true;
+    }
+
+    private String obstacle(JdbcConnection connection, DataSource pool) {
+        if (connection.hasCloudLogin() || Pools.computesPassword(Pools.innermost(pool))) {
+            return "Java code supplies its login";
+        }
+        return connection.serverDriver().equals("mysql") && product(pool).contains("TiDB")
+                ? "the database is TiDB" : null;
+    }
+
+    /** Returns the server's name and version, or an empty text if it does not respond. */
+    private String product(DataSource pool) {
+        try (HostThreads threads = new HostThreads("nebis-jdbc")) {
+            Connector connector = Connectors.of(pool);
+            return threads.call(() -> {
+                try (Connection connection = connector.open().call()) {
+                    DatabaseMetaData about = connection.getMetaData();
+                    return about.getDatabaseProductName() + " " + about.getDatabaseProductVersion();
+                }
+            }, NebisSettings.DEFAULT_LIMIT.toMillis());
+        } catch (ExecutionException | TimeoutException e) {
+            ConnectionChoice.logUnidentified(section, e);
+            return "";
+        }
+    }
+
+    private void useJdbc(JdbcConnection connection, DataSource pool, String reason) {
+        String ownUser = value("username") != null ? value("username") : value("user");
+        String user = ownUser != null ? ownUser : connection.username();
+        settings.setHostLocation(section, NativeRules.location(connection.url(), null, user));
+        if (pool != null) {
+            remove(TLS_KEYS);  // the pool has its own
+            useHost(Connectors.of(pool), connection.origin(), reason);
+            return;
+        }
+        if (settings.hasAny(section, TLS_KEYS)) {
+            throw new NebisStartupException(NebisSettings.PREFIX + section + " has TLS keys of the native driver, but "
+                    + "it connects with JDBC, because " + reason + ".", "Put the TLS options into the JDBC URL instead.");
+        }
+        String file = value("password-file");
+        String password = ownUser != null || value("password") != null ? value("password") : connection.password();
+        useHost(Connectors.of(connection.url(), user, () -> file == null ? password
+                : Files.readString(Path.of(file)).replaceFirst("[\\r\\n]+\\z", "")), connection.origin(), reason);
+    }
+
+    private void useHost(Connector connector, String origin, String reason) {
+        remove("url");
+        remove(LOGIN_KEYS);
+        remove(TUNING_KEYS);
+        settings.useHost(section, DRIVER, origin, () -> new JdbcHost(connector));
+        ConnectionChoice.logApplication(section, origin, reason);
+    }
+
+    private String value(String key) {
+        return settings.get(section + "." + key);
+    }
+
+    private void remove(String... keys) {
+        Stream.of(keys).forEach(key -> settings.remove(section + "." + key));
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.host;
+
+import io.nebis.jni.SqlHost;
+import io.nebis.jni.Statement;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeoutException;
+
+/** Runs the engine's statements with the application's JDBC driver. */
+public final class JdbcHost extends SqlHost<JdbcSession> {
+    private final HostThreads threads = new HostThreads("nebis-jdbc");
+    private final JdbcSessions sessions;
+
+    /** Connects on first use. */
+    public JdbcHost(Connector connector) {
+        sessions = new JdbcSessions(connector, threads);
+    }
+
+    @Override
+    protected JdbcSession borrow(Purpose purpose, long timeoutMillis) throws SQLException {
+        return sessions.borrow(purpose, timeoutMillis);
+    }
+
+    @Override
+    protected Replies run(JdbcSession session, List<Statement> statements, long timeoutMillis) {
+        JdbcRun run = new JdbcRun(session, statements, Math.toIntExact(timeoutMillis));
+        try {
+            return threads.call(run, timeoutMillis);
+        } catch (TimeoutException e) {
+            return run.giveUp("no reply within " + timeoutMillis + " ms");
+        } catch (ExecutionException e) {
+            return run.giveUp("the JDBC driver threw " + e.getCause().getClass().getName());
+        }
+    }
+
+    @Override
+    protected void giveBack(JdbcSession session, boolean discard) {
+        if (discard) {
+            session.markBroken();
+        }
+        sessions.giveBack(session);
+    }
+
+    @Override
+    public void close() {
+        sessions.close();
+        threads.close();
+    }
+}

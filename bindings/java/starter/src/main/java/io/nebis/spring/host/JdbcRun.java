@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.host;
+
+import io.nebis.jni.SqlHost.Replies;
+import io.nebis.jni.SqlHost.Reply;
+import io.nebis.jni.Statement;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+
+/** Runs a list of statements on one thread, while another thread may give up on it. */
+final class JdbcRun implements Callable<Replies> {
+    private final JdbcSession session;
+    private final List<Statement> statements;
+    private final int timeoutMillis;
+    /** The monitor guards these two. */
+    private final List<Reply> replies = new ArrayList<>();
+    private boolean sent;
+
+    JdbcRun(JdbcSession session, List<Statement> statements, int timeoutMillis) {
+        this.session = session;
+        this.statements = statements;
+        this.timeoutMillis = timeoutMillis;
+    }
+
+    @Override
+    public Replies call() {
+        try {
+            requireUsable();
+            Connection connection = session.use(timeoutMillis);
+            for (Statement statement : statements) {
+                starting();
+                finished(execute(connection, statement));
+            }
+            return result(null);
+        } catch (SQLException failure) {
+            if (failure.getSQLState() == null || failure.getSQLState().startsWith("08")) {
+                session.markBroken();
+            }
+            return result(failure);
+        }
+    }
+
+    /** Returns the results so far. No further statement starts. */
+    synchronized Replies giveUp(String reason) {
+        session.markBroken();
+        return result(replies.size() == statements.size() ? null : new SQLException(reason, "08006"));
+    }
+
+    private void requireUsable() throws SQLException {
+        if (session.isBroken()) {
+            throw new SQLException("the connection has failed", "08003");
+        }
+    }
+
+    private synchronized void starting() throws SQLException {
+        requireUsable();
+        sent = true;
+    }
+
+    private synchronized void finished(Reply reply) {
+        replies.add(reply);
+        sent = false;
+    }
+
+    private synchronized Replies result(SQLException failure) {
+        return new Replies(List.copyOf(replies), failure, sent);
+    }
+
+    private static Reply execute(Connection connection, Statement statement) throws SQLException {
+        if (statement.parameters().isEmpty()) {
+            try (java.sql.Statement plain = connection.createStatement()) {
+                plain.setEscapeProcessing(false);
+                return reply(plain, plain.execute(statement.text()));
+            }
+        }
+        try (PreparedStatement prepared = connection.prepareStatement(statement.text())) {
+            int position = 0;
+            for (Object parameter : statement.parameters()) {
+                if (parameter instanceof Long number) {
+                    prepared.setLong(++position, number);
+                } else if (parameter instanceof String text) {
+                    prepared.setString(++position, text);
+                } else {
+                    prepared.setBytes(++position, (byte[]) parameter);
+                }
+            }
+            return reply(prepared, prepared.execute());
+        }
+    }
+
+    private static Reply reply(java.sql.Statement statement, boolean startsWithRows) throws SQLException {
+        List<Object[]> rows = List.of();
+        long changed = 0;
+        for (boolean hasRows = startsWithRows; true; hasRows = statement.getMoreResults()) {
+            if (hasRows) {
+                rows = rows(statement.getResultSet());
+                continue;
+            }
+            int count = statement.getUpdateCount();
+            if (count < 0) {
+                return new Reply(rows, changed);
+            }
+            changed = count;
+        }
+    }
+
+    private static List<Object[]> rows(ResultSet results) throws SQLException {
+        try {
+            ResultSetMetaData columns = results.getMetaData();
+            List<Object[]> rows = new ArrayList<>();
+            while (results.next()) {
+                Object[] row = new Object[columns.getColumnCount()];
+                for (int i = 0; i < row.length; i++) {
+                    Object value = value(results, i + 1, columns.getColumnType(i + 1));
+                    row[i] = results.wasNull() ? null : value;
+                }
+                rows.add(row);
+            }
+            return rows;
+        } catch (SQLException e) {
+            // Its own SQLSTATE would say that the server refused the statement, which has in fact run.
+            throw new SQLException("a result could not be read (SQLSTATE " + e.getSQLState() + ")", "08006", e);
+        }
+    }
+
+    private static Object value(ResultSet row, int column, int type) throws SQLException {
+        return switch (type) {
+            case Types.BINARY, Types.VARBINARY, Types.LONGVARBINARY, Types.BLOB -> row.getBytes(column);
+            case Types.TINYINT, Types.SMALLINT, Types.INTEGER, Types.BIGINT -> row.getLong(column);
+            // MySQL's drivers call a TINYINT(1) a boolean, and PostgreSQL's cannot read a boolean as a number.
+            case Types.BIT, Types.BOOLEAN -> !row.getBoolean(column) ? 0L
+                    : "t".equals(row.getString(column)) ? 1L : row.getLong(column);
+            default -> row.getString(column);
+        };
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.host;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A connection that the engine holds, with the settings to restore. Only {@link HostThreads} use the connection. */
+final class JdbcSession {
+    private static final Logger LOG = LoggerFactory.getLogger(JdbcSession.class);
+    private static final int CHECK_SECONDS = 2;
+    private static final int UNSUPPORTED = -1;
+
+    private final Connection connection;
+    private final boolean autoCommit;
+    private final int networkTimeout;
+    private final long openedAt = System.nanoTime();
+    private volatile long usedAt = openedAt;
+    private volatile boolean broken;
+
+    private interface Step {
+        void run() throws SQLException;
+    }
+
+    /** Closes the connection if it cannot be prepared. */
+    JdbcSession(Connection connection) throws SQLException {
+        this.connection = connection;
+        try {
+            autoCommit = connection.getAutoCommit();
+            networkTimeout = networkTimeoutOf(connection);
+            if (!autoCommit) {
+                use(CHECK_SECONDS * 1000).setAutoCommit(true);
+            }
+        } catch (SQLException | RuntimeException e) {
+            markBroken();
+            close();
+            throw e;
+        }
+    }
+
+    private static int networkTimeoutOf(Connection connection) throws SQLException {
+        try {
+            return connection.getNetworkTimeout();
+        } catch (SQLFeatureNotSupportedException | UnsupportedOperationException | AbstractMethodError e) {
+            return UNSUPPORTED;
+        }
+    }
+
+    /** Returns the connection. It waits this long for each reply, if its driver supports that. */
+    Connection use(int timeoutMillis) throws SQLException {
+        if (networkTimeout != UNSUPPORTED) {
+            connection.setNetworkTimeout(Runnable::run, timeoutMillis);
+        }
+        return connection;
+    }
+
+    long ageNanos() {
+        return System.nanoTime() - openedAt;
+    }
+
+    long idleNanos() {
+        return System.nanoTime() - usedAt;
+    }
+
+    void markUsed() {
+        usedAt = System.nanoTime();
+    }
+
+    boolean isBroken() {
+        return broken;
+    }
+
+    void markBroken() {
+        broken = true;
+    }
+
+    /** Marks the session as broken unless the server responds. */
+    void check() {
+        attempt(() -> {
+            if (!use(CHECK_SECONDS * 1000).isValid(CHECK_SECONDS)) {
+                markBroken();
+            }
+        });
+    }
+
+    /** A pool gets the connection back either as it was, or disconnected. */
+    void close() {
+        if (!broken) {
+            attempt(() -> {
+                if (!autoCommit) {
+                    use(CHECK_SECONDS * 1000).setAutoCommit(false);
+                }
+                use(networkTimeout);
+            });
+        }
+        if (broken) {
+            attempt(this::disconnect);
+        }
+        attempt(connection::close);
+    }
+
+    private void disconnect() throws SQLException {
+        // A pool that has taken the connection back may have lent it again.
+        if (!connection.isClosed()) {
+            attempt(() -> connection.abort(Runnable::run));
+            attempt(() -> connection.unwrap(Connection.class).close());  // H2 and Druid do not implement abort
+            connection.createStatement().close();  // the failure makes the pool evict the connection
+        }
+    }
+
+    private void attempt(Step step) {
+        try {
+            step.run();
+        } catch (SQLException | RuntimeException | AbstractMethodError e) {
+            markBroken();
+            LOG.debug("A connection is given up: {}", e.toString());
+        }
+    }
+}

@@ -1,0 +1,274 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.host;
+
+import io.nebis.jni.SqlHost.Purpose;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The connections that the engine holds. One is always kept, so that requests and renewals continue while the
+ * application's pool is full. A borrower never waits in that pool: it takes the first connection that another thread
+ * opens or gives back. The monitor guards all fields, and no JDBC method is called while it is held.
+ */
+final class JdbcSessions {
+    /** The last one is only for renewals. */
+    private static final int MAX_SESSIONS = 8;
+    /** Includes the connections that are being opened or closed, which may hang. */
+    private static final int MAX_CONNECTIONS = 32;
+    private static final long TICK = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long CHECK_AFTER_IDLE = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CLOSE_AFTER_IDLE = TimeUnit.MINUTES.toNanos(1);
+    private static final long SLOW_CONNECT = TimeUnit.SECONDS.toNanos(2);
+    /** While maintenance waits for a full pool, it occupies an engine thread that a renewal may need. */
+    private static final long MAX_MAINTENANCE_WAIT = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAX_CLOSE_WAIT = TimeUnit.SECONDS.toNanos(2);
+
+    private final Connector connector;
+    private final Executor threads;
+    private final Semaphore stopUpkeep = new Semaphore(0);
+    /** All sessions, the oldest first. */
+    private final List<JdbcSession> held = new ArrayList<>();
+    /** The most recently used first. */
+    private final Deque<JdbcSession> idle = new ArrayDeque<>();
+    private final Set<JdbcSession> inMaintenance = new HashSet<>();
+    private final List<Borrower> waiting = new ArrayList<>();
+    private int opening;
+    private int checking;
+    private int closing;
+    /** When connecting last started or failed. */
+    private long attemptedAt;
+    /** Null unless the last attempt to connect failed. */
+    private SQLException connectFailure;
+    private boolean servesRequests;
+    private boolean closed;
+
+    private static final class Borrower {
+        private final Purpose purpose;
+        private JdbcSession session;
+
+        Borrower(Purpose purpose) {
+            this.purpose = purpose;
+        }
+    }
+
+    JdbcSessions(Connector connector, Executor threads) {
+        this.connector = connector;
+        this.threads = threads;
+        threads.execute(this::upkeep);
+    }
+
+    /** Returns null if all connections stay in use. */
+    synchronized JdbcSession borrow(Purpose purpose, long timeoutMillis) throws SQLException {
+        long timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        servesRequests |= purpose != Purpose.MAINTENANCE;
+        if (servesRequests && mustLeaveOne(purpose)) {
+            timeout = Math.min(timeout, MAX_MAINTENANCE_WAIT);
+        }
+        SQLException earlier = connectFailure;
+        Borrower borrower = new Borrower(purpose);
+        waiting.add(borrower);
+        waiting.sort(Comparator.comparing(other -> other.purpose != Purpose.RENEWAL));
+        try {
+            dispatch();
+            await(timeout, () -> borrower.session != null || closed
+                    || held.isEmpty() && connectFailure != null && connectFailure != earlier);
+        } finally {
+            waiting.remove(borrower);
+        }
+        if (borrower.session != null || !closed && held.size() > checking) {
+            return borrower.session;
+        }
+        throw connectFailure != null ? connectFailure : new SQLException(
+                closed ? "the engine is closed" : "no connection within " + timeoutMillis + " ms", "08001");
+    }
+
+    synchronized void giveBack(JdbcSession session) {
+        inMaintenance.remove(session);
+        if (closed || session.isBroken() || isReplaced(session)) {
+            drop(session);
+        } else {
+            session.markUsed();
+            idle.push(session);
+        }
+        dispatch();
+    }
+
+    /** Waits briefly, so that the pool has its connections back before it closes. */
+    synchronized void close() {
+        closed = true;
+        stopUpkeep.release();
+        List.copyOf(idle).forEach(this::drop);
+        notifyAll();
+        await(MAX_CLOSE_WAIT, () -> held.isEmpty() && closing == 0);
+    }
+
+    /** Lends idle sessions, gets more for the remaining borrowers, and closes those that are not needed. */
+    private void dispatch() {
+        if (closed) {
+            return;
+        }
+        if (waiting.removeIf(this::lend)) {
+            notifyAll();
+        }
+        int wanted = waiting.size() - checking;
+        for (; wanted > 0 && !idle.isEmpty() && idle.peek().idleNanos() > CHECK_AFTER_IDLE; wanted--) {
+            JdbcSession session = idle.peek();
+            threads.execute(() -> check(session));
+            idle.pop();
+            checking++;
+        }
+        boolean needsReplacement = held.isEmpty() ? connector.pooled() && servesRequests : isOld(newest());
+        if (mayConnect(Math.max(wanted, needsReplacement ? 1 : 0))) {
+            threads.execute(this::connect);
+            opening++;
+            attemptedAt = System.nanoTime();
+        }
+        for (int i = 0; i < held.size() && waiting.isEmpty() && usableForRequests() > 1; i++) {
+            JdbcSession session = held.get(i);
+            if (idle.contains(session)
+                    && (connector.pooled() || isReplaced(session) || session.idleNanos() > CLOSE_AFTER_IDLE)) {
+                drop(session);
+            }
+        }
+    }
+
+    private boolean lend(Borrower borrower) {
+        if (idle.isEmpty() || idle.peek().idleNanos() > CHECK_AFTER_IDLE
+                || borrower.purpose != Purpose.RENEWAL && held.size() - idle.size() >= MAX_SESSIONS - 1
+                || mustLeaveOne(borrower.purpose) && usableForRequests() == 1) {
+            return false;
+        }
+        borrower.session = idle.pop();
+        if (borrower.purpose == Purpose.MAINTENANCE) {
+            inMaintenance.add(borrower.session);
+        }
+        return true;
+    }
+
+    private boolean mustLeaveOne(Purpose purpose) {
+        return purpose == Purpose.MAINTENANCE && connector.pooled();
+    }
+
+    private int usableForRequests() {
+        return held.size() - inMaintenance.size();
+    }
+
+    private JdbcSession newest() {
+        return held.get(held.size() - 1);
+    }
+
+    private boolean isOld(JdbcSession session) {
+        return session.ageNanos() > connector.lifetime().toNanos();
+    }
+
+    private boolean isReplaced(JdbcSession session) {
+        return isOld(session) && session != newest() && usableForRequests() > 1;
+    }
+
+    private boolean mayConnect(int wanted) {
+        long pause = System.nanoTime() - attemptedAt;
+        // An attempt that hangs must not prevent all later ones.
+        int expected = pause > SLOW_CONNECT && !connector.pooled() ? 0 : opening;
+        boolean urgent = held.isEmpty() && !waiting.isEmpty();
+        return wanted > expected && held.size() + expected < MAX_SESSIONS
+                && held.size() + opening + closing < MAX_CONNECTIONS
+                && (connectFailure == null || pause > (urgent ? TICK : SLOW_CONNECT));
+    }
+
+    private void connect() {
+        JdbcSession session = null;
+        SQLException failure = null;
+        try {
+            session = new JdbcSession(connector.open().call());
+        } catch (Exception | Error e) {
+            failure = asSqlException(e);
+        }
+        synchronized (this) {
+            opening--;
+            connectFailure = failure;
+            if (session == null) {
+                attemptedAt = System.nanoTime();
+                notifyAll();
+            } else {
+                held.add(session);
+                if (held.size() > MAX_SESSIONS) {
+                    drop(session);
+                } else {
+                    giveBack(session);
+                }
+            }
+        }
+    }
+
+    /** Pools and reflection wrap the driver's exception. */
+    private static SQLException asSqlException(Throwable failure) {
+        if (failure instanceof SQLException sql && sql.getSQLState() != null) {
+            return sql;
+        }
+        return failure.getCause() != null ? asSqlException(failure.getCause())
+                : new SQLException(failure.toString(), "08001");
+    }
+
+    private void check(JdbcSession session) {
+        session.check();
+        synchronized (this) {
+            checking--;
+            if (session.isBroken()) {
+                // After a restart or a failover the others are dead too, and each check may take seconds.
+                idle.stream().filter(other -> other.idleNanos() > CHECK_AFTER_IDLE).toList().forEach(this::drop);
+            }
+            giveBack(session);
+        }
+    }
+
+    private void drop(JdbcSession session) {
+        held.remove(session);
+        idle.remove(session);
+        threads.execute(() -> {
+            session.close();
+            synchronized (this) {
+                closing--;
+                notifyAll();
+            }
+        });
+        closing++;
+    }
+
+    private void upkeep() {
+        try {
+            while (!stopUpkeep.tryAcquire(TICK, TimeUnit.NANOSECONDS)) {
+                synchronized (this) {
+                    dispatch();
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** An interrupt does not end the wait, because a caller's thread may be sending the requests of other callers. */
+    private void await(long nanos, BooleanSupplier condition) {
+        long deadline = System.nanoTime() + nanos;
+        boolean interrupted = false;
+        for (long left = nanos; left > 0 && !condition.getAsBoolean(); left = deadline - System.nanoTime()) {
+            try {
+                TimeUnit.NANOSECONDS.timedWait(this, left);
+            } catch (InterruptedException e) {
+                interrupted = true;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
