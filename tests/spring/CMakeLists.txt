@@ -23,7 +23,7 @@ function(nebis_junit_test name)
 endfunction()
 
 nebis_junit_test(starter TAGS "!brokers & !rocketmq & !seata & !long" LABEL integration SERVERS redis mariadb postgres)
-nebis_junit_test(brokers TAGS "brokers & !long" LABEL integration SERVERS kafka rabbitmq)
+nebis_junit_test(brokers TAGS "brokers & !long" LABEL integration SERVERS kafka rabbitmq postgres)
 nebis_junit_test(rocketmq TAGS "rocketmq & !long" LABEL integration SERVERS rocketmq)
 nebis_junit_test(brokers_long TAGS "brokers & long" LABEL long SERVERS kafka rabbitmq)
 nebis_junit_test(rocketmq_long TAGS "rocketmq & long" LABEL long SERVERS rocketmq)
@@ -44,6 +44,25 @@ nebis_script_test(spring.applications
             -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
     LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 set_tests_properties(spring.applications PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
+nebis_script_test(spring.bridge
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run mariadb mariadb-tls postgres --
+            "${maven}" --projects bridge-tests --also-make test "-Dtest=io.nebis.bridge.*Test"
+            -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
+    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set_tests_properties(spring.bridge PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
+# The drivers' conformance suites, in a program that starts a JVM for its connections.
+find_library(NEBIS_JVM jvm HINTS "${NEBIS_JNI_INCLUDE}/../lib/server" REQUIRED)
+get_target_property(jni_sources nebis_jni SOURCES)
+list(TRANSFORM jni_sources PREPEND "${Nebis_SOURCE_DIR}/bindings/java/jni/")
+nebis_test(bridge_conformance_test SOURCES bridge_conformance.cpp ${jni_sources}
+           LINK nebis_c_static nebis_test_servers Nebis::conformance "${NEBIS_JVM}"
+           LABELS integration TIMEOUT 900 TOGETHER
+           ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target")
+target_include_directories(bridge_conformance_test PRIVATE "${Nebis_SOURCE_DIR}/bindings")
+target_include_directories(bridge_conformance_test SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
+set_tests_properties(bridge_conformance_test PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 nebis_script_test(spring.reactive
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres --

@@ -133,11 +133,11 @@ class Installed(unittest.TestCase):
                     process.kill()
             self.assertEqual(len(list(self.folder.glob("nebis-native-*"))), int(version != VERSIONS[-1]))
 
-    def test_records_are_in_memory_beside_an_embedded_database(self):
+    def test_records_are_in_an_embedded_h2(self):
         with self.running(VERSIONS[0], "default") as (_, url):
             status, _, order = ask(f"{url}/orders", "book")
             self.assertEqual((status, ask(f"{url}/orders", "book")[2]), (200, order))
-            self.assertRegex((self.folder / "log").read_text(), "WARN.*Records are kept in memory")
+            self.assertRegex((self.folder / "log").read_text(), "uses the application's connections .* is H2")
 
     def test_another_platform_is_pointed_to_the_gateway(self):
         result = subprocess.run(self.command(BOOT_4, "-Dos.arch=aarch64"), cwd=self.folder, capture_output=True,

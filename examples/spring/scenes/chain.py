@@ -25,6 +25,7 @@ class Chain:
                       "spring.datasource.password": "app-secret", "nebis.idempotent.lock-expire-millis": "6000"}
         self.instances: list[Instance] = []
         for name in ("payments", "orders", "shop"):
+            properties["nebis.connections"] = "application" if name == "orders" else "native"
             self.instances += start_instances(stack, options, MODULE, f"io.nebis.example.chain.{name.title()}",
                                               properties | {"spring.application.name": name}, 1)
             address = f"http://{HOST}:{self.instances[-1].port}"

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The order service on Redis and MariaDB: its regression scenes, then kills under load."""
 import contextlib
+import functools
 import json
 import subprocess
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -30,6 +31,8 @@ class Shop:
                                          "io.nebis.example.orders.OrderApplication", properties,
                                          2 if options.short else 3)
         self.first, self.second = self.instances[:2]
+        for instance, kind in ((self.first, "with the native driver"), (self.second, "driver host-sql")):
+            wait_for(f"{instance.name} to log '{kind}'", functools.partial(instance.has_logged, kind))
         self.initial_stock = self.database.number(STOCK)
         self.orders: set[tuple[str, str]] = set()
         self.payments: set[tuple[str, str]] = set()
@@ -222,7 +225,8 @@ SCENES = {
 def play(options: Options) -> None:
     with contextlib.ExitStack() as stack:
         shop = Shop(stack, options)
-        print(f"{len(shop.instances)} instances of the order service run on Redis and MariaDB.", flush=True)
+        print(f"{len(shop.instances)} instances of the order service run on Redis and MariaDB.")
+        print("The second uses the application's connections instead of the native drivers.", flush=True)
         for name, scene in SCENES.items():
             print(f"  {name:24}", end="", flush=True)
             print(scene(shop), flush=True)

@@ -148,6 +148,9 @@ class Instance:
         with socket.socket() as probe:
             return probe.connect_ex((HOST, self.port)) == 0
 
+    def has_logged(self, text: str) -> bool:
+        return text in self.log.read_text(errors="replace")
+
     def await_ready(self) -> None:
         wait_for(f"{self.name} to listen; see {self.log}", self.listens)
 
@@ -174,12 +177,15 @@ def class_path(module: Path) -> str:
 
 def start_instances(stack: contextlib.ExitStack, options: Options, module: Path, main_class: str,
                     properties: dict[str, str], count: int) -> list[Instance]:
-    """Starts `count` instances of a Spring Boot application, which end with `stack`."""
+    """Starts `count` instances of a Spring Boot application, which end with `stack`.
+
+    Unless `properties` chooses, they alternate between the native drivers and the application's connections."""
     instances = []
     for number in range(1, count + 1):
         name, port = f"{main_class.rpartition('.')[2]}-{number}", reserve_port(stack)
         own = properties | {"server.port": str(port), "nebis.idempotent.instance": name,
                             "logging.level.start-ledger": "debug"}
+        own.setdefault("nebis.connections", "native" if number % 2 else "application")
         command = [*JAVA, f"-Dnebis.library.path={options.library}", "-cp", class_path(module), main_class,
                    *(f"--{key}={value}" for key, value in own.items())]
         instances.append(stack.enter_context(Instance(name, command, port, options.logs)))

@@ -38,6 +38,8 @@ public class Application {
     static SpringApplicationBuilder on(Server server, boolean jpa, Path folder) {
         SpringApplicationBuilder builder = new SpringApplicationBuilder(Application.class).bannerMode(Banner.Mode.OFF)
                 .properties("logging.level.root=warn", "url=" + server.url(),
+                        // The JDBC and JPA tests share most cases, so these run on both kinds of connection.
+                        "nebis.connections=" + (jpa ? "application" : "native"),
                         "spring.data.jpa.repositories.enabled=false",
                         "spring.autoconfigure.exclude=" + (jpa ? "" : HibernateJpaAutoConfiguration.class.getName()),
                         "nebis.idempotent.table-name=tx_record",

@@ -44,13 +44,18 @@ class ConnectionsTest {
 
     /** Resolves the connections without opening them. */
     private static List<String> resolved(Map<String, Object> beans, String... properties) {
+        return resolved(true, beans, properties);
+    }
+
+    private static List<String> resolved(boolean nativeDrivers, Map<String, Object> beans, String... properties) {
         MockEnvironment environment = new MockEnvironment();
         Stream.of(properties).map(text -> text.split("=", 2))
                 .forEach(pair -> environment.setProperty(pair[0], pair[1]));
         DefaultListableBeanFactory factory = new DefaultListableBeanFactory();
         beans.forEach(factory::registerSingleton);
         NebisSettings settings = SettingsReader.read(environment, Set::of);
-        new SpringConnections(settings, environment, factory).apply();
+        new SpringConnections(settings, environment, factory,
+                new ConnectionChoice(environment, driver -> nativeDrivers)).apply();
         return settings.assignments().stream().map(text -> text.replace("datasources.", "")).toList();
     }
 
@@ -105,6 +110,31 @@ class ConnectionsTest {
             pool.addDataSourceProperty("prepareThreshold", "0");
             assertThat(resolved(Map.of("dataSource", pool)))
                     .containsExactly("primary.url=jdbc:postgresql://db/shop?sslmode=verify-full");
+        }
+    }
+
+    @Test
+    void usesJdbcWithoutNativeDrivers() {
+        String own = "nebis.idempotent.datasources.primary.";
+        Map<String, Object> pool = Map.of("dataSource", new DriverManagerDataSource(postgres()));
+        assertThat(resolved(false, pool, own + "sslmode=require", own + "connect-timeout-millis=500"))
+                .containsExactly("primary.driver=host-sql");
+        assertThat(resolved(false, Map.of(), own + "url=" + postgres(), own + "username=app"))
+                .containsExactly("primary.driver=host-sql");
+        assertThatThrownBy(() -> resolved(false, Map.of(), own + "url=" + postgres(), own + "sslmode=require"))
+                .hasMessageContaining("TLS options into the JDBC URL");
+        assertThatThrownBy(() -> resolved(false, pool, "nebis.connections=native"))
+                .hasMessageContaining("no native driver for postgres");
+        assertThatThrownBy(() -> resolved(false, Map.of())).hasMessageContainingAll("no SQLite", "H2");
+        assertThatThrownBy(() -> resolved(pool, "nebis.connections=jdbc"))
+                .hasMessageContaining("auto, application or native");
+    }
+
+    @Test
+    void leavesCloudLoginsToTheApplication() {
+        for (String option : List.of("cloudSqlInstance=a:b:c", "wrapperPlugins=failover,iam")) {
+            assertThat(resolved(Map.of("dataSource", new DriverManagerDataSource(postgres() + "?" + option))))
+                    .containsExactly("primary.driver=host-sql");
         }
     }
 

@@ -46,6 +46,8 @@ abstract class BrokerCases {
     final Effects effects = new Effects();
     @TempDir
     private Path folder;
+    /** If it is set, the records are in this database, which the engine reaches with JDBC. */
+    String jdbcUrl;
 
     @ImportAutoConfiguration(NebisListenerAutoConfiguration.class)
     static class Listeners { }
@@ -92,9 +94,13 @@ abstract class BrokerCases {
         }
         return application.sources(Listeners.class).properties(Applications.CREATE_SCHEMA,
                 "destination=" + destination, "nebis.idempotent.duplicate-handler=return",
-                "nebis.idempotent.datasources.primary.url=jdbc:sqlite:" + folder.resolve("records.db"))
+                "nebis.connections=application", "spring.datasource.url=" + recordsUrl())
                 .properties(properties)
                 .initializers(context -> context.getBeanFactory().registerSingleton("effects", effects)).run();
+    }
+
+    private String recordsUrl() {
+        return jdbcUrl != null ? jdbcUrl : "jdbc:sqlite:" + folder.resolve("records.db");
     }
 
     static void awaitAnswers(ApplicationContext context, String outcome, int count) {
@@ -107,7 +113,7 @@ abstract class BrokerCases {
     /** Runs the command-line program on the application's store, and returns its output. */
     String nebis(String... arguments) throws Exception {
         Path config = Files.writeString(folder.resolve("nebis.yaml"), "nebis: {idempotent: {datasources: {primary: "
-                + "{url: 'jdbc:sqlite:" + folder.resolve("records.db") + "'}}}}");
+                + "{url: '" + recordsUrl() + "'}}}}");
         List<String> command = new ArrayList<>(List.of(System.getProperty("nebis.program")));
         command.addAll(List.of(arguments));
         command.addAll(List.of("--config", config.toString()));

@@ -250,6 +250,7 @@ class RabbitListenerTest extends BrokerCases {
 
     @Test
     void onlyBadMessagesAreParked() throws Exception {
+        jdbcUrl = "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres?user=app";
         try (var context = start(plainApplication(), NEW_DEFAULTS)) {
             assertParksOnlyBadMessages(context);
             assertThat(channel.messageCount(destination + ".dead-letter")).isZero();

@@ -177,6 +177,7 @@ class GlobalTransactionTest {
                     }
                 })
                 .properties("spring.datasource.url=" + URL, "nebis.idempotent.mode=execute",
+                        "nebis.connections=application",  // the records must stay out of the proxy's branches
                         "spring.datasource.username=app", "nebis.idempotent.lock.driver=none",
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.seata.witness-delay=0",
                         "nebis.idempotent.scope=public", "logging.level.org.apache.seata=warn")

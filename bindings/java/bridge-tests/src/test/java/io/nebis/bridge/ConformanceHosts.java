@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.bridge;
+
+import io.nebis.jni.Host;
+import io.nebis.spring.boot.Connectors;
+import io.nebis.spring.host.JdbcHost;
+import java.sql.SQLException;
+
+/** Called by tests/spring/bridge_conformance.cpp. */
+final class ConformanceHosts {
+    private ConformanceHosts() { }
+
+    /** PostgreSQL's connections are borrowed from a pool, and the others are opened beside one. */
+    static Host create(String server, String address) throws SQLException {
+        String pool = server.equals("postgres") ? "opaque" : "hikari";
+        return new JdbcHost(Connectors.of(Databases.pool(pool, Databases.url(server, address), 8)));
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.bridge;
+
+import static io.nebis.bridge.Shop.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.nebis.spring.IdempotentException;
+import java.util.Objects;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** The database fails behind the application's JDBC driver, which has no time limits of its own. */
+@Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class FaultsTest {
+    @ParameterizedTest
+    @CsvSource({"hikari,mariadb", "opaque,postgres"})
+    void aLostReplyNeitherBlocksNorRepeatsARequest(String kind, String server) throws Exception {
+        JdbcTemplate observer = Databases.observer(Databases.url(server));
+        try (Relay relay = new Relay(Databases.address(server));
+                Shop shop = Shop.start(Databases.pool(kind, Databases.url(server, relay.address()), 3))) {
+            relay.loseReply("order-17", () -> !shop.statuses(observer).isEmpty());
+            shop.orders().onNextRun(() -> {
+                assertThat(relay.hasLostReply()).as("the claim's reply was lost").isTrue();
+                relay.loseReply("order-17", () -> shop.statuses(observer).contains(Shop.SUCCESS));
+            });
+            String receipt = shop.orders().ship("order-17");
+            assertThat(relay.hasLostReply()).as("the result's reply was lost").isTrue();
+            assertThat(shop.orders().ship("order-17")).isEqualTo(receipt);
+            assertThat(observer.queryForObject("SELECT attempts FROM " + shop.table(), Integer.class)).isOne();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"hikari,mariadb,HUNG", "opaque,postgres,HUNG", "druid,mysql,DOWN", "dbcp,postgres,DOWN"})
+    void anOutageRefusesRequestsUntilItEnds(String kind, String server, Relay.State outage) throws Exception {
+        try (Relay relay = new Relay(Databases.address(server));
+                Shop shop = Shop.start(Databases.pool(kind, Databases.url(server, relay.address()), 4),
+                        "nebis.idempotent.budget-millis=1000")) {
+            awaitService(shop);
+            relay.set(outage);
+            assertThatThrownBy(() -> shop.orders().ship("a")).isInstanceOfSatisfying(IdempotentException.class,
+                    refusal -> assertThat(refusal.getProblem()).contains("unavailable"));
+            relay.set(Relay.State.UP);
+            awaitService(shop);
+        }
+    }
+
+    private static void awaitService(Shop shop) {
+        await().ignoreExceptionsInstanceOf(IdempotentException.class)
+                .until(() -> shop.orders().ship(Shop.unique()), Objects::nonNull);
+    }
+}
