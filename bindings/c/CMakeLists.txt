@@ -7,6 +7,7 @@ nebis_position_independent_(nebis_c_objects)
 target_include_directories(nebis_c_objects PRIVATE . include ${NEBIS_PRIVATE_INCLUDES} "${Nebis_SOURCE_DIR}/adapters/common"
                                                    "${Nebis_SOURCE_DIR}/adapters/http" "${Nebis_SOURCE_DIR}/adapters/messaging")
 target_link_libraries(nebis_c_objects PRIVATE nebis_flags Nebis::starter Nebis::http Nebis::messaging)
+target_link_libraries(nebis_c_objects PRIVATE Nebis::plain_sql)
 if(TARGET Nebis::redis)
     target_compile_definitions(nebis_c_objects PRIVATE NEBIS_WITH_REDIS)
 endif()
