@@ -88,7 +88,12 @@ void Table::insert(const Changes& changes) {
         return transaction_.write(into + "SELECT " + list + " FROM " + relation(changes));
     }
     // The INSERT would wait a second for an uncommitted claim that holds no named lock.
-    if (dialect_.mysql_family()) transaction_.prepare(select("version", keys_of(changes.rows)) + " FOR UPDATE NOWAIT");
+    if (dialect_.mysql_family()) {
+        const std::string probe = select("version", keys_of(changes.rows)) + " FOR UPDATE";
+        // MariaDB does not allow NOWAIT inside a block.
+        transaction_.prepare(dialect_.is(Product::mariadb) ? "SET STATEMENT innodb_lock_wait_timeout = 0 FOR " + probe
+                                                           : probe + " NOWAIT");
+    }
     for (const Row& row : changes.rows) {
         std::string values;
         for (std::size_t column = 0; column < row.size(); ++column) {
