@@ -8,9 +8,6 @@ target_include_directories(nebis_c_objects PRIVATE . include ${NEBIS_PRIVATE_INC
                                                    "${Nebis_SOURCE_DIR}/adapters/http" "${Nebis_SOURCE_DIR}/adapters/messaging")
 target_link_libraries(nebis_c_objects PRIVATE nebis_flags Nebis::starter Nebis::http Nebis::messaging)
 target_link_libraries(nebis_c_objects PRIVATE Nebis::plain_sql)
-if(TARGET Nebis::redis)
-    target_compile_definitions(nebis_c_objects PRIVATE NEBIS_WITH_REDIS)
-endif()
 
 # For other bindings and for tests, which link the C API into themselves.
 add_library(nebis_c_static STATIC $<TARGET_OBJECTS:nebis_c_objects>)
@@ -29,3 +26,11 @@ set_target_properties(nebis_c PROPERTIES OUTPUT_NAME nebis EXPORT_NAME c SOVERSI
                                          LIBRARY_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}/lib"
                                          LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/exports.map")
 nebis_install_component_(c nebis_c "${CMAKE_CURRENT_SOURCE_DIR}/include" "" "")
+
+if(TARGET Nebis::redis)
+    target_sources(nebis_c_objects PRIVATE host/redis_host.cpp)
+    target_compile_definitions(nebis_c_objects PRIVATE NEBIS_WITH_REDIS)
+    foreach(target IN ITEMS nebis_c_objects nebis_c_static nebis_c)
+        target_link_libraries(${target} PRIVATE "$<BUILD_INTERFACE:Nebis::redis>" "$<BUILD_INTERFACE:Nebis::redis_store>")
+    endforeach()
+endif()

@@ -50,6 +50,7 @@ std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std:
     const Configuration configuration(std::make_shared<const config::Settings>(std::move(loaded).value()));
     const Engine engine(runtime::Core::make(std::move(parts), configuration.settings()).value());
     auto open = std::make_shared<OpenEngine>(configuration, engine);
+    open->hosts = hosts;
     http::ServerOptions server;
     server.documentation_path.clear();
     open->presentation = std::make_shared<const http::Presentation>(http::presentation_from(engine, server));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/handler_pool.hpp"
+#include "host/hosts.hpp"
 #include "nebis/configuration.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/http.hpp"
@@ -56,6 +57,7 @@ struct OpenEngine {
     std::shared_ptr<const http::Presentation> presentation;
     bool scheme_is_pinned = !engine.setting("request-hash-scheme").empty();
     ConsumerList consumers;
+    Hosts hosts;
 };
 
 }  // namespace nebis::c

@@ -46,7 +46,7 @@ nebis_script_test(spring.applications
 set_tests_properties(spring.applications PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 nebis_script_test(spring.bridge
-    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run mariadb mariadb-tls postgres --
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run mariadb mariadb-tls postgres redis redis-tls --
             "${maven}" --projects bridge-tests --also-make test "-Dtest=io.nebis.bridge.*Test"
             -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$<TARGET_FILE:nebis_jni>"
     LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
@@ -57,12 +57,16 @@ find_library(NEBIS_JVM jvm HINTS "${NEBIS_JNI_INCLUDE}/../lib/server" REQUIRED)
 get_target_property(jni_sources nebis_jni SOURCES)
 list(TRANSFORM jni_sources PREPEND "${Nebis_SOURCE_DIR}/bindings/java/jni/")
 nebis_test(bridge_conformance_test SOURCES bridge_conformance.cpp ${jni_sources}
-           LINK nebis_c_static nebis_test_servers Nebis::conformance "${NEBIS_JVM}"
+           LINK nebis_c_static nebis_test_servers Nebis::conformance Nebis::redis_store nebis_faultproxy "${NEBIS_JVM}"
            LABELS integration TIMEOUT 900 TOGETHER
            ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target")
 target_include_directories(bridge_conformance_test PRIVATE "${Nebis_SOURCE_DIR}/bindings")
 target_include_directories(bridge_conformance_test SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
 set_tests_properties(bridge_conformance_test PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+nebis_script_test(spring.bridge_redis_groups COMMAND bridge_conformance_test LABELS long TIMEOUT 900 SERIAL
+    ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target"
+                "NEBIS_BRIDGE_SERVERS=lettuce:redis-sentinel lettuce:redis-cluster jedis:redis jedis:redis-sentinel jedis:redis-cluster")
+set_tests_properties(spring.bridge_redis_groups PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 nebis_script_test(spring.reactive
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres --

@@ -127,7 +127,7 @@ class Installed(unittest.TestCase):
 
                 log = (self.folder / "log").read_text()
                 self.assertIn("'createOrder' commits its record in its transaction", log)
-                self.assertIn("lock uses spring.data.redis", log)
+                self.assertIn("lock service uses spring.data.redis", log)
                 self.assertNotIn("socketTimeout", log)
                 if version != VERSIONS[-1]:
                     process.kill()

@@ -6,6 +6,10 @@
 #include "inputs.hpp"
 #include "nebis/starter.hpp"
 
+#ifdef NEBIS_WITH_REDIS
+#include "host/redis_host.hpp"
+#endif
+
 #include <map>
 
 namespace nebis::c {
@@ -31,6 +35,9 @@ std::shared_ptr<Host> find_host(const Hosts& hosts, std::string_view section) {
 void add_host_drivers(Drivers& drivers, const Hosts& hosts) {
     if (hosts.empty()) return;
     add_host_sql(drivers, hosts);
+#ifdef NEBIS_WITH_REDIS
+    add_host_redis(drivers, hosts);
+#endif
 }
 
 }  // namespace nebis::c

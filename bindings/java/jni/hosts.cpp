@@ -4,6 +4,7 @@
 #include "hosts.hpp"
 
 #include "native.hpp"
+#include "redis_host.hpp"
 
 #include <memory>
 
@@ -13,6 +14,7 @@ nebis_host host_of(const char* section, std::string_view kind, Upcall* upcall) n
     const auto release = [](void* context) { delete static_cast<Upcall*>(context); };
     nebis_host host{sizeof host, section, upcall, release, nullptr, nullptr};
     if (kind == "sql") host.sql = &sql_functions;
+    if (kind == "redis") host.redis = &redis_functions;
     return host;
 }
 

@@ -12,6 +12,10 @@ final class ConformanceHosts {
 
     /** PostgreSQL's connections are borrowed from a pool, and the others are opened beside one. */
     static Host create(String server, String address) throws SQLException {
+        if (server.matches("(lettuce|jedis) .*")) {
+            String[] words = server.split(" ");
+            return RedisHosts.create(words[0], words[1], words[2], address);
+        }
         String pool = server.equals("postgres") ? "opaque" : "hikari";
         return new JdbcHost(Connectors.of(Databases.pool(pool, Databases.url(server, address), 8)));
     }

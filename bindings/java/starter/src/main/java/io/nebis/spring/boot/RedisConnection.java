@@ -112,21 +112,51 @@ final class RedisConnection {
                 + Objects.requireNonNullElse(port, "6379");
     }
 
+    String origin() {
+        return origin;
+    }
+
+    /** May return null. */
+    SslBundle bundle() {
+        return bundle;
+    }
+
+    boolean hasClientCertificate() {
+        return bundle != null && bundle.getStores().getKeyStore() != null;
+    }
+
+    boolean hasPassword() {
+        return keys.get("password") != null || String.valueOf(keys.get("url")).contains("@");
+    }
+
+    /** Returns each configured server as {@code host:port}. */
+    List<String> addresses() {
+        String all = keys.get("url") instanceof String url
+                ? url.replaceFirst("^\\w+://(.*@)?([^/?]*).*", "$2") : (String) keys.get("address");
+        return Stream.of(all.split(",")).map(String::strip).map(one -> one.matches(".*:\\d+") ? one : one + ":6379")
+                .toList();
+    }
+
     /** Fills in the keys of a lock service or data source that the user has not set. */
-    void copyTo(NebisSettings settings, String section) {
+    void copyKeys(NebisSettings settings, String section, boolean withLogin) {
         boolean ownUser = settings.hasAny(section, "username", "user");
         settings.offer(section + ".driver", "redis", origin);
         keys.forEach((key, value) -> {
             boolean replaced = settings.hasAny(section, key + "-file")
                     || ownUser && (key.equals("username") || key.equals("password"));
-            if (!replaced) {
+            if (!replaced && (withLogin || !key.matches(".*(username|password)"))) {
                 settings.offer(section + "." + key, value, "the " + key + " of " + origin);
             }
         });
+    }
+
+    /** Fills in the keys for the native driver, which reads certificates only from files. */
+    void copyTo(NebisSettings settings, String section) {
+        copyKeys(settings, section, true);
         if (bundle == null) {
             return;
         }
-        if (bundle.getStores().getKeyStore() != null && !settings.hasAny(section, "tls-cert-file")) {
+        if (hasClientCertificate() && !settings.hasAny(section, "tls-cert-file")) {
             throw new NebisStartupException("The SSL bundle of " + origin + " has a client certificate, which Nebis "
                     + "can read only from PEM files.", "Set " + NebisSettings.PREFIX + section + ".tls-cert-file and "
                     + NebisSettings.PREFIX + section + ".tls-key-file.");

@@ -40,6 +40,7 @@ final class SpringConnections {
 
     void apply() {
         applyPrimaryKeysToNamedSource();
+        RedisSections redis = new RedisSections(settings, environment, beans, choice);
         boolean recordsInRedis = false;
         for (String name : dataSourceNames()) {
             String section = "datasources." + name;
@@ -52,7 +53,7 @@ final class SpringConnections {
                 continue;
             }
             if ("redis".equals(driver) || driver == null && name.equals(PRIMARY)) {
-                boolean borrowed = borrowRedis(section);
+                boolean borrowed = redis.borrow(section);
                 recordsInRedis |= borrowed;
                 if (!borrowed && driver == null) {
                     useSqlite(section);
@@ -62,8 +63,9 @@ final class SpringConnections {
         // A lock service saves no work in front of a store in the same Redis, or in memory.
         String lock = settings.get("lock.driver");
         if (!hasAddress("lock") && ("redis".equals(lock) || lock == null && !recordsInRedis && !recordsInMemory)) {
-            borrowRedis("lock");
+            redis.borrow("lock");
         }
+        redis.connectRemaining();
     }
 
     /** Without an address, the section {@code primary} describes the database that {@code datasource-name} selects. */
@@ -189,15 +191,6 @@ final class SpringConnections {
         return "Set " + NebisSettings.PREFIX + section + ".url, with username and password, or set "
                 + NebisSettings.PREFIX + "datasource-name to the name of a connection pool. DataSource beans: "
                 + dataSourceBeans() + ".";
-    }
-
-    private boolean borrowRedis(String section) {
-        RedisConnection redis = RedisConnection.find(environment, beans);
-        if (redis != null) {
-            redis.copyTo(settings, section);
-            LOG.info("{}{} uses {}", NebisSettings.PREFIX, section, settings.origin(section + ".driver"));
-        }
-        return redis != null;
     }
 
     private void useMemory(String section) {

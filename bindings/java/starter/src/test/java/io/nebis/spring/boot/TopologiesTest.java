@@ -6,7 +6,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 
 @Tag("long")
@@ -14,6 +17,9 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 class TopologiesTest {
     @ImportAutoConfiguration(SslAutoConfiguration.class)
     static class Bundles { }
+
+    @ImportAutoConfiguration(RedisAutoConfiguration.class)
+    static class Clients { }
 
     private static String nodes(String group) {
         return IntStream.rangeClosed(1, 3).mapToObj(i -> Applications.server(group + "_" + i))
@@ -45,6 +51,18 @@ class TopologiesTest {
     void redisCluster() {
         Applications.assertUsesRedisLocks(Applications.builder()
                 .properties("spring.data.redis.cluster.nodes=" + nodes("REDIS_CLUSTER")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"lettuce", "jedis"})
+    void redisGroupsThroughTheApplicationsClient(String client) {
+        String[] sentinel = {"spring.data.redis.sentinel.master=nebis",
+            "spring.data.redis.sentinel.nodes=" + nodes("REDIS_SENTINEL")};
+        String[] cluster = {"spring.data.redis.cluster.nodes=" + nodes("REDIS_CLUSTER")};
+        for (String[] group : List.of(sentinel, cluster)) {
+            Applications.assertSharesRecords(() -> Applications.builder(Clients.class).properties(group)
+                    .properties("nebis.connections=application", "spring.data.redis.client-type=" + client));
+        }
     }
 
     @Test
