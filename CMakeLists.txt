@@ -5,6 +5,7 @@ project(Nebis VERSION 0.2.0 LANGUAGES CXX
 include(GNUInstallDirs)
 
 option(NEBIS_INSTALL "Generate the install rules" ${PROJECT_IS_TOP_LEVEL})
+option(NEBIS_PORTABLE "Build only the portable library; tools/portable sets it" OFF)
 option(NEBIS_WERROR "Warnings are errors; the presets for development set it" OFF)
 option(NEBIS_COVERAGE "Instrument for gcov" OFF)
 set(NEBIS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
@@ -12,7 +13,11 @@ set(NEBIS_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(NebisBuild)    # flags, ccache, mold, output folders
 include(NebisTargets)  # nebis_core_part, nebis_driver, nebis_program, nebis_test, nebis_script_test, nebis_fuzz
-include(NebisParts)    # NEBIS_WITH_… and NEBIS_BUILD_…: what is built, and the libraries that takes
+if(NEBIS_PORTABLE)
+    include(NebisPortable)
+else()
+    include(NebisParts)  # NEBIS_WITH_… and NEBIS_BUILD_…: what is built, and the libraries that takes
+endif()
 
 if(NEBIS_BUILD_TESTS)
     enable_testing()
@@ -45,6 +50,9 @@ endif()
 if(NEBIS_BUILD_TESTS)
     add_subdirectory(tools/faultproxy)
     add_subdirectory(tests)
+endif()
+if(NEBIS_PORTABLE)
+    add_subdirectory(tests/platform_layer)
 endif()
 
 nebis_finish()

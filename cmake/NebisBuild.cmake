@@ -26,7 +26,7 @@ if(PROJECT_IS_TOP_LEVEL)
                                         CCACHE_SLOPPINESS=pch_defines,time_macros "${NEBIS_CCACHE}")
     endif()
     find_program(NEBIS_MOLD mold)
-    if(NEBIS_MOLD)
+    if(NEBIS_MOLD AND NOT NEBIS_PORTABLE)
         add_link_options(-fuse-ld=mold)
     endif()
 

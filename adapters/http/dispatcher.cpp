@@ -47,26 +47,6 @@ Response made(const Make& make) {
 
 }  // namespace
 
-Presentation presentation_from(const Engine& engine, const ServerOptions& options) {
-    if (options.presentation) return *options.presentation;
-    Presentation presentation;
-    presentation.documentation_url = engine.setting("http.documentation-url");
-    if (presentation.documentation_url.empty()) presentation.documentation_url = options.documentation_path;
-    if (auto name = engine.setting("http.replayed-header"); !name.empty())
-        presentation.replayed_header = std::move(name);
-    const bool cors = !engine.setting("http.cors.allowed-origins").empty();
-    const std::string replay_headers = engine.setting("http.replay-headers");
-    for (const auto name : list_items(replay_headers))
-        if (!cors || !is_cors_header(name)) presentation.replay_headers.emplace_back(name);
-    presentation.in_progress_status = std::stoi(engine.setting("http.in-progress-status"));
-    presentation.mismatch_status = std::stoi(engine.setting("http.mismatch-status"));
-    if (engine.setting("defaults") == "0.3") {
-        presentation.certainty = certainty_with_retry_after;
-        presentation.replays_all_headers = true;
-    }
-    return presentation;
-}
-
 Dispatcher::Dispatcher(Engine engine, ServerOptions options, std::shared_ptr<const Presentation> presentation)
     : engine_(std::move(engine)),
       options_(std::move(options)),

@@ -3,6 +3,7 @@
 #include "attempt_limits.hpp"
 #include "base/ascii.hpp"
 #include "base/number.hpp"
+#include "base/platform/files.hpp"
 #include "nebis/adapter_setting.hpp"
 #include "nebis/extend.hpp"
 #include "nebis/messaging_settings.hpp"
@@ -69,7 +70,7 @@ private:
         if (const auto value = base::parse_number<std::uint32_t>(text(name))) field = T(*value);
     }
     Result<std::string> file(const std::string& name) const {
-        std::ifstream in(text(name), std::ios::binary);
+        std::ifstream in(platform::native_path(text(name)), std::ios::binary);
         std::string content(largest_file + 1, '\0');
         in.read(content.data(), static_cast<std::streamsize>(content.size()));
         if (!in.is_open() || in.bad())
@@ -89,7 +90,7 @@ private:
         for (const char* name : {"tls.ca-file", "tls.cert-file", "tls.key-file"}) {
             if (text(name).empty()) continue;
             tls.enabled = true;
-            if (!std::ifstream(text(name)))
+            if (!std::ifstream(platform::native_path(text(name))))
                 return settings_.error_at(name, "cannot read " + text(name),
                                           "check the path and the file's permissions");
         }

@@ -54,6 +54,18 @@ nebis_call* nebis_next_ready(nebis_queue* queue) {
     return nullptr;
 }
 
+nebis_call* nebis_wait_ready(nebis_queue* queue, int64_t timeout_millis) {
+    using Clock = std::chrono::steady_clock;
+    const auto deadline = Clock::now() + api::timeout_of(timeout_millis);
+    for (;;) {
+        if (nebis_call* const call = nebis_next_ready(queue)) return call;
+        const int descriptor = nebis_queue_descriptor(queue);
+        const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
+        if (descriptor < 0 || left.count() <= 0) return nullptr;
+        nebis::platform::ReadySignal::wait(descriptor, left);
+    }
+}
+
 void nebis_free_queue(nebis_queue* queue) {
     if (!queue || queue->calls->inherited()) return;  // see nebis_close
     const std::unique_ptr<nebis_queue> owned(queue);

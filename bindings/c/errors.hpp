@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/this_thread.hpp"
 #include "nebis/error.hpp"
 #include "nebis/nebis.h"
-
-#include <cxxabi.h>
 
 #include <chrono>
 #include <string>
@@ -25,9 +24,8 @@ template <class Body>
 nebis_status guarded(const Body& body) {
     try {
         return body();
-    } catch (const abi::__forced_unwind&) {
-        throw;  // the thread was cancelled; stopping this would abort the process
     } catch (...) {
+        if (base::thread_is_ending()) throw;  // the thread was cancelled; stopping this would abort the process
         return fail_with_exception();
     }
 }

@@ -4,30 +4,23 @@
 #include "base/fork.hpp"
 #include "nebis/error.hpp"
 
-#include <sys/eventfd.h>
-#include <unistd.h>
-
-#include <cerrno>
 #include <system_error>
 #include <utility>
 
 namespace nebis::c {
 
-ReadyQueue::ReadyQueue()
-    : generation_(base::process_generation()), descriptor_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
-    if (descriptor_ >= 0) return;
-    const std::error_code cause(errno, std::generic_category());
-    throw IdempotentException(Error(ErrorKind::unavailable, "the descriptor of a queue cannot be opened",
-                                    cause.message(), "raise the limit of open files (ulimit -n)"));
-}
-
-ReadyQueue::~ReadyQueue() {
-    if (descriptor_ >= 0) ::close(descriptor_);
+ReadyQueue::ReadyQueue() : generation_(base::process_generation()) {
+    try {
+        signal_.emplace();
+    } catch (const std::system_error& cause) {
+        throw IdempotentException(Error(ErrorKind::unavailable, "the descriptor of a queue cannot be opened",
+                                        cause.code().message(), "raise the limit of open files (ulimit -n)"));
+    }
 }
 
 int ReadyQueue::descriptor() const noexcept {
     const std::lock_guard lock(mutex_);
-    return descriptor_;
+    return signal_ ? signal_->descriptor() : -1;
 }
 
 bool ReadyQueue::inherited() const noexcept { return generation_ != base::process_generation(); }
@@ -46,15 +39,14 @@ void ReadyQueue::remove(Place place) noexcept {
 void ReadyQueue::set_ready(Place place) noexcept {
     const std::lock_guard lock(mutex_);
     if (std::exchange(place->ready, true)) return;
-    if (ready_.empty() && descriptor_ >= 0) (void)::eventfd_write(descriptor_, 1);
+    if (ready_.empty() && signal_) signal_->set();
     ready_.splice(ready_.end(), idle_, place);
 }
 
 void ReadyQueue::set_idle(Place place) noexcept {
     if (!std::exchange(place->ready, false)) return;
     idle_.splice(idle_.end(), ready_, place);
-    eventfd_t count = 0;
-    if (ready_.empty() && descriptor_ >= 0) (void)::eventfd_read(descriptor_, &count);
+    if (ready_.empty() && signal_) signal_->clear();
 }
 
 std::shared_ptr<AsyncSteps> ReadyQueue::take() noexcept {
@@ -68,7 +60,7 @@ std::shared_ptr<AsyncSteps> ReadyQueue::take() noexcept {
 void ReadyQueue::close() noexcept {
     closed_.request_stop();
     const std::lock_guard lock(mutex_);
-    if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
+    signal_.reset();
 }
 
 }  // namespace nebis::c

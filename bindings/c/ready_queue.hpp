@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/platform/ready_signal.hpp"
+
 #include <list>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <stop_token>
 
 namespace nebis::c {
 
 class AsyncSteps;
 
-/// The non-blocking calls of one event loop, and an eventfd that is readable exactly while one of them is ready.
+/// The non-blocking calls of one event loop, and a descriptor that is readable exactly while one of them is ready.
 /// Each call has one entry for its whole life, so the engine's threads allocate nothing here. **Threads**: safe.
 class ReadyQueue {
 public:
@@ -22,7 +25,6 @@ public:
 
     /// Throws `unavailable` if the process cannot open another descriptor.
     ReadyQueue();
-    ~ReadyQueue();
     ReadyQueue(const ReadyQueue&) = delete;
     ReadyQueue& operator=(const ReadyQueue&) = delete;
 
@@ -47,7 +49,7 @@ private:
     mutable std::mutex mutex_;  ///< guards the members below
     std::list<Entry> idle_;
     std::list<Entry> ready_;
-    int descriptor_;  ///< -1 after `close`
+    std::optional<platform::ReadySignal> signal_;  ///< empty after `close`
 };
 
 }  // namespace nebis::c

@@ -9,9 +9,11 @@ if(NEBIS_WITH_DTM)
     list(APPEND packages CURL)
     list(APPEND definitions NEBIS_WITH_DTM)
 endif()
-list(APPEND sources seata/client.cpp seata/connection.cpp seata/open.cpp seata/protocol.cpp seata/transaction_manager.cpp
-                    seata/witness_cleaner.cpp seata/witness_tables.cpp)
-list(APPEND definitions NEBIS_WITH_SEATA)
+if(NOT NEBIS_PORTABLE)
+    list(APPEND sources seata/client.cpp seata/connection.cpp seata/open.cpp seata/protocol.cpp seata/transaction_manager.cpp
+                        seata/witness_cleaner.cpp seata/witness_tables.cpp)
+    list(APPEND definitions NEBIS_WITH_SEATA)
+endif()
 nebis_driver(coordinators EXPORT coordinators SOURCES ${sources} PRIVATE_LINK Threads::Threads ${libraries}
              PACKAGES Threads ${packages})
 target_compile_definitions(nebis_coordinators PRIVATE ${definitions})

@@ -72,15 +72,6 @@ Result<void> check_driver_settings(const Factories& factories, const config::Set
 
 }  // namespace
 
-LockService lock_service_of(const Configuration& configuration) {
-    const config::Settings& settings = configuration.settings();
-    LockService found{settings.lock.driver, {}};
-    found.settings.data_source = "lock";
-    found.settings.values = settings.lock.values;
-    if (!settings.key_prefix.empty()) found.settings.values["key-prefix"] = settings.key_prefix;
-    return found;
-}
-
 std::vector<ConnectionProblem> check_connections(const Configuration& configuration, const Drivers& drivers,
                                                  std::span<const Policy> operations) {
     const config::Settings& settings = configuration.settings();

@@ -67,6 +67,15 @@ Drivers standard_drivers() {
     return drivers;
 }
 
+LockService lock_service_of(const Configuration& configuration) {
+    const config::Settings& settings = configuration.settings();
+    LockService found{settings.lock.driver, {}};
+    found.settings.data_source = "lock";
+    found.settings.values = settings.lock.values;
+    if (!settings.key_prefix.empty()) found.settings.values["key-prefix"] = settings.key_prefix;
+    return found;
+}
+
 Result<LockService> lock_service(const std::string& file, const OpenOptions& options) {
     const Drivers drivers = standard_drivers();
     auto settings = config::load(file, config::load_options(options, &drivers));

@@ -1,3 +1,4 @@
+add_subdirectory(platform)
 nebis_core_part(base
-    SOURCES digest.cpp failpoint.cpp fork.cpp futex.cpp handler_pool.cpp json_writer.cpp owner_id.cpp timer_queue.cpp
+    SOURCES digest.cpp failpoint.cpp fork.cpp handler_pool.cpp json_writer.cpp owner_id.cpp timer_queue.cpp
     LINK OpenSSL::Crypto)

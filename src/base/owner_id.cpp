@@ -2,11 +2,9 @@
 #include "base/owner_id.hpp"
 
 #include "base/fork.hpp"
-
-#include <sys/random.h>
+#include "base/platform/process.hpp"
 
 #include <array>
-#include <cerrno>
 #include <cstddef>
 #include <cstdio>
 #include <cstdlib>
@@ -14,19 +12,6 @@
 
 namespace nebis::base {
 namespace {
-
-void fill(unsigned char* out, std::size_t size) {
-    while (size > 0) {
-        const ssize_t got = getrandom(out, size, 0);
-        if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) {
-            std::fputs("nebis: getrandom() failed\n", stderr);
-            std::abort();
-        }
-        out += got;
-        size -= static_cast<std::size_t>(got);
-    }
-}
 
 struct Reserve {
     std::array<unsigned char, 512> bytes;
@@ -41,7 +26,10 @@ Owner new_owner_id() {
     const unsigned now = process_generation();  // a forked child must not reuse its parent's bytes
     Owner owner;
     if (reserve.made_in != now || reserve.used + owner.bytes.size() > reserve.bytes.size()) {
-        fill(reserve.bytes.data(), reserve.bytes.size());
+        if (!platform::system_random(reserve.bytes)) {
+            std::fputs("nebis: the system's random number generator failed\n", stderr);
+            std::abort();
+        }
         reserve.used = 0;
         reserve.made_in = now;
     }

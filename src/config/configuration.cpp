@@ -2,6 +2,7 @@
 #include "nebis/configuration.hpp"
 
 #include "base/ascii.hpp"
+#include "base/platform/files.hpp"
 #include "config/declared_keys.hpp"
 #include "config/key_names.hpp"
 #include "config/load.hpp"
@@ -106,10 +107,11 @@ std::string Configuration::file(std::string_view path) const {
     std::string name = text(path);
     const auto written = settings_->where.find(path);
     if (name.empty() || written == settings_->where.end() || written->second.line == 0) return name;
-    const fs::path beside = fs::path(written->second.source).parent_path() / name;
+    const fs::path given = platform::native_path(name);
+    const fs::path beside = platform::native_path(written->second.source).parent_path() / given;
     std::error_code ignored;
-    if (fs::exists(name, ignored) && !(settings_->has_new_defaults() && fs::exists(beside, ignored))) return name;
-    return beside.string();
+    if (fs::exists(given, ignored) && !(settings_->has_new_defaults() && fs::exists(beside, ignored))) return name;
+    return platform::path_text(beside);
 }
 
 std::vector<std::string> Configuration::adapter_files() const {

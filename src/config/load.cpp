@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/load.hpp"
 
+#include "base/platform/files.hpp"
+#include "base/platform/process.hpp"
 #include "config/cross_checks.hpp"
 #include "config/declared_keys.hpp"
 #include "config/foreign_exceptions.hpp"
@@ -12,17 +14,8 @@
 #include "config/spring/starter.hpp"
 #include "nebis/engine.hpp"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
-
-extern char** environ;
 
 namespace nebis::config {
 namespace {
@@ -39,42 +32,34 @@ Error unreadable(const std::string& path, std::string why, std::string hint) {
 }
 
 Result<File> read_file(const std::string& path, std::size_t largest, const char* hint_if_missing) {
-    // Non-blocking, so that a named pipe is refused below instead of waited for.
-    const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    if (fd < 0) {
-        const int fault = errno;
-        if (fault == ENOENT) return unreadable(path, "the file does not exist", hint_if_missing);
-        if (fault == EACCES)
-            return unreadable(path, "no permission to read this file",
-                              "give read permission to the user that runs this program");
-        return unreadable(path, std::strerror(fault), "check the path");
-    }
-    struct Closer {
-        int fd;
-        ~Closer() { ::close(fd); }
-    } closer{fd};
-    struct stat info {};
-    if (::fstat(fd, &info) != 0) return unreadable(path, std::strerror(errno), "check the path");
-    if (S_ISDIR(info.st_mode))
+    auto file = platform::read_file(path, largest, platform::Links::follow);
+    if (!file.error) return File{std::move(file.bytes), platform::has_world_readable_mode(path)};
+    if (file.error == std::errc::no_such_file_or_directory)
+        return unreadable(path, "the file does not exist", hint_if_missing);
+    if (file.error == std::errc::permission_denied)
+        return unreadable(path, "no permission to read this file",
+                          "give read permission to the user that runs this program");
+    if (file.error == std::errc::is_a_directory)
         return unreadable(path, "this is a directory", "give the path of the file, not of its directory");
-    if (!S_ISREG(info.st_mode)) return unreadable(path, "this is not a regular file", "write the text to a file first");
-    if (static_cast<std::uint64_t>(info.st_size) > largest) {
+    if (file.error == std::errc::not_supported)
+        return unreadable(path, "this is not a regular file", "write the text to a file first");
+    if (file.error == std::errc::file_too_large)
         return unreadable(path, "the file is larger than " + std::to_string(largest) + " bytes",
                           "check that the path names the intended file");
-    }
-    File file;
-    file.others_can_read = (info.st_mode & S_IROTH) != 0;
-    std::array<char, 8192> buffer{};
-    for (;;) {
-        const auto got = ::read(fd, buffer.data(), buffer.size());
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return unreadable(path, std::strerror(errno), "check the file system");
-        if (got == 0) return file;
-        file.text.append(buffer.data(), static_cast<std::size_t>(got));
-        if (file.text.size() > largest)
-            return unreadable(path, "the file grew while it was being read",
-                              "write to a temporary file, then rename it");
-    }
+    return unreadable(path, file.error.message(), "check the path");
+}
+
+Complaint driver_not_built(std::string_view what, const std::string& driver, const std::string& available) {
+    const std::string name = std::string(what) + " driver '" + driver + "'";
+#ifdef NEBIS_PORTABLE
+    return {"the portable library has no " + name,
+            "use your application's own connections (in Spring, a DataSource or Spring Data Redis), or the full "
+            "library for Linux; " +
+                available};
+#else
+    return {"Nebis was built without the " + name,
+            "build it with -DNEBIS_WITH_" + environment_part(driver) + "=ON; " + available};
+#endif
 }
 
 // A variable may hold a secret even where the key is not meant for one, so the complaint must not quote its value.
@@ -97,7 +82,7 @@ public:
         : options_(options),
           name_(std::move(name)),
           is_file_(is_file),
-          folder_(is_file ? std::filesystem::path(name_).parent_path() : std::filesystem::path()) {}
+          folder_(is_file ? platform::native_path(name_).parent_path() : std::filesystem::path()) {}
 
     Result<Settings> run(std::string_view text, bool others_can_read) {
         std::vector<Diagnostic> warnings;
@@ -245,16 +230,18 @@ private:
             const auto key = "datasources." + name + ".path";
             const auto written = source.values.find("path");
             if (source.driver != "sqlite" || written == source.values.end() || !settings_.where.contains(key)) continue;
-            const fs::path path = written->second;
+            const fs::path path = platform::native_path(written->second);
             std::error_code failed;
             if (path.empty() || path.is_absolute() || path == ":memory:" || fs::exists(path, failed)) continue;
             const auto file = fs::weakly_canonical(fs::absolute(path, failed), failed);
-            const auto folder = fs::weakly_canonical(fs::absolute(name_, failed).parent_path(), failed);
+            const auto folder =
+                fs::weakly_canonical(fs::absolute(platform::native_path(name_), failed).parent_path(), failed);
             const auto relative = file.lexically_relative(folder);
             if (failed || relative.empty() || *relative.begin() != "..") continue;
             warn(place(key),
-                 key + ": the new record file " + file.string() + " is outside the configuration's folder " +
-                     folder.string() + ", because a relative path starts at the working directory",
+                 key + ": the new record file " + platform::path_text(file) +
+                     " is outside the configuration's folder " + platform::path_text(folder) +
+                     ", because a relative path starts at the working directory",
                  "write an absolute path, so that the program always uses the same file");
         }
     }
@@ -342,8 +329,7 @@ private:
             // The starter lists a driver that it was built without, with no factory and an empty list of keys.
             if (const auto known = keys.find(source.driver); known != keys.end() && known->second.empty())
                 return blame(place(section + ".driver"), section + ".driver",
-                             {"Nebis was built without the " + std::string(what) + " driver '" + source.driver + "'",
-                              "build it with -DNEBIS_WITH_" + environment_part(source.driver) + "=ON; " + has});
+                             driver_not_built(what, source.driver, has));
             const auto near = nearest(source.driver, names);
             return blame(place(section + ".driver"), section + ".driver",
                          {"this program has no " + std::string(what) + " driver '" + source.driver + "'",
@@ -394,12 +380,10 @@ private:
             if (file.empty() || !(is_password || (key.starts_with("tls-") && key.ends_with("-file")))) continue;
             const Location at = place(section + "." + key);
             std::error_code failed;
-            if (at.line > 0 && !fs::exists(file, failed) && fs::exists(folder_ / file, failed))
-                file = (folder_ / file).string();
-            const fs::file_status status = fs::status(file, failed);
-            if (is_password && fs::is_regular_file(status) &&
-                (status.permissions() & fs::perms::others_read) != fs::perms::none)
-                warn_about_readable_secret(at, file);
+            const fs::path written = platform::native_path(file);
+            if (at.line > 0 && !fs::exists(written, failed) && fs::exists(folder_ / written, failed))
+                file = platform::path_text(folder_ / written);
+            if (is_password && platform::has_world_readable_mode(file)) warn_about_readable_secret(at, file);
         }
     }
 
@@ -450,7 +434,7 @@ private:
                 continue;
             }
             const auto at = place(path + ".secret-file");
-            auto file = read_file((folder_ / key.file).string(), 64 * 1024,
+            auto file = read_file(platform::path_text(folder_ / platform::native_path(key.file)), 64 * 1024,
                                   "check the path; a relative one starts at the configuration file's folder");
             if (!file) {
                 blame(at, path + ".secret-file", {file.error().message(), file.error().hint()});
@@ -513,8 +497,7 @@ private:
 
 std::map<std::string, std::string> process_environment() {
     std::map<std::string, std::string> found;
-    for (char** variable = environ; variable && *variable; ++variable) {
-        const std::string_view text = *variable;
+    for (const std::string& text : platform::environment()) {
         const auto equals = text.find('=');
         if (!text.starts_with("NEBIS__") || equals == std::string_view::npos) continue;
         found.emplace(text.substr(0, equals), text.substr(equals + 1));

@@ -28,7 +28,7 @@ constexpr std::size_t checksum_bytes = 4;
 
 #ifdef __x86_64__
 /// SSE 4.2 has an instruction for CRC-32C.
-[[gnu::target("sse4.2")]] std::uint32_t checksum_by_instruction(std::string_view bytes) {
+[[gnu::target("sse4.2,crc32")]] std::uint32_t checksum_by_instruction(std::string_view bytes) {
     std::uint64_t crc = 0xFFFFFFFF;
     while (bytes.size() >= sizeof crc) {
         std::uint64_t word = 0;

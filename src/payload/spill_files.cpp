@@ -2,15 +2,11 @@
 #include "payload/spill_files.hpp"
 
 #include "base/digest.hpp"
+#include "base/platform/files.hpp"
 #include "payload/response_format.hpp"
-
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
 #include <charconv>
 #include <cstdio>
 #include <filesystem>
@@ -29,23 +25,8 @@ constexpr std::chrono::minutes count_is_good_for{1};
 constexpr std::size_t time_digits = 16, chance_bytes = 16, name_size = time_digits + 1 + 2 * chance_bytes;
 constexpr std::size_t seal_adds_at_most = 256;
 
-class Descriptor {
-public:
-    explicit Descriptor(int fd) : fd_(fd) {}
-    ~Descriptor() {
-        if (fd_ >= 0) ::close(fd_);
-    }
-    Descriptor(const Descriptor&) = delete;
-    Descriptor& operator=(const Descriptor&) = delete;
-    int get() const noexcept { return fd_; }
-
-private:
-    int fd_;
-};
-
-Error trouble_with(const std::string& path, int error) {
-    return Error(ErrorKind::unavailable, "a file operation in spill.folder failed",
-                 path + ": " + std::generic_category().message(error))
+Error trouble_with(const std::string& path, std::error_code error) {
+    return Error(ErrorKind::unavailable, "a file operation in spill.folder failed", path + ": " + error.message())
         .with_code("answer-file");
 }
 
@@ -79,30 +60,12 @@ std::optional<SpillFiles::Wall> until_of(std::string_view name) {
 }
 
 Result<std::string> bytes_of(const std::string& path, std::size_t longest) {
-    const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-    struct stat about {};
-    if (file.get() < 0 || ::fstat(file.get(), &about) != 0) return trouble_with(path, errno);
-    if (!S_ISREG(about.st_mode) || static_cast<std::uint64_t>(about.st_size) > longest) return damaged();
-    std::string bytes(static_cast<std::size_t>(about.st_size), '\0');
-    for (std::size_t have = 0; have < bytes.size();) {
-        const ssize_t got = ::read(file.get(), bytes.data() + have, bytes.size() - have);
-        if (got < 0 && errno == EINTR) continue;
-        if (got < 0) return trouble_with(path, errno);
-        if (got == 0) return damaged();
-        have += static_cast<std::size_t>(got);
-    }
-    return bytes;
-}
-
-/// Writes the bytes and syncs the file. Returns 0 or an errno value.
-int write_all(int file, std::string_view bytes) {
-    while (!bytes.empty()) {
-        const ssize_t put = ::write(file, bytes.data(), bytes.size());
-        if (put < 0 && errno == EINTR) continue;
-        if (put < 0) return errno;
-        bytes.remove_prefix(static_cast<std::size_t>(put));
-    }
-    return ::fsync(file) == 0 ? 0 : errno;
+    auto file = platform::read_file(path, longest, platform::Links::refuse);
+    if (!file.error) return std::move(file.bytes);
+    if (file.error == std::errc::is_a_directory || file.error == std::errc::not_supported ||
+        file.error == std::errc::file_too_large)
+        return damaged();
+    return trouble_with(path, file.error);
 }
 
 }  // namespace
@@ -135,11 +98,7 @@ void SpillFiles::tell(const Error& error) const {
 }
 
 Result<void> SpillFiles::verify() const {
-    if (folder_.empty()) return {};
-    struct stat about {};
-    if (::stat(folder_.c_str(), &about) == 0 && S_ISDIR(about.st_mode) &&
-        ::access(folder_.c_str(), R_OK | W_OK | X_OK) == 0)
-        return {};
+    if (folder_.empty() || platform::is_writable_folder(folder_)) return {};
     return Error(ErrorKind::misconfigured, "the spill folder is not writable", folder_,
                  "spill.folder must name a folder that every instance can read and write")
         .with_code("answer-folder");
@@ -152,8 +111,8 @@ bool SpillFiles::full() {
         counted_ = now;
         files_ = 0;
         std::error_code error;
-        for (std::filesystem::directory_iterator one(folder_, error), end; !error && one != end && files_ < files_max_;
-             one.increment(error))
+        for (std::filesystem::directory_iterator one(platform::native_path(folder_), error), end;
+             !error && one != end && files_ < files_max_; one.increment(error))
             ++files_;
     }
     if (files_ >= files_max_) return true;
@@ -163,20 +122,11 @@ bool SpillFiles::full() {
 
 Result<void> SpillFiles::write(const std::string& name, std::string_view bytes) const {
     const std::string whole = path(name), part = whole + "." + hex_of_chance();
-    int error = 0;
-    {
-        const Descriptor file(::open(part.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR));
-        if (file.get() < 0) return trouble_with(part, errno);
-        error = write_all(file.get(), bytes);
-    }
-    if (error == 0 && ::rename(part.c_str(), whole.c_str()) != 0) error = errno;
-    if (error != 0) {
-        (void)::unlink(part.c_str());
-        return trouble_with(part, error);
-    }
-    const Descriptor folder(::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (folder.get() < 0 || ::fsync(folder.get()) != 0) return trouble_with(folder_, errno);
-    return {};
+    std::error_code error = platform::write_new_file(part, bytes);
+    if (!error) error = platform::rename_durably(part, whole);
+    if (!error) return {};
+    (void)platform::remove_file(part);
+    return trouble_with(part, error);
 }
 
 Response SpillFiles::keep(const Response& answer, milliseconds retention) {
@@ -221,14 +171,18 @@ Response SpillFiles::whole(const Response& kept) const {
 
 bool SpillFiles::drop(const Response& kept) const {
     const auto place = Place::in(kept);
-    return !place || (!folder_.empty() && (::unlink(path(place->name).c_str()) == 0 || errno == ENOENT));
+    if (!place) return true;
+    if (folder_.empty()) return false;
+    const std::error_code error = platform::remove_file(path(place->name));
+    return !error || error == std::errc::no_such_file_or_directory;
 }
 
 Result<bool> SpillFiles::reseal(const Response& kept) const {
     const auto place = Place::in(kept);
     if (!place) return true;
     if (folder_.empty()) return false;
-    if (::access(path(place->name).c_str(), F_OK) != 0 && errno == ENOENT) return true;
+    if (std::error_code error; !std::filesystem::exists(platform::native_path(path(place->name)), error) && !error)
+        return true;
     const auto bytes = bytes_of(path(place->name), place->size + seal_adds_at_most);
     if (!bytes && bytes.error().kind() == ErrorKind::corrupt) return false;
     if (!bytes) return bytes.error();
@@ -245,10 +199,11 @@ std::size_t SpillFiles::clean(std::size_t limit, Wall now) const {
     std::size_t gone = 0;
     if (folder_.empty()) return gone;
     std::error_code error;
-    for (std::filesystem::directory_iterator one(folder_, error), end; !error && one != end && gone < limit;
-         one.increment(error)) {
-        const auto until = until_of(one->path().filename().native());
-        if (until && *until <= now && ::unlink(one->path().c_str()) == 0) ++gone;
+    for (std::filesystem::directory_iterator one(platform::native_path(folder_), error), end;
+         !error && one != end && gone < limit; one.increment(error)) {
+        const std::string name = platform::path_text(one->path().filename());
+        const auto until = until_of(name);
+        if (until && *until <= now && !platform::remove_file(path(name))) ++gone;
     }
     return gone;
 }

@@ -19,5 +19,4 @@ nebis_core_part(runtime
             maintenance/eviction_retries.cpp maintenance/record_actions.cpp maintenance/scheduler.cpp
             reporting/canary.cpp reporting/erased_callers.cpp reporting/note_store.cpp reporting/operation_note.cpp reporting/place_note.cpp
             reporting/background_resolver.cpp reporting/questions.cpp
-            reporting/record_notes.cpp reporting/reporter.cpp reporting/summarizer.cpp reporting/summary.cpp
-    LINK bloom)
+            reporting/record_notes.cpp reporting/reporter.cpp reporting/summarizer.cpp reporting/summary.cpp)

@@ -1,12 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/log.hpp"
 
-#include <poll.h>
-#include <pthread.h>
-#include <signal.h>
-#include <unistd.h>
+#include "base/platform/process.hpp"
 
-#include <cerrno>
 #include <condition_variable>
 #include <deque>
 #include <mutex>
@@ -16,24 +12,6 @@ namespace nebis::telemetry {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-
-// Writes a whole line or nothing, and does not block past `deadline`. A pipe that polls as writable accepts PIPE_BUF
-// bytes atomically, and a line is shorter than that. Lines of several processes on one pipe therefore do not mix.
-bool write_line(int descriptor, const std::string& line, Clock::time_point deadline) {
-    std::size_t done = 0;
-    while (done < line.size()) {
-        const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(deadline - Clock::now()).count();
-        pollfd wait{.fd = descriptor, .events = POLLOUT, .revents = 0};
-        const int ready = left <= 0 ? 0 : ::poll(&wait, 1, static_cast<int>(left));
-        if (ready < 0 && errno == EINTR) continue;
-        if (ready <= 0 || (wait.revents & (POLLERR | POLLNVAL)) != 0) return false;
-        const auto written = ::write(descriptor, line.data() + done, line.size() - done);
-        if (written < 0 && (errno == EINTR || errno == EAGAIN)) continue;
-        if (written < 0) return false;
-        done += static_cast<std::size_t>(written);
-    }
-    return true;
-}
 
 class QueuedLog final : public Log {
 public:
@@ -82,11 +60,7 @@ private:
     }
 
     void run() {
-        // A closed pipe must fail the write instead of ending the process.
-        sigset_t broken_pipe;
-        sigemptyset(&broken_pipe);
-        sigaddset(&broken_pipe, SIGPIPE);
-        pthread_sigmask(SIG_BLOCK, &broken_pipe, nullptr);
+        platform::block_broken_pipe_signal();
         std::unique_lock lock(shared_->mutex);
         for (;;) {
             shared_->changed.wait(lock, [this] { return shared_->stopping || !shared_->lines.empty(); });
@@ -110,7 +84,7 @@ private:
                 const std::lock_guard lock(shared_->mutex);
                 deadline = std::min(deadline, shared_->give_up);
             }
-            if (!write_line(options_.descriptor, line, deadline)) drop();
+            if (!platform::write_line(options_.descriptor, line, deadline)) drop();
         } catch (...) {
             drop();
         }

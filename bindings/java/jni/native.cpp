@@ -5,8 +5,6 @@
 
 #include "upcall.hpp"
 
-#include <poll.h>
-
 #include <memory>
 
 namespace nebis::jni {
@@ -363,10 +361,7 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_createQueue(JNIEnv* env, jclass) {
 JNIEXPORT void Java_io_nebis_jni_Native_freeQueue(JNIEnv*, jclass, jlong queue) { nebis_free_queue(as_queue(queue)); }
 
 JNIEXPORT jlong Java_io_nebis_jni_Native_nextReady(JNIEnv*, jclass, jlong queue, jint millis) {
-    const nebis_call* call = nebis_next_ready(as_queue(queue));
-    pollfd readable{nebis_queue_descriptor(as_queue(queue)), POLLIN, 0};
-    if (call == nullptr && ::poll(&readable, 1, millis) > 0) call = nebis_next_ready(as_queue(queue));
-    return reinterpret_cast<jlong>(nebis_get_context(call));
+    return reinterpret_cast<jlong>(nebis_get_context(nebis_wait_ready(as_queue(queue), millis)));
 }
 
 JNIEXPORT jlong Java_io_nebis_jni_Native_beginAsync(JNIEnv* env, jclass, jlong operation, jbyteArray packed,

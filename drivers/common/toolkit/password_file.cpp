@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "toolkit/password_file.hpp"
 
-#include <unistd.h>
+#include "base/platform/files.hpp"
+#include "base/platform/process.hpp"
 
 #include <cerrno>
 #include <fstream>
@@ -19,9 +20,9 @@ Result<std::string> read_password(const std::string& file, const std::string& se
     };
     const auto unreadable = [&](int cause) {
         return bad("cannot be read: " + std::generic_category().message(cause),
-                   "`password-file` must name a file that user " + std::to_string(::geteuid()) + " can read");
+                   "`password-file` must name a file that user " + platform::user_label() + " can read");
     };
-    std::ifstream in(file, std::ios::binary);
+    std::ifstream in(platform::native_path(file), std::ios::binary);
     if (!in) return unreadable(errno);
     std::string text(longest_password + 1, '\0');
     in.read(text.data(), static_cast<std::streamsize>(text.size()));

@@ -89,8 +89,13 @@ Result<std::shared_ptr<TransactionHooks>> open_coordinator(const Section& sectio
 #ifdef NEBIS_WITH_SEATA
     if (driver == "seata") return seata::open(section, drivers);
 #endif
+#ifdef NEBIS_PORTABLE
+    return section.error_at("driver", "the portable library has no coordinator driver '" + driver + "'",
+                            "let your application run the global transaction, or use the full library for Linux");
+#else
     return section.error_at("driver", "this build of Nebis does not include " + driver,
                             "install its client library, and build Nebis again");
+#endif
 }
 
 Result<void> load_coordinators(const Configuration& configuration, Drivers& drivers) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/input/placeholders.hpp"
 
+#include "base/platform/process.hpp"
 #include "config/key_names.hpp"
 
 #include <algorithm>
@@ -90,8 +91,7 @@ private:
 
     std::optional<std::string> lookup(const std::string& name) const {
         if (const auto found = variables_.find(name); found != variables_.end()) return found->second;
-        if (const char* value = std::getenv(name.c_str())) return value;
-        return std::nullopt;
+        return platform::environment_variable(name);
     }
 
     const std::map<std::string, std::string>& variables_;

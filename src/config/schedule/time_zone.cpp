@@ -2,9 +2,9 @@
 #include "config/schedule/time_zone.hpp"
 
 #include "base/number.hpp"
+#include "base/platform/process.hpp"
 #include "config/input/value_spellings.hpp"
 
-#include <ctime>
 #include <string>
 
 namespace nebis::config {
@@ -47,11 +47,7 @@ std::optional<TimeZone> TimeZone::parse(std::string_view text) {
 }
 
 std::chrono::seconds TimeZone::offset_at(std::chrono::sys_seconds time) const {
-    if (fixed_offset_) return *fixed_offset_;
-    ::tzset();  // `localtime_r` alone would not notice that the machine's zone has changed
-    const std::time_t since_epoch = time.time_since_epoch().count();
-    std::tm parts{};
-    return std::chrono::seconds{::localtime_r(&since_epoch, &parts) ? parts.tm_gmtoff : 0};
+    return fixed_offset_ ? *fixed_offset_ : platform::local_utc_offset(time);
 }
 
 std::chrono::local_seconds TimeZone::to_local(std::chrono::sys_seconds time) const {

@@ -2,8 +2,8 @@
 #include "config/spring/profiles.hpp"
 
 #include "base/ascii.hpp"
-
-#include <unistd.h>
+#include "base/platform/files.hpp"
+#include "base/platform/process.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -12,6 +12,9 @@
 namespace nebis::config::spring {
 namespace {
 
+using platform::environment_variable;
+using platform::native_path;
+using platform::path_text;
 using Profiles = std::vector<std::string>;
 constexpr std::size_t most_profiles = 64;
 constexpr std::size_t most_files = 256;
@@ -55,8 +58,7 @@ Profiles active_profiles(const Properties& properties) {
 
 Document spring_variables() {
     Document variables;
-    for (char** variable = environ; variable && *variable; ++variable) {
-        std::string_view value = *variable;
+    for (std::string_view value : platform::environment()) {
         const std::string name(base::next_piece(value, '='));
         if (name.starts_with("SPRING_") || name.starts_with("NEBIS_IDEMPOTENT_") || name == "NEBIS_DEFAULTS" ||
             name.starts_with("FORGEADMIN_IDEMPOTENT_"))
@@ -70,7 +72,7 @@ std::vector<std::string> files_named(const std::string& stem) {
     std::vector<std::string> files;
     std::error_code ignored;
     for (const char* extension : {".yaml", ".yml", ".properties"})
-        if (std::filesystem::exists(stem + extension, ignored)) files.push_back(stem + extension);
+        if (std::filesystem::exists(native_path(stem + extension), ignored)) files.push_back(stem + extension);
     return files;
 }
 
@@ -78,7 +80,7 @@ bool has_profile_files(const std::filesystem::path& stem) {
     std::error_code ignored;
     const std::filesystem::directory_iterator folder(std::filesystem::absolute(stem, ignored).parent_path(), ignored);
     return std::any_of(begin(folder), end(folder), [&](const auto& entry) {
-        return entry.path().filename().string().starts_with(stem.filename().string() + "-");
+        return path_text(entry.path().filename()).starts_with(path_text(stem.filename()) + "-");
     });
 }
 
@@ -114,7 +116,7 @@ struct Pass {
 
     bool applies(const Properties& document) const {
         const std::string platform = uniform(document.text("spring.config.activate.on-cloud-platform"));
-        if (!platform.empty() && platform != (std::getenv("KUBERNETES_SERVICE_HOST") ? "kubernetes" : "none"))
+        if (!platform.empty() && platform != (environment_variable("KUBERNETES_SERVICE_HOST") ? "kubernetes" : "none"))
             return false;
         std::string condition = document.text("spring.config.activate.on-profile");
         if (condition.empty()) condition = document.text("spring.profiles");
@@ -131,11 +133,11 @@ struct Pass {
                                        "if it sets a connection or a key of Nebis, pass that with --set"});
         Properties known = properties;
         known.add(overrides);
-        const auto path = std::filesystem::path(location.at.source).parent_path() / known.resolve(location);
+        const auto path = native_path(location.at.source).parent_path() / native_path(known.resolve(location));
         std::error_code ignored;
-        if (!optional || std::filesystem::exists(path, ignored)) add_file(path.lexically_normal());
+        if (!optional || std::filesystem::exists(path, ignored)) add_file(path_text(path.lexically_normal()));
         for (const std::string& profile : active)
-            for (const auto& file : files_named((path.parent_path() / path.stem()).string() + "-" + profile))
+            for (const auto& file : files_named(path_text(path.parent_path() / path.stem()) + "-" + profile))
                 add_file(file);
     }
 };
@@ -144,16 +146,16 @@ struct Pass {
 
 Properties read_service(const std::string& file, const FileReader& read, const std::vector<std::string>& sets,
                         std::vector<Diagnostic>& faults, std::vector<Diagnostic>& warnings) {
-    const std::filesystem::path path(file);
-    const std::string name = path.stem();
-    std::string stem = path.parent_path() / name;
+    const std::filesystem::path path = native_path(file);
+    const std::string name = path_text(path.stem());
+    std::string stem = path_text(path.parent_path() / path.stem());
     Document overrides = spring_variables();
     std::vector<std::string> files = files_named(stem);
-    if (std::ranges::count(files, stem + path.extension().string()) == 0) {
+    if (std::ranges::count(files, stem + path_text(path.extension())) == 0) {
         files = {file};
     } else if (name.starts_with("application-")) {
         overrides.push_back({"spring.profiles.active", name.substr(name.find('-') + 1), {file}});
-        stem = path.parent_path() / "application";
+        stem = path_text(path.parent_path() / "application");
         files = files_named(stem);
     }
     for (std::string_view value : sets) {
@@ -175,7 +177,8 @@ Properties read_service(const std::string& file, const FileReader& read, const s
     Pass pass = run(active);
     // With a missing or misspelled profile, the absence of a database does not show that the service has none.
     const bool profile_applied = pass.properties.all().size() > common.all().size();
-    if (!pass.warnings.empty() || (!profile_applied && (pass.skipped_a_document || has_profile_files(stem))))
+    if (!pass.warnings.empty() ||
+        (!profile_applied && (pass.skipped_a_document || has_profile_files(native_path(stem)))))
         pass.properties.mark_partial();
     warnings.insert(warnings.end(), pass.warnings.begin(), pass.warnings.end());
     return std::move(pass.properties);

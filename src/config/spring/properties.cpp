@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/spring/properties.hpp"
 
+#include "base/platform/process.hpp"
 #include "config/input/placeholders.hpp"
 #include "config/key_names.hpp"
 
@@ -41,10 +42,10 @@ std::optional<std::string> Properties::expand(const Property& property, std::siz
     for (auto at = value.find("${"); at != std::string::npos; at = value.find("${", at + 2)) {
         const auto head = value.substr(at + 2, 200);
         const auto name = head.substr(0, head.find_first_of(":}"));
-        const char* variable = std::getenv(name.c_str());
-        if (!variable) variable = std::getenv(environment_part(name).c_str());
+        auto variable = platform::environment_variable(name);
+        if (!variable) variable = platform::environment_variable(environment_part(name));
         if (variable) {
-            variables[name] = variable;
+            variables[name] = *variable;
         } else if (const Property* other = find(name); other && name != environment_part(name)) {
             const auto text = expand(*other, steps_left);
             if (!text) return std::nullopt;

@@ -1,30 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/admission/key_filter.hpp"
 
-#include <bloom.h>
-
 #include <algorithm>
 #include <array>
+#include <bit>
+#include <cstdint>
+#include <new>
+#include <vector>
 
 namespace nebis::runtime {
 namespace {
 
-constexpr double false_positive_rate = 0.01;
-constexpr std::size_t min_filter_keys = 1'000;  // libbloom's minimum
+// These give a full filter just under 1 % false positives.
+constexpr std::size_t filter_bits_per_key = 10;
+constexpr int filter_probes = 7;
+constexpr std::size_t min_filter_keys = 1'000;
 
-/// Owns one libbloom filter.
-struct Filter {
-    Filter() = default;
-    ~Filter() { bloom_free(&bloom); }
-    Filter(const Filter&) = delete;
-    Filter& operator=(const Filter&) = delete;
+/// One Bloom filter. A key's bits are derived from its one hash by double hashing.
+class Filter {
+public:
+    void reserve(std::size_t keys) { bits_.resize(keys * filter_bits_per_key); }
+    void clear() noexcept { std::fill(bits_.begin(), bits_.end(), false); }
+    std::size_t capacity() const noexcept { return bits_.size() / filter_bits_per_key; }
+    std::size_t bytes() const noexcept { return bits_.size() / 8; }
 
-    bool make(std::size_t keys) { return bloom_init(&bloom, static_cast<int>(keys), false_positive_rate) == 0; }
-    bool holds(std::string_view key) { return bloom_check(&bloom, key.data(), static_cast<int>(key.size())) == 1; }
+    bool holds(std::uint64_t hash) const noexcept {
+        for (int probe = 0; probe < filter_probes; ++probe)
+            if (!bits_[position(hash, probe)]) return false;
+        return true;
+    }
     /// Returns true if the key was new.
-    bool add(std::string_view key) { return bloom_add(&bloom, key.data(), static_cast<int>(key.size())) == 0; }
+    bool add(std::uint64_t hash) noexcept {
+        if (holds(hash)) return false;
+        for (int probe = 0; probe < filter_probes; ++probe) bits_[position(hash, probe)] = true;
+        return true;
+    }
 
-    ::bloom bloom{};
+private:
+    std::size_t position(std::uint64_t hash, int probe) const noexcept {
+        return (hash + probe * std::rotl(hash, 32)) % bits_.size();
+    }
+
+    std::vector<bool> bits_;
 };
 
 }  // namespace
@@ -42,8 +59,12 @@ KeyFilter::KeyFilter(std::size_t keys) {
     if (keys == 0) return;
     const std::size_t each = std::max(min_filter_keys, (keys + shard_count - 1) / shard_count);
     shards_ = std::make_unique<Shard[]>(shard_count);
-    for (std::size_t i = 0; i < shard_count; ++i)
-        for (auto& generation : shards_[i].generations) ready_ = ready_ && generation.make(each);
+    try {
+        for (std::size_t i = 0; i < shard_count; ++i)
+            for (auto& generation : shards_[i].generations) generation.reserve(each);
+    } catch (const std::bad_alloc&) {
+        ready_ = false;
+    }
 }
 
 KeyFilter::~KeyFilter() = default;
@@ -51,12 +72,12 @@ KeyFilter::~KeyFilter() = default;
 bool KeyFilter::test_and_add(const base::HashedKey& key) {
     Shard& shard = shards_[key.shard(shard_count)];
     const std::lock_guard lock(shard.mutex);
-    const bool older = shard.generations[1 - shard.young].holds(key.text);
-    if (!shard.generations[shard.young].add(key.text)) return true;
-    if (++shard.added >= static_cast<std::size_t>(shard.generations[shard.young].bloom.entries)) {
+    const bool older = shard.generations[1 - shard.young].holds(key.hash);
+    if (!shard.generations[shard.young].add(key.hash)) return true;
+    if (++shard.added >= shard.generations[shard.young].capacity()) {
         shard.young = 1 - shard.young;
         shard.added = 0;
-        bloom_reset(&shard.generations[shard.young].bloom);
+        shard.generations[shard.young].clear();
     }
     return older;
 }
@@ -64,7 +85,7 @@ bool KeyFilter::test_and_add(const base::HashedKey& key) {
 std::size_t KeyFilter::bytes() const noexcept {
     std::size_t sum = 0;
     for (std::size_t i = 0; on() && i < shard_count; ++i)
-        for (const auto& generation : shards_[i].generations) sum += static_cast<std::size_t>(generation.bloom.bytes);
+        for (const auto& generation : shards_[i].generations) sum += generation.bytes();
     return sum;
 }
 

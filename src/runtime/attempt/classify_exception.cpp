@@ -2,7 +2,7 @@
 #include "runtime/attempt/classify_exception.hpp"
 
 #include "base/detailed_rejection.hpp"
-#include "base/type_name.hpp"
+#include "base/platform/type_names.hpp"
 #include "nebis/error.hpp"
 #include "nebis/extend.hpp"
 #include "public/refusals.hpp"
@@ -19,21 +19,6 @@
 
 namespace nebis::runtime {
 namespace {
-
-/// The dynamic type first, then its bases.
-void add_types(const std::type_info* type, std::vector<std::string>& names) {
-    std::string name = base::type_name(*type);
-    names.push_back(name);
-    // Users write std::filesystem::filesystem_error and std::ios_base::failure without the library's ABI tags.
-    for (const std::string_view tag : {"__cxx11::", "[abi:cxx11]"})
-        for (std::size_t at = name.find(tag); at != name.npos; at = name.find(tag)) name.erase(at, tag.size());
-    if (name != names.back()) names.push_back(std::move(name));
-    if (const auto* single = dynamic_cast<const abi::__si_class_type_info*>(type)) {
-        add_types(single->__base_type, names);
-    } else if (const auto* many = dynamic_cast<const abi::__vmi_class_type_info*>(type)) {
-        for (unsigned i = 0; i < many->__base_count; ++i) add_types(many->__base_info[i].__base_type, names);
-    }
-}
 
 struct ExceptionFacts {
     std::vector<std::string> types;
@@ -73,10 +58,11 @@ ExceptionFacts inspect_exception(const std::exception_ptr& failure) {
             facts.refusal_status = foreign->refusal_status;
             facts.refusal_headers = foreign->refusal_headers;
         } else {
-            add_types(abi::__cxa_current_exception_type(), facts.types);
+            facts.types = platform::names_with_bases(*abi::__cxa_current_exception_type());
         }
     } catch (...) {
-        if (const std::type_info* type = abi::__cxa_current_exception_type()) add_types(type, facts.types);
+        if (const std::type_info* type = abi::__cxa_current_exception_type())
+            facts.types = platform::names_with_bases(*type);
     }
     return facts;
 }

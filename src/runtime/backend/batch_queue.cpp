@@ -6,8 +6,6 @@
 #include "base/spin_lock.hpp"
 #include "base/this_thread.hpp"
 
-#include <sched.h>
-
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -207,7 +205,7 @@ struct BatchQueue::State {
         const Deadline end = steady_clock::now() + patience;
         do {
             lock.unlock();
-            sched_yield();
+            std::this_thread::yield();
             lock.lock();
         } while (depth < expected && !stopping && steady_clock::now() < end);
     }

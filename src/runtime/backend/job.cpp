@@ -4,8 +4,7 @@
 #include "base/futex.hpp"
 #include "base/resource_errors.hpp"
 
-#include <sched.h>
-
+#include <thread>
 #include <utility>
 
 namespace nebis::runtime {
@@ -27,7 +26,7 @@ std::optional<Error> Job::wait() {
         else if (auto lost = abandon())
             return lost;
         else if (!exchange_if(State::relayed, State::done))
-            sched_yield();  // a relay is running, which takes microseconds
+            std::this_thread::yield();  // a relay is running, which takes microseconds
     }
 }
 

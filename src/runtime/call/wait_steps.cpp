@@ -36,8 +36,9 @@ Call::Next Call::wait(const Action& action) {
             base::TimerQueue& timers = ctx_.engine->timers;
             // The timer may be the call's only owner.
             triggers.set_timer(timers.at(until, [self = shared_from_this(), ticket] { self->end_wait(ticket); }));
-            // The caller may have left before the wait was open.
-            if (for_change && caller_gone_.load(std::memory_order_acquire))
+            // The caller may have left before the wait was open. The exchange changes nothing, but unlike a load it
+            // makes the open wait visible to a later `caller_left`, also on ARM.
+            if (bool gone = false; for_change && !caller_gone_.compare_exchange_strong(gone, false))
                 timers.at(Clock::now(), [self = shared_from_this(), ticket] { self->end_wait(ticket); });
         }
     }

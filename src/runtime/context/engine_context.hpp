@@ -40,12 +40,13 @@ public:
         DrainLatch& latch_;
     };
 
-    bool closed() const noexcept { return closed_.load(std::memory_order_acquire); }
-    void close() noexcept { closed_.store(true, std::memory_order_release); }
+    // Each side writes one variable and then reads the other, so these operations must be sequentially consistent.
+    bool closed() const noexcept { return closed_.load(); }
+    void close() noexcept { closed_.store(true); }
 
-    void enter() noexcept { calls_.fetch_add(1, std::memory_order_acq_rel); }
+    void enter() noexcept { calls_.fetch_add(1); }
     void leave() noexcept {
-        if (calls_.fetch_sub(1, std::memory_order_acq_rel) == 1 && closed()) {
+        if (calls_.fetch_sub(1) == 1 && closed()) {
             const std::lock_guard lock(mutex_);
             empty_.notify_all();
         }
@@ -55,7 +56,7 @@ public:
     bool close_and_wait(std::chrono::milliseconds timeout) {
         close();
         std::unique_lock lock(mutex_);
-        return empty_.wait_for(lock, timeout, [&] { return calls_.load(std::memory_order_acquire) == 0; });
+        return empty_.wait_for(lock, timeout, [&] { return calls_.load() == 0; });
     }
 
 private:

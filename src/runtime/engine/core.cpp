@@ -4,13 +4,12 @@
 #include "base/digest.hpp"
 #include "base/fork.hpp"
 #include "base/owner_id.hpp"
+#include "base/platform/process.hpp"
 #include "base/this_thread.hpp"
 #include "config/load.hpp"
 #include "nebis/token.hpp"
 #include "runtime/engine/extension_lookup.hpp"
 #include "runtime/reporting/canary.hpp"
-
-#include <unistd.h>
 
 #include <exception>
 #include <thread>
@@ -23,11 +22,10 @@ using std::chrono::milliseconds;
 
 /// A `stable` name is the same after a restart, so that the instance recognizes its own records.
 std::string default_instance_name(bool stable) {
-    char host[64] = "host";
-    (void)gethostname(host, sizeof(host) - 1);
+    std::string host = platform::host_name();
     if (stable) return host;
     const Owner random = base::new_owner_id();
-    return std::string(host) + "-" + std::to_string(getpid()) + "-" + base::to_hex(std::span(random.bytes).first<4>());
+    return host + "-" + std::to_string(platform::process_id()) + "-" + base::to_hex(std::span(random.bytes).first<4>());
 }
 
 }  // namespace

@@ -3,11 +3,11 @@
 
 #include "base/digest.hpp"
 #include "base/json_writer.hpp"
+#include "base/platform/program_name.hpp"
 #include "identify/upgrade.hpp"
 #include "runtime/engine/fleet_checks.hpp"
 
 #include <algorithm>
-#include <cerrno>
 #include <set>
 #include <utility>
 
@@ -48,12 +48,11 @@ EarlierRecords::EarlierRecords(const EngineContext& context, const Backends& bac
       notes_(notes),
       in_(input),
       guarded_(context.settings.key_rule_guard && input.first_table.admin->supported()),
-      here_{
-          input.settings.service, config::record_tables_of(input.settings).front(), input.table_id,
-          base::valid_text(input.arrival.served_by.empty() ? std::string("the program ") + program_invocation_short_name
-                                                           : input.arrival.served_by,
-                           500),
-          wall_clock()} {}
+      here_{input.settings.service, config::record_tables_of(input.settings).front(), input.table_id,
+            base::valid_text(
+                input.arrival.served_by.empty() ? "the program " + platform::program_name() : input.arrival.served_by,
+                500),
+            wall_clock()} {}
 
 Result<void> EarlierRecords::check() {
     if (guarded_ && !here_.table_id.empty())

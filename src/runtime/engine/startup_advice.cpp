@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/engine/startup_advice.hpp"
 
+#include "base/platform/files.hpp"
 #include "config/key_names.hpp"
 #include "payload/response_size.hpp"
 
@@ -14,8 +15,8 @@ std::string describe_data_source(std::string_view driver, std::string_view table
     if (!table.empty()) text.append(", table ").append(table);
     if (const auto path = source.values.find("path"); path != source.values.end()) {
         std::error_code failed;
-        const std::filesystem::path absolute = std::filesystem::absolute(path->second, failed);
-        text.append(", path ").append(failed ? path->second : absolute.string());
+        const std::filesystem::path absolute = std::filesystem::absolute(platform::native_path(path->second), failed);
+        text.append(", path ").append(failed ? path->second : platform::path_text(absolute));
     }
     return text;
 }

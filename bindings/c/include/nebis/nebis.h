@@ -257,10 +257,13 @@ void nebis_free_call(nebis_call* call);
 
 /// Creates a queue, usually one for each event loop. It may serve several engines.
 nebis_status nebis_create_queue(nebis_queue** queue);
-/// A descriptor that is readable while a call is ready. Do not read or close it.
+/// A descriptor that is readable while a call is ready. Do not read or close it. On Windows it is the HANDLE of an
+/// event; convert it with LongToHandle.
 int nebis_queue_descriptor(const nebis_queue* queue);
 /// Takes a call that is ready, or returns null at once. Run your handler if `nebis_get_answer` returns null for it.
 nebis_call* nebis_next_ready(nebis_queue* queue);
+/// The same, but waits up to `timeout_millis` for a call. Do not free the queue meanwhile.
+nebis_call* nebis_wait_ready(nebis_queue* queue, int64_t timeout_millis);
 /// Closes the descriptor, and cancels the calls whose handlers have not been asked to run. Free the calls yourself.
 void nebis_free_queue(nebis_queue* queue);
 

@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks that a library needs only its operating system, and exports exactly the C API and the JNI functions."""
+import re
+from pathlib import Path
+
+from .steps import ROOT, BuildError, run
+from .targets import GLIBC, Target
+
+SYSTEM_LIBRARIES = {
+    "Linux": r"lib(c|m|dl|rt|pthread)\.so(\.\d)?|ld-linux-.*",
+    "Windows": r"(?i)(api-ms-win-crt-.*|kernel32|advapi32|bcrypt|ntdll|user32)\.dll",
+    "Darwin": r"/usr/lib/libSystem\.B\.dylib",
+}
+
+
+def imports_of(target: Target, library: Path) -> list[str]:
+    listing = run(["llvm-readobj-14", "--needed-libs", library]).partition("NeededLibraries [")[2]
+    return sorted(set(listing.partition("]")[0].split()) - {f"@rpath/{target.library}"})
+
+
+def exports_of(target: Target, library: Path) -> set[str]:
+    if target.system == "Windows":
+        return set(re.findall(r"Name: (\S+)", run(["llvm-readobj-14", "--coff-exports", library])))
+    if target.system == "Darwin":
+        return set(re.findall(r"(?m)^0x\w+ +_(\S+)", run(["llvm-objdump-14", "--macho", "--exports-trie", library])))
+    return set(re.findall(r"(?m)^\w+ [^A] ([^@\s]+)", run(["llvm-nm-14", "--dynamic", "--defined-only", library])))
+
+
+def expected_exports() -> set[str]:
+    names = set(re.findall(r"(nebis_\w+);", (ROOT / "bindings/c/exports.map").read_text()))
+    for source in (ROOT / "bindings/java/jni").rglob("*.cpp"):
+        names.update(re.findall(r"\b(Java_io_nebis_jni_\w+)\(", source.read_text()))
+    return names
+
+
+def newer_glibc_symbols(library: Path) -> set[str]:
+    symbols = re.findall(r"(\w+@GLIBC_2\.(\d+))", run(["llvm-nm-14", "--dynamic", "--undefined-only", library]))
+    return {symbol for symbol, minor in symbols if int(minor) > int(GLIBC.split(".")[1])}
+
+
+def check_library(target: Target, library: Path) -> None:
+    exported, expected = exports_of(target, library), expected_exports()
+    problems = {
+        "needs libraries that the system may lack":
+            {name for name in imports_of(target, library) if not re.fullmatch(SYSTEM_LIBRARIES[target.system], name)},
+        f"needs a glibc newer than {GLIBC}": newer_glibc_symbols(library) if target.system == "Linux" else set(),
+        "does not export": expected - exported,
+        "exports private symbols": exported - expected,
+    }
+    lines = [f"{library} {problem}: {', '.join(sorted(names))}" for problem, names in problems.items() if names]
+    if lines:
+        raise BuildError("\n".join(lines))
