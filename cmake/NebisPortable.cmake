@@ -9,10 +9,10 @@ set(NEBIS_INSTALL OFF)
 
 # Sources that the C API never reaches, as patterns for the start of their paths.
 set(NEBIS_NOT_PORTABLE
-    "src/admin/(bulk/|copy/|erase/|consumers/parked[.]|action|by_request|checkup|configured_tables|detail_filter|drain)"
-    "src/admin/(inputs|json|key_explainer|list|migrate|reseal|search|split|stat|trial)"
+    "src/admin/(bulk/|copy/|erase/|consumers/parked[.]|action|checkup|detail_filter|drain)"
+    "src/admin/(inputs|json|key_explainer|list|reseal|search|split|stat|trial)"
     "src/branch/"
-    "src/config/(json_schema|reference_page)"
+    "src/config/reference_page"
     "adapters/http/(net/|branch|chunks|cors|dispatcher|failure_log|path|router|server)"
     "adapters/messaging/(consumer[.]|consumer_loop|held_messages|signals)"
     "drivers/starter/connections")
