@@ -124,10 +124,17 @@ class ChoiceTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {";MODE=MySQL;DATABASE_TO_LOWER=TRUE", ";MODE=PostgreSQL", ";MODE=Oracle",
-        ";MODE=MSSQLServer", ";DATABASE_TO_UPPER=FALSE"})
-    void embeddedH2InAnyMode(String options) {
+    @ValueSource(strings = {";MODE=MySQL;DATABASE_TO_LOWER=TRUE", ";MODE=PostgreSQL", ";DATABASE_TO_UPPER=FALSE"})
+    void embeddedH2(String options) {
         assertChoosesJdbc(Databases.hikari(Databases.url("h2") + options, 2), Shop.AUTO);
+    }
+
+    @Test
+    void anUnsupportedH2KeepsRecordsInMemory(CapturedOutput log) {
+        try (Shop shop = Shop.start(Databases.hikari(Databases.url("h2") + ";MODE=Oracle", 2), Shop.AUTO)) {
+            shop.assertWorks();
+            assertThat(log).contains("Records are kept in memory", "the mode ORACLE");
+        }
     }
 
     @Test

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.spring.IdempotentException;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Objects;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,10 +23,11 @@ class FaultsTest {
         JdbcTemplate observer = Databases.observer(Databases.url(server));
         try (Relay relay = new Relay(Databases.address(server));
                 Shop shop = Shop.start(Databases.pool(kind, Databases.url(server, relay.address()), 3))) {
-            relay.loseReply("order-17", () -> !shop.statuses(observer).isEmpty());
+            String sent = HexFormat.of().formatHex("order-17".getBytes(StandardCharsets.UTF_8));
+            relay.loseReply(sent, () -> !shop.statuses(observer).isEmpty());
             shop.orders().onNextRun(() -> {
                 assertThat(relay.hasLostReply()).as("the claim's reply was lost").isTrue();
-                relay.loseReply("order-17", () -> shop.statuses(observer).contains(Shop.SUCCESS));
+                relay.loseReply(sent, () -> shop.statuses(observer).contains(Shop.SUCCESS));
             });
             String receipt = shop.orders().ship("order-17");
             assertThat(relay.hasLostReply()).as("the result's reply was lost").isTrue();

@@ -7,7 +7,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.Environment;
 
 /** Chooses between the engine's native drivers and the application's own connections. */
@@ -65,12 +64,6 @@ final class ConnectionChoice {
     void logNative(String section, String origin) {
         LOG.info("{} uses {} with the native driver, because {}", title(section), origin, allowsApplication()
                 ? "that is the default of " + PROPERTY + " for this server and platform" : PROPERTY + " is native");
-    }
-
-    /** Only the class of the cause is logged, because its message may quote a URL with a password. */
-    static void logUnidentified(String section, Exception failure) {
-        LOG.warn("{}: the application's DataSource gave no connection ({}), so its kind of database is not known",
-                title(section), NestedExceptionUtils.getMostSpecificCause(failure).getClass().getName());
     }
 
     private static String title(String section) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeRules;
 import io.nebis.spring.host.Connector;
 import io.nebis.spring.host.HostThreads;
@@ -12,11 +13,17 @@ import java.sql.DatabaseMetaData;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 /** Connects one data source of the engine to a database, with the native driver or with JDBC. */
 final class DatabaseChoice {
+    private static final Logger LOG = LoggerFactory.getLogger(DatabaseChoice.class);
     private static final String DRIVER = "host-sql";
     private static final String[] LOGIN_KEYS = {"username", "user", "password", "password-file"};
     private static final String[] TLS_KEYS =
@@ -53,16 +60,21 @@ final class DatabaseChoice {
         connection.copyTo(settings, section);
         choice.logNative(section, settings.origin(section + ".url"));
         if (mayFallBack) {
-            Map<String, String> copied = settings.section(section);
-            settings.addFallback(problem -> {
-                // A customizer may have chosen another database or login since.
-                boolean applies = copied.equals(settings.section(section));
-                if (applies) {
-                    useJdbc(connection, pool, "the native driver cannot connect: " + problem);
-                }
-                return applies;
-            });
+            onFailure(StartupErrors::concernsNativeConnection,
+                    problem -> useJdbc(connection, pool, "the native driver cannot connect: " + problem));
         }
+    }
+
+    private void onFailure(Predicate<NativeException> condition, Consumer<String> change) {
+        Map<String, String> chosen = settings.section(section);
+        settings.addFallback(failure -> {
+            // A customizer may have chosen another database or login since.
+            boolean applies = condition.test(failure) && chosen.equals(settings.section(section));
+            if (applies) {
+                change.accept(StartupErrors.problem(failure, settings));
+            }
+            return applies;
+        });
     }
 
     /** A data source with a JDBC URL of its own also works on a platform without the native driver. */
@@ -75,14 +87,24 @@ final class DatabaseChoice {
         }
     }
 
-    /** Returns false if the embedded database cannot hold the records. */
-    boolean tryEmbedded(JdbcConnection connection, DataSource pool) {
+    /** Keeps the records in an embedded database if it can hold them, and otherwise in memory. */
+    void useEmbedded(JdbcConnection connection, DataSource pool) {
+        settings.section(section).keySet().forEach(settings::remove);  // they are meant for the production database
         if (pool == null || !connection.isH2() || !choice.allowsApplication()) {
-            return false;
+            useMemory(choice.allowsApplication() ? "it is not an H2 DataSource" : "nebis.connections is native");
+            return;
         }
         settings.put(section + ".create-schema", "true");
         useJdbc(connection, pool, "the database is H2");
-        return true;
+        onFailure(failure -> failure.code().matches("sql-unsupported-server|h2-(permission|readonly)"), this::useMemory);
+    }
+
+    private void useMemory(String problem) {
+        remove("create-schema");
+        settings.put(section + ".driver", "memory");
+        LOG.warn("Records are kept in memory. A restart loses them, and other instances do not share them. In "
+                + "production, set {}{}.url. The embedded database cannot hold them: {}", NebisSettings.PREFIX, section,
+                problem);
     }
 
     /** Asks a DataSource whose URL is hidden or unknown what it connects to. Returns false if that is not supported. */
@@ -120,7 +142,9 @@ final class DatabaseChoice {
                 }
             }, NebisSettings.DEFAULT_LIMIT.toMillis());
         } catch (ExecutionException | TimeoutException e) {
-            ConnectionChoice.logUnidentified(section, e);
+            // The message of the cause may quote a URL with a password.
+            LOG.warn("The DataSource for {}{} gave no connection ({}), so its kind of database is not known",
+                    NebisSettings.PREFIX, section, NestedExceptionUtils.getMostSpecificCause(e).getClass().getName());
             return "";
         }
     }

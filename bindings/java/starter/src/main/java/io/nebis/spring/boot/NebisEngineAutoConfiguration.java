@@ -65,7 +65,7 @@ public class NebisEngineAutoConfiguration {
             return NativeEngine.open(null, null, settings.assignments(),
                     NativeEngine.IGNORE_ENVIRONMENT | NativeEngine.QUEUE_LOG, settings.createHosts());
         } catch (NativeException e) {
-            if (StartupErrors.concernsNativeConnection(e) && settings.fallBack(StartupErrors.problem(e, settings))) {
+            if (settings.fallBack(e)) {
                 return open(settings);
             }
             throw StartupErrors.explain(e, settings);

@@ -2,6 +2,7 @@
 package io.nebis.spring.boot;
 
 import io.nebis.jni.Host;
+import io.nebis.jni.NativeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -35,7 +36,7 @@ public final class NebisSettings {
     private final Map<String, DataSource> borrowed = new HashMap<>();
     private final Map<String, HostSupply> hosts = new HashMap<>();
     private final Map<String, String> hostLocations = new HashMap<>();
-    private final List<Predicate<String>> fallbacks = new ArrayList<>();
+    private final List<Predicate<NativeException>> fallbacks = new ArrayList<>();
 
     private record HostSupply(String driver, Supplier<? extends Host> supplier) { }
 
@@ -109,14 +110,14 @@ public final class NebisSettings {
         return created;
     }
 
-    /** The function receives a native driver's problem, and returns whether it has switched its section to a host. */
-    void addFallback(Predicate<String> fallback) {
+    /** The function receives the failure to open the engine, and returns whether it has changed its section. */
+    void addFallback(Predicate<NativeException> fallback) {
         fallbacks.add(fallback);
     }
 
-    /** Returns whether any section has been switched. */
-    boolean fallBack(String problem) {
-        return fallbacks.removeIf(fallback -> fallback.test(problem));
+    /** Returns whether any section has been changed. */
+    boolean fallBack(NativeException failure) {
+        return fallbacks.removeIf(fallback -> fallback.test(failure));
     }
 
     Map<String, String> section(String section) {

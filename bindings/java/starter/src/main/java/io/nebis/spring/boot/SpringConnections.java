@@ -152,12 +152,8 @@ final class SpringConnections {
         }
         DataSource pool = connection.poolBehind(bean);
         if (connection.isEmbedded()) {
-            keysOf(section).forEach(settings::remove);  // they are meant for the production database
             recordsInMemory |= name.equals(Objects.requireNonNullElse(settings.get("datasource-name"), PRIMARY));
-            if (!database.tryEmbedded(connection, pool)) {
-                useMemory(section);
-                return true;
-            }
+            database.useEmbedded(connection, pool);
         } else {
             database.borrow(connection, pool);
         }
@@ -191,12 +187,6 @@ final class SpringConnections {
         return "Set " + NebisSettings.PREFIX + section + ".url, with username and password, or set "
                 + NebisSettings.PREFIX + "datasource-name to the name of a connection pool. DataSource beans: "
                 + dataSourceBeans() + ".";
-    }
-
-    private void useMemory(String section) {
-        settings.put(section + ".driver", "memory");
-        LOG.warn("Records are kept in memory, because the application's database is embedded. A restart loses them, "
-                + "and other instances do not share them. In production, set {}{}.url.", NebisSettings.PREFIX, section);
     }
 
     private void useSqlite(String section) {
