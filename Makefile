@@ -155,6 +155,11 @@ test-mysql: build  ## Run the MariaDB tests on MySQL 8.0.30 or newer (MYSQLD=/pa
 test-servers: build  ## Install other server versions and run the conformance and set-up tests on them (ARGS=postgres: one family)
 	TESTS=$(TESTS) tools/test-servers build/$(PRESET) $(ARGS)
 
+test-platforms:  ## Build the starter for all platforms, and test it under Wine and QEMU (ARGS=windows-x86_64: one target)
+	@tools/deps platforms
+	$(call BUILD,$(PRESET)) --target nebis_jni
+	tools/test-platforms --library build/$(PRESET)/lib/libnebis_jni.so $(ARGS)
+
 test-newest: deps  ## Build and run the unit tests with conda-forge's newest g++, clang and Boost (ARGS=clang++: one compiler)
 	JOBS=$(JOBS) tools/test-newest $(ARGS)
 

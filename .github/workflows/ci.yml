@@ -25,3 +25,61 @@ jobs:
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+  jar:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container: debian:12
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates make
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: make test-platforms ARGS=--build-only
+      # An artifact does not keep file modes.
+      - run: tar -cf platforms.tar --exclude=build/portable/work build/platforms build/portable tests/platforms
+      - uses: actions/upload-artifact@v4
+        with:
+          name: platforms
+          path: platforms.tar
+          retention-days: 3
+  platform:
+    needs: jar
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {target: macos-aarch64, runner: macos-15}
+          - {target: macos-x86_64, runner: macos-15-intel}
+          - {target: windows-x86_64, runner: windows-2022}
+          - {target: linux-aarch64, runner: ubuntu-24.04-arm}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 20
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: platforms
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 17
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - run: tar -xf platforms.tar
+      - run: build/portable/${{ matrix.target }}/platform_test
+      - run: python tests/platforms/application_test.py build/platforms ${{ matrix.target }} java
+  alpine:
+    needs: jar
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    container: eclipse-temurin:17-jre-alpine
+    steps:
+      - run: apk add python3
+      - uses: actions/download-artifact@v4
+        with:
+          name: platforms
+      - run: tar -xf platforms.tar
+      - run: python3 tests/platforms/application_test.py build/platforms linux-musl-x86_64 java

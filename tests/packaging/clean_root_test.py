@@ -11,6 +11,7 @@ import tempfile
 import time
 import unittest
 import urllib.request
+import zipfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -44,6 +45,29 @@ def setUpModule():
         shutil.rmtree(partial, ignore_errors=True)
         run("unshare", "--mount", "debootstrap", "--variant=minbase", "bookworm", partial, source.split()[0])
         partial.rename(BASE)
+
+
+class Jar(unittest.TestCase):
+    def setUp(self):
+        self.file = package("nebis-spring-boot-starter-*.jar")
+        self.jar = zipfile.Path(self.file)
+
+    def test_has_every_target(self):
+        self.assertCountEqual([folder.name for folder in (self.jar / "io/nebis/native/portable").iterdir()],
+                              run(SOURCE / "tools/portable", "--list").split())
+
+    def test_has_the_licences_that_it_lists(self):
+        listed = re.findall(r"\S+/\S+\.txt", (self.jar / "META-INF/THIRD-PARTY.txt").read_text())
+        for name in listed:
+            self.assertGreater(len((self.jar / name).read_bytes()), 500, name)
+        for library in "boost", "openssl", "zlib", "expat", "yaml-cpp", "mingw", "musl":
+            self.assertIn(library, " ".join(listed))
+
+    def test_is_in_the_maven_archive(self):
+        with zipfile.ZipFile(package("nebis-maven-*.zip")) as archive:
+            name, = (name for name in archive.namelist() if name.endswith(self.file.name))
+            self.assertEqual(archive.read(name), self.file.read_bytes())
+            self.assertIn(name.removesuffix("jar") + "pom", archive.namelist())
 
 
 class CleanRoot(unittest.TestCase):
@@ -115,6 +139,11 @@ class CleanRoot(unittest.TestCase):
         for sets in "", f"datasources.primary.{postgres} datasources.primary.create-schema=true":
             output = self.shell(f"/java/bin/java -cp /classes:/packages/{jar.name} OpenEngine {sets}")
             self.assertIn('"ready":true', output)
+            self.assertIn("its full library", output)
+        zipfile.ZipFile(jar).extractall(self.root / "jar")
+        portable = "-Dnebis.library.path=/jar/io/nebis/native/portable/linux-x86_64"
+        self.assertIn('"ready":true', self.shell(
+            f"/java/bin/java {portable} -cp /classes:/jar OpenEngine datasources.primary.driver=memory"))
 
     def test_the_program_installs_runs_upgrades_and_purges(self):
         self.shell("apt-get update; apt-get install -y --no-install-recommends /packages/nebis_*.deb systemd")

@@ -15,7 +15,11 @@ import time
 import unittest
 import urllib.error
 import urllib.request
+import zipfile
 from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
+from packages.starter import share_downloads
 
 ROOT = Path(__file__).resolve().parents[2]
 LIBRARY = Path(sys.argv.pop(1)).resolve()
@@ -26,17 +30,6 @@ VERSIONS = ("3.2.9", BOOT_3, "4.0.3", BOOT_4)
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m"]
 PATIENCE = 180
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-def share_downloads(repository):
-    """Links all of the user's local repository except io.nebis, so that the test installs nothing there."""
-    shared = Path.home() / ".m2/repository"
-    for group in ("org", "com", "io"):
-        (shared / group).mkdir(parents=True, exist_ok=True)
-    (repository / "io").mkdir(parents=True)
-    for folder in [*shared.iterdir(), *(shared / "io").iterdir()]:
-        if folder not in (shared / "io", shared / "io/nebis"):
-            (repository / folder.relative_to(shared)).symlink_to(folder)
 
 
 def wait_for(condition, explain):
@@ -128,6 +121,7 @@ class Installed(unittest.TestCase):
                 log = (self.folder / "log").read_text()
                 self.assertIn("'createOrder' commits its record in its transaction", log)
                 self.assertIn("lock service uses spring.data.redis", log)
+                self.assertIn("Nebis loaded its full library", log)
                 self.assertNotIn("socketTimeout", log)
                 if version != VERSIONS[-1]:
                     process.kill()
@@ -139,12 +133,19 @@ class Installed(unittest.TestCase):
             self.assertEqual((status, ask(f"{url}/orders", "book")[2]), (200, order))
             self.assertRegex((self.folder / "log").read_text(), "uses the application's connections .* is H2")
 
+    def test_the_jar_lists_what_it_bundles(self):
+        jar, = self.work.glob("repository/io/nebis/nebis-spring-boot-starter/*/*.jar")
+        listed = zipfile.Path(jar, "META-INF/THIRD-PARTY.txt").read_text()
+        for package in "openssl", "mariadb", "sqlite3", "yaml-cpp":
+            self.assertRegex(listed, rf"\n  {package} \d")
+        self.assertTrue(zipfile.Path(jar, re.search(r"\S+/LICENSES.txt", listed)[0]).exists())
+
     def test_another_platform_is_pointed_to_the_gateway(self):
-        result = subprocess.run(self.command(BOOT_4, "-Dos.arch=aarch64"), cwd=self.folder, capture_output=True,
+        result = subprocess.run(self.command(BOOT_4, "-Dos.arch=riscv64"), cwd=self.folder, capture_output=True,
                                 text=True, timeout=PATIENCE, check=False)
         self.assertEqual(result.returncode, 1)
         self.assertRegex(result.stdout,
-                         r"(?s)APPLICATION FAILED TO START.*Linux on aarch64.*Action:\s+Put the Nebis gateway")
+                         r"(?s)APPLICATION FAILED TO START.*linux-riscv64.*Action:\s+Put the Nebis gateway")
 
 
 if __name__ == "__main__":

@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.jni;
 
+import java.io.File;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
-/** Loads the engine's native library, once for each class loader. */
+/**
+ * Loads the engine's native library, once for each class loader. That is the full library where the system can load it,
+ * and otherwise the portable one, which has no database clients of its own.
+ */
 public final class NativeLibrary {
     /** The property that names a library file, or its folder, to load instead of the one in the jar. */
     public static final String PATH_PROPERTY = "nebis.library.path";
@@ -16,9 +23,8 @@ public final class NativeLibrary {
     public static final String EXTRACT_TO_PROPERTY = "nebis.library.extract-to";
 
     static final String FILE = "libnebis_jni.so";
-    private static final String ALTERNATIVES = "Put the Nebis gateway in front of this service (docs/guide/gateway.md),"
-            + " run the service in a Linux x86-64 container with glibc, or build the library for this system and set "
-            + PATH_PROPERTY + ". For development, nebis.idempotent.enabled=false turns the protection off.";
+    private static final String REQUIREMENTS = "The starter needs Linux (glibc 2.28 or musl) or macOS 13.3 on x86-64 "
+            + "or ARM64, or Windows 10 with an x86-64 JVM. See docs/operate/platforms.md.";
 
     private static volatile boolean loaded;
 
@@ -40,58 +46,101 @@ public final class NativeLibrary {
         if (loaded) {
             return;
         }
+        Platform platform = Platform.current();
         if (path != null && !path.isBlank()) {
-            link(named(path));
+            loadFile(named(path, platform), platform);
         } else {
-            checkPlatform(System.getProperty("os.name"), System.getProperty("os.arch"), mappedFiles());
-            List<Path> parents = extractTo != null && !extractTo.isBlank() ? List.of(Path.of(extractTo))
-                    : List.of(Path.of(System.getProperty("java.io.tmpdir")),
-                            Path.of(System.getProperty("user.home"), ".cache", "nebis"));
-            link(new BundledLibrary(NativeLibrary.class.getClassLoader()).extract(parents));
+            List<String> parents = extractTo != null && !extractTo.isBlank() ? List.of(extractTo) : parents(platform);
+            String report = loadBundled(NativeLibrary.class.getClassLoader(), platform, parents, System::load);
+            System.getLogger(NativeLibrary.class.getName()).log(System.Logger.Level.INFO, report);
         }
-        if (Native.interfaceVersion() != Native.VERSION) {
-            throw new NativeLibraryException("The native library belongs to another release of Nebis than the starter.",
+        if (!hasThisInterface()) {
+            throw new NativeLibraryException("The native library was not built for this release of the Nebis starter.",
                     "Remove " + PATH_PROPERTY + ", or point it to the library of the starter's release.", null);
         }
         loaded = true;
     }
 
-    static Path named(String path) {
+    private static boolean hasThisInterface() {
+        try {
+            return Native.interfaceVersion() == Native.VERSION;
+        } catch (UnsatisfiedLinkError e) {
+            return false;  // such as the libnebis.so of the Debian package, which has only the C API
+        }
+    }
+
+    static Path named(String path, Platform platform) {
         Path given = Path.of(path).toAbsolutePath();
-        Path file = Files.isDirectory(given) ? given.resolve(FILE) : given;
+        Path file = !Files.isDirectory(given) ? given
+                : given.resolve(Files.exists(given.resolve(FILE)) ? FILE : platform.portableFile());
         if (!Files.isRegularFile(file)) {
             throw new NativeLibraryException(PATH_PROPERTY + " names " + file + ", which does not exist.",
-                    "Give the path of " + FILE + ", or remove the property to use the library in the jar.", null);
+                    "Give the path of the library, or remove the property to use the one in the jar.", null);
         }
         return file;
     }
 
-    static void checkPlatform(String system, String processor, String mappedFiles) {
-        boolean musl = mappedFiles.contains("/ld-musl-");
-        if (!system.equals("Linux") || !Set.of("amd64", "x86_64").contains(processor) || musl) {
-            throw new NativeLibraryException("The Nebis starter contains its engine for Linux on x86-64 with glibc, "
-                    + "but this is " + system + " on " + processor + (musl ? " with musl (Alpine)." : "."),
-                    ALTERNATIVES, null);
-        }
-    }
-
-    private static String mappedFiles() {
-        try {
-            return Files.readString(Path.of("/proc/self/maps"), StandardCharsets.ISO_8859_1);
-        } catch (IOException e) {
-            return "";  // without /proc, the dynamic loader reports a wrong C library
-        }
-    }
-
-    static void link(Path file) {
+    private static void loadFile(Path file, Platform platform) {
         try {
             System.load(file.toString());
         } catch (UnsatisfiedLinkError e) {
-            String reason = String.valueOf(e.getMessage());
-            String first = reason.contains("GLIBC_") ? "This system's glibc is too old; use a newer base image. "
-                    : reason.contains("failed to map segment") ? "Use a folder that is not mounted with noexec. " : "";
-            throw new NativeLibraryException("The native library of Nebis cannot be loaded: " + reason,
-                    first + ALTERNATIVES, e);
+            throw new NativeLibraryException("The native library of Nebis cannot be loaded: " + e.getMessage(),
+                    "Remove " + PATH_PROPERTY + " to use the library in the jar. Or name one for " + platform
+                    + " that no other application in this JVM uses, in a folder that allows execution.", e);
         }
+    }
+
+    private static List<String> parents(Platform platform) {
+        List<String> parents = new ArrayList<>(List.of(System.getProperty("java.io.tmpdir"),
+                String.join(File.separator, System.getProperty("user.home"), ".cache", "nebis")));
+        // Both contain the user's name, and the JVM cannot load from a path outside the system's code page.
+        if (platform.isWindows() && System.getenv("ProgramData") != null) {
+            parents.add(System.getenv("ProgramData"));
+        }
+        return parents;
+    }
+
+    /** Links the first library that loads, below the first of {@code parents} that allows it. Returns a log line. */
+    static String loadBundled(ClassLoader jar, Platform platform, List<String> parents, Consumer<String> link) {
+        List<BundledLibrary> libraries = BundledLibrary.find(jar, platform);
+        if (libraries.isEmpty()) {
+            throw notInJar(platform);
+        }
+        Set<String> failures = new LinkedHashSet<>();
+        UnsatisfiedLinkError linkError = null;
+        for (String parent : parents) {
+            for (BundledLibrary library : libraries) {
+                try (LibraryFolder folder = new LibraryFolder(Path.of(parent))) {
+                    link.accept(library.extract(folder).toString());
+                    folder.keep();
+                    return "Nebis loaded its " + library.kind() + " library for " + platform
+                            + (failures.isEmpty() ? "" : ", after trying " + String.join("; ", failures));
+                } catch (UnsatisfiedLinkError e) {
+                    linkError = e;
+                    failures.add("the " + library.kind() + " library (" + e.getMessage() + ")");
+                } catch (IOException | InvalidPathException e) {
+                    failures.add(parent + " (" + e.getClass().getSimpleName() + ": " + e.getMessage() + ")");
+                    break;  // a full disk must not select the smaller library
+                }
+            }
+        }
+        throw new NativeLibraryException("The native library of Nebis cannot be loaded. Tried:\n  "
+                + String.join("\n  ", failures),
+                (linkError == null ? "" : REQUIREMENTS + " Use the jar from `make package` on older systems.\n")
+                + "If the folder is the cause, set " + EXTRACT_TO_PROPERTY + " to a writable one that allows execution "
+                + "and has an ASCII path. Or unpack " + libraries.get(0).resources() + " from the starter's jar, and "
+                + "set " + PATH_PROPERTY + " to that folder.", linkError);
+    }
+
+    private static NativeLibraryException notInJar(Platform platform) {
+        if (platform.isSupported()) {
+            return new NativeLibraryException("This build of the Nebis starter has no library for " + platform + ".",
+                    "Use the jar from `make package`, which has all platforms. The one from `make install-spring` is "
+                    + "only for the platform that built it. See docs/operate/platforms.md.", null);
+        }
+        return new NativeLibraryException("The Nebis starter does not run on " + platform + ". " + REQUIREMENTS,
+                platform.isWindows() ? "Use an x86-64 JVM. Windows 11 also runs one on ARM."
+                        : "Put the Nebis gateway in front of this service (docs/guide/gateway.md), or build the "
+                        + "library for this system and set " + PATH_PROPERTY + ".", null);
     }
 }

@@ -13,71 +13,143 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.HexFormat;
-import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class NativeLibraryTest {
+    private static final Platform LINUX = new Platform("linux", "x86_64");
+
     @TempDir
     private Path folder;
+    @TempDir
+    private Path jar;
+    private Predicate<String> linkable = file -> true;
+    private Path linked;
 
-    private BundledLibrary bundled(String content, String listedContent) throws Exception {
-        Path resources = Files.createDirectories(folder.resolve("jar").resolve(BundledLibrary.RESOURCES));
-        Files.writeString(resources.resolve(NativeLibrary.FILE), content);
-        byte[] digest = MessageDigest.getInstance("SHA-256").digest(listedContent.getBytes(StandardCharsets.UTF_8));
-        Files.writeString(resources.resolve("files.txt"), HexFormat.of().formatHex(digest) + "  " + NativeLibrary.FILE);
-        return new BundledLibrary(new URLClassLoader(new URL[] {folder.resolve("jar").toUri().toURL()}, null));
+    /** Adds a library whose content is its name. */
+    private void bundle(String name) throws Exception {
+        Path file = jar.resolve(BundledLibrary.ROOT + name);
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, name);
+        byte[] digest = MessageDigest.getInstance("SHA-256").digest(name.getBytes(StandardCharsets.UTF_8));
+        Files.writeString(file.resolveSibling("files.txt"),
+                HexFormat.of().formatHex(digest) + "  " + file.getFileName());
+    }
+
+    private String load(Platform platform, Object... parents) throws IOException {
+        try (URLClassLoader loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, null)) {
+            return NativeLibrary.loadBundled(loader, platform, Stream.of(parents).map(String::valueOf).toList(),
+                    file -> {
+                        if (!linkable.test(file)) {
+                            throw new UnsatisfiedLinkError("GLIBC_2.34 not found");
+                        }
+                        linked = Path.of(file);
+                    });
+        }
+    }
+
+    @BeforeEach
+    void bundleBothLinuxLibraries() throws Exception {
+        bundle("linux-x86_64/libnebis_jni.so");
+        bundle("portable/linux-x86_64/libnebis.so");
+    }
+
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            Linux, amd64, /usr/lib/x86_64-linux-gnu/libc.so.6, linux-x86_64/libnebis_jni.so
+            Linux, aarch64, /usr/lib64/libc-2.28.so, portable/linux-aarch64/libnebis.so
+            Linux, amd64, /lib/ld-musl-x86_64.so.1, portable/linux-musl-x86_64/libnebis.so
+            Linux, aarch64, /usr/lib/aarch64-linux-musl/libc.so, portable/linux-musl-aarch64/libnebis.so
+            Windows Server 2022, amd64, '', portable/windows-x86_64/nebis.dll
+            Mac OS X, aarch64, '', portable/macos-aarch64/libnebis.dylib
+            Mac OS X, x86_64, '', portable/macos-x86_64/libnebis.dylib
+            """)
+    void eachPlatformGetsItsLibrary(String system, String processor, String mapped, String library) throws Exception {
+        bundle(library);
+        load(Platform.of(system, processor, mapped), folder);
+        assertThat(linked).hasContent(library);
     }
 
     @Test
-    void otherPlatformsArePointedToTheGateway() {
-        NativeLibrary.checkPlatform("Linux", "amd64", "/usr/lib/x86_64-linux-gnu/libc.so.6");
-        assertThatThrownBy(() -> NativeLibrary.checkPlatform("Mac OS X", "x86_64", ""))
-                .hasMessageContainingAll("Mac OS X", "gateway", "enabled=false");
-        assertThatThrownBy(() -> NativeLibrary.checkPlatform("Linux", "aarch64", "")).hasMessageContaining("aarch64");
-        assertThatThrownBy(() -> NativeLibrary.checkPlatform("Linux", "amd64", "/lib/ld-musl-x86_64.so.1"))
-                .hasMessageContainingAll("Alpine", "gateway");
+    void anOldGlibcGetsThePortableLibrary() throws IOException {
+        linkable = file -> !file.endsWith(NativeLibrary.FILE);
+        assertThat(load(LINUX, folder)).contains("its portable library for linux-x86_64", "GLIBC_2.34");
+        assertThat(folder.toFile().listFiles()).containsExactly(linked.getParent().toFile());
+    }
+
+    @Test
+    void aSystemThatLoadsNeitherIsToldTheRequirements() {
+        linkable = file -> false;
+        assertThatThrownBy(() -> load(LINUX, folder)).hasMessageContainingAll("GLIBC_2.34 not found", "glibc 2.28");
+        assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
+    void aMissingPlatformGetsARemedy() {
+        assertThatThrownBy(() -> load(Platform.of("FreeBSD", "amd64", ""), folder))
+                .hasMessageContainingAll("freebsd-x86_64", "gateway");
+        assertThatThrownBy(() -> load(Platform.of("Windows 11", "aarch64", ""), folder))
+                .hasMessageContaining("Use an x86-64 JVM");
+        assertThatThrownBy(() -> load(Platform.of("Mac OS X", "aarch64", ""), folder))
+                .hasMessageContainingAll("macos-aarch64", "make package");
     }
 
     @Test
     void aPathNamesTheFileOrItsFolder() throws IOException {
-        assertThatThrownBy(() -> NativeLibrary.named(folder.toString()))
+        assertThatThrownBy(() -> NativeLibrary.named(folder.toString(), LINUX))
                 .hasMessageContainingAll("nebis.library.path", "does not exist");
-        Path file = Files.createFile(folder.resolve(NativeLibrary.FILE));
-        assertThat(NativeLibrary.named(folder.toString())).isEqualTo(file).isEqualTo(NativeLibrary.named("" + file));
+        for (String name : new String[] {LINUX.portableFile(), NativeLibrary.FILE}) {
+            Path file = Files.createFile(folder.resolve(name));
+            assertThat(NativeLibrary.named(folder.toString(), LINUX)).isEqualTo(file)
+                    .isEqualTo(NativeLibrary.named(file.toString(), LINUX));
+        }
     }
 
     @Test
-    void extractsPrivatelyIntoTheFirstUsableFolder() throws Exception {
+    void extractsPrivatelyIntoTheFirstUsableFolder() throws IOException {
         Path unusable = Files.createFile(folder.resolve("file"));
-        BundledLibrary library = bundled("code", "code");
-        Path file = library.extract(List.of(unusable, folder.resolve("cache")));
-        assertThat(file).startsWith(folder.resolve("cache")).hasContent("code");
-        assertThat(Files.getPosixFilePermissions(file.getParent()))
+        linkable = file -> !file.contains("forbidden");
+        load(LINUX, unusable, "not encodable \ud800", folder.resolve("forbidden"), folder.resolve("my cache"));
+        assertThat(linked).startsWith(folder.resolve("my cache")).hasFileName(NativeLibrary.FILE);
+        assertThat(Files.getPosixFilePermissions(linked.getParent()))
                 .isEqualTo(PosixFilePermissions.fromString("rwx------"));
-        assertThatThrownBy(() -> library.extract(List.of(unusable)))
+        assertThatThrownBy(() -> load(LINUX, unusable))
                 .hasMessageContainingAll(unusable.toString(), "nebis.library.extract-to");
     }
 
     @Test
-    void deletesOnlyTheFoldersOfEndedJvms() throws Exception {
+    void deletesOnlyTheFoldersOfEndedJvms() throws IOException {
         Path abandoned = Files.createDirectories(folder.resolve("nebis-native-1-1-1"));
         Files.createFile(abandoned.resolve("in-use"));
         Path starting = Files.createDirectories(folder.resolve("nebis-native-2-2-2"));
-        Path first = bundled("code", "code").extract(List.of(folder));
-        bundled("code", "code").extract(List.of(folder));
+        load(LINUX, folder);
+        Path first = linked;
+        load(LINUX, folder);
         assertThat(abandoned).doesNotExist();
         assertThat(starting).exists();
-        assertThat(first).exists();
+        assertThat(first).exists().isNotEqualTo(linked);
     }
 
     @Test
-    void refusesADamagedOrMissingLibrary() throws Exception {
-        Path target = folder.resolve("target");
-        BundledLibrary damaged = bundled("filtered", "code");
-        assertThatThrownBy(() -> damaged.extract(List.of(target))).hasMessageContaining("damaged");
-        assertThat(target).isEmptyDirectory();
-        assertThatThrownBy(() -> new BundledLibrary(ClassLoader.getPlatformClassLoader()).extract(List.of(target)))
-                .hasMessageContaining("make install-spring");
+    void aFolderThatCannotBeEmptiedIsDeletedLater() throws IOException {
+        Path abandoned = folder.resolve("nebis-native-1-1-1");
+        Path obstacle = Files.createDirectories(abandoned.resolve("nebis.dll/obstacle"));
+        Files.createFile(abandoned.resolve("in-use"));
+        load(LINUX, folder);
+        Files.delete(obstacle);
+        load(LINUX, folder);
+        assertThat(abandoned).doesNotExist();
+    }
+
+    @Test
+    void refusesADamagedLibrary() throws IOException {
+        Files.writeString(jar.resolve(BundledLibrary.ROOT + "linux-x86_64/libnebis_jni.so"), "filtered");
+        assertThatThrownBy(() -> load(LINUX, folder)).hasMessageContaining("damaged");
+        assertThat(folder).isEmptyDirectory();
     }
 }

@@ -2,6 +2,7 @@
 package io.nebis.spring.effects;
 
 import io.nebis.spring.OutcomeUnknownException;
+import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -40,8 +41,14 @@ public final class Causes {
         if (NOT_SENT.matcher(name).find() || "connect timed out".equalsIgnoreCase(message)) {
             return false;
         }
-        return NO_REPLY.matcher(name).find() || NO_REPLY_TEXT.matcher(message).find()
+        return NO_REPLY.matcher(name).find() || NO_REPLY_TEXT.matcher(message).find() || isSocketFailure(cause)
                 || cause instanceof TimeoutException || cause instanceof SocketTimeoutException
                 || cause instanceof OutcomeUnknownException || cause instanceof InterruptedException;
+    }
+
+    /** On Windows, a broken channel throws a plain IOException whose message is in the system's language. */
+    private static boolean isSocketFailure(Throwable cause) {
+        return cause instanceof IOException && Stream.of(cause.getStackTrace()).limit(1)
+                .anyMatch(frame -> frame.getClassName().equals("sun.nio.ch.SocketDispatcher"));
     }
 }

@@ -4,6 +4,7 @@ package io.nebis.spring.effects;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.nebis.spring.core.R;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -41,6 +42,15 @@ class RecognitionTest {
                 Map.of("success", false, "message", "low"))).allMatch(Envelopes::isFailure);
         assertThat(List.of(R.ok(1), ApiResult.success(), Map.of("code", 1, "msg", "ok"), new Coupon(500, "gift"),
                 Map.of("code", 500), new TreeMap<>(Map.of(1, 2)), "fail", false)).noneMatch(Envelopes::isFailure);
+    }
+
+    @Test
+    void aBrokenChannelIsALostReplyInAnyLanguage() {
+        IOException aborted = new IOException("连接已中止");
+        assertThat(Causes.includeLostReply(aborted)).isFalse();
+        aborted.setStackTrace(
+                new StackTraceElement[] {new StackTraceElement("sun.nio.ch.SocketDispatcher", "read0", null, -2)});
+        assertThat(Causes.includeLostReply(aborted)).isTrue();
     }
 
     @Test

@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Lays out the native libraries and licences of the Spring starter's jar, and packs the jars for Maven."""
+import hashlib
+import os
+import re
+import shutil
+import zipfile
+from pathlib import Path
+
+JAVA = Path(__file__).resolve().parents[2] / "bindings/java"
+# Where io.nebis.jni.BundledLibrary looks.
+FULL = f"io/nebis/native/linux-{os.uname().machine}"
+PORTABLE = "io/nebis/native/portable"
+LICENCES = "META-INF/nebis/licenses"
+# The full library has their code, but tools/bundle does not see them, because they are not shared libraries.
+COMPILED_IN = "It also has code from Boost's headers, under the Boost Software License 1.0."
+
+
+def portable_libraries(folder: Path) -> list[Path]:
+    """Returns the library of each target in the output of tools/portable."""
+    return sorted(file for name in ("libnebis.so", "nebis.dll", "libnebis.dylib") for file in folder.glob(f"*/{name}"))
+
+
+def add_portable(folder: Path, classes: Path) -> None:
+    for library in portable_libraries(folder):
+        target = classes / PORTABLE / library.parent.name
+        target.mkdir(parents=True)
+        content = library.read_bytes()
+        (target / library.name).write_bytes(content)
+        (target / "files.txt").write_text(f"{hashlib.sha256(content).hexdigest()}  {library.name}\n")
+    shutil.copytree(folder / "licenses", classes / LICENCES)
+
+
+def list_licences(classes: Path) -> None:
+    packages = re.findall(r"^==== (\S+)=(\S+)$", (classes / FULL / "LICENSES.txt").read_text("utf-8"), re.MULTILINE)
+    lines = ["Nebis is under the Apache License 2.0; see META-INF/LICENSE.", "",
+             f"The full library comes with these Debian packages. Their licences are in {FULL}/LICENSES.txt.",
+             COMPILED_IN, "", *(f"  {name} {version}" for name, version in packages)]
+    if texts := sorted((classes / LICENCES).glob("*")):
+        lines += ["", f"The libraries in {PORTABLE}/ contain code under these licences:", "",
+                  *(f"  {LICENCES}/{text.name}" for text in texts)]
+    (classes / "META-INF").mkdir(exist_ok=True)
+    (classes / "META-INF/THIRD-PARTY.txt").write_text("\n".join(lines) + "\n")
+
+
+def write_repository(boot: Path, cloud: Path, folder: Path) -> Path:
+    """Writes the jars and their POMs as a zip file with the layout of a Maven repository."""
+    version = boot.stem.removeprefix("nebis-spring-boot-starter-")
+    artifacts = {"nebis-parent": [JAVA / "pom.xml"],
+                 "nebis-spring-boot-starter": [JAVA / "starter/pom.xml", boot],
+                 "nebis-spring-cloud-starter": [JAVA / "cloud-starter/pom.xml", cloud]}
+    path = folder / f"nebis-maven-{version}.zip"
+    with zipfile.ZipFile(path, "w", strict_timestamps=False) as archive:
+        for artifact, files in artifacts.items():
+            for file in files:
+                name = f"io/nebis/{artifact}/{version}/{artifact}-{version}{file.suffix.replace('xml', 'pom')}"
+                archive.write(file, name)
+    return path
+
+
+def share_downloads(repository: Path) -> None:
+    """Links all of the user's local repository except io.nebis, so that a test installs nothing there."""
+    shared = Path.home() / ".m2/repository"
+    for group in ("org", "com", "io"):
+        (shared / group).mkdir(parents=True, exist_ok=True)
+    (repository / "io").mkdir(parents=True)
+    for folder in [*shared.iterdir(), *(shared / "io").iterdir()]:
+        if folder not in (shared / "io", shared / "io/nebis"):
+            (repository / folder.relative_to(shared)).symlink_to(folder)
