@@ -71,6 +71,31 @@ nebis:
         record-expire-hours: 72
 ```
 
+## The keys that most services need
+
+Leave the others at their defaults until an error or a guide names one. The gateway also needs [an upstream](../guide/gateway.md).
+
+| key | set it to |
+| --- | --- |
+| [`defaults`](#defaults) | select the current defaults: write `"0.3"` in every new configuration |
+| [`service`](#service) | keep apart the records of services that share a store |
+| [`datasources.primary.url`](#stores-and-locks) | name the store that all instances share |
+| [`datasources.primary.create-schema`](#datasourcesnamecreate-schema) | create the tables at start-up |
+| [`lock.url`](#lockdriver) | let Redis answer duplicates before they reach the store |
+| [`key-from-header`](#key-from-header) | take the key from a header, such as `Idempotency-Key` |
+| [`key-expression`](#key-expression) | take the key from the request, such as an order number |
+| [`noise`](#noise) | ignore fields that change with each try, such as a timestamp |
+| [`scope`](#scope) | let the users of a tenant, or all users, share their keys |
+| [`mode`](#mode) | say whether the effect and the record commit together |
+| [`record-expire-hours`](#record-expire-hours) | protect a request for as long as it may be retried |
+| [`duplicate-handler`](#duplicate-handler) | let a duplicate wait for the first response |
+| [`on-unknown`](#on-unknown) | decide what a retry does after a crash |
+| [`lock-renew.max-expire-millis`](#lock-renewmax-expire-millis) | allow a slow handler more time |
+| [`max-response-bytes`](#max-response-bytes) | replay large responses |
+| [`enforcement`](#enforcement) | try Nebis on live traffic without changing any response |
+
+## Sources and syntax
+
 **Precedence**: `--set` flag > environment > file > default. For one operation: `operations.<name>` > its policy in code > the keys for all
 operations > profile > built-in default. An operator can therefore override the code. A general value is adjusted if it conflicts with a more
 specific one: for example, a global `budget-millis` is reduced for an operation with a shorter lease. Two conflicting values at the same level
