@@ -12,8 +12,6 @@ JAVA = Path(__file__).resolve().parents[2] / "bindings/java"
 FULL = f"io/nebis/native/linux-{os.uname().machine}"
 PORTABLE = "io/nebis/native/portable"
 LICENCES = "META-INF/nebis/licenses"
-# The full library has their code, but tools/bundle does not see them, because they are not shared libraries.
-COMPILED_IN = "It also has code from Boost's headers, under the Boost Software License 1.0."
 
 
 def portable_libraries(folder: Path) -> list[Path]:
@@ -35,7 +33,7 @@ def list_licences(classes: Path) -> None:
     packages = re.findall(r"^==== (\S+)=(\S+)$", (classes / FULL / "LICENSES.txt").read_text("utf-8"), re.MULTILINE)
     lines = ["Nebis is under the Apache License 2.0; see META-INF/LICENSE.", "",
              f"The full library comes with these Debian packages. Their licences are in {FULL}/LICENSES.txt.",
-             COMPILED_IN, "", *(f"  {name} {version}" for name, version in packages)]
+             "", *(f"  {name} {version}" for name, version in packages)]
     if texts := sorted((classes / LICENCES).glob("*")):
         lines += ["", f"The libraries in {PORTABLE}/ contain code under these licences:", "",
                   *(f"  {LICENCES}/{text.name}" for text in texts)]
