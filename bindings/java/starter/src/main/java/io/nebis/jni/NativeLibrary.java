@@ -23,7 +23,7 @@ public final class NativeLibrary {
     public static final String EXTRACT_TO_PROPERTY = "nebis.library.extract-to";
 
     static final String FILE = "libnebis_jni.so";
-    private static final String REQUIREMENTS = "The starter needs Linux (glibc 2.28 or musl) or macOS 13.3 on x86-64 "
+    private static final String REQUIREMENTS = "The starter needs Linux (glibc 2.28 or musl) or macOS 13 on x86-64 "
             + "or ARM64, or Windows 10 with an x86-64 JVM. See docs/operate/platforms.md.";
 
     private static volatile boolean loaded;
