@@ -20,7 +20,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
-JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xmx256m"]
+# These options only save CPU time, which an emulator multiplies.
+JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms256m", "-Xmx256m",
+       "-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+       "-Dspring.backgroundpreinitializer.ignore=true"]
 TEMP = "temp földer"
 PATIENCE = 1200  # for a start under QEMU on a busy machine
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -160,7 +163,7 @@ class Application(unittest.TestCase):
         self.assertEqual(first.status, 200)
         self.assertEqual([self.app.post("/voucher", login), self.peer.post("/voucher", login)], [first, first])
 
-    def test_a_restart_keeps_records_and_deletes_the_old_library(self):
+    def test_when_killed_it_keeps_records_and_deletes_the_old_library(self):
         login = self.user()
         first = self.app.post("/pay", login)
         old, = self.app.libraries()
