@@ -69,7 +69,7 @@ class Instance:
         self.starts += 1
         self.log_file = OPTIONS.built / f"{OPTIONS.target}-{self.name}-{self.starts}.log"
         command = [*self.java, *JVM, f"-Djava.io.tmpdir={self.folder / TEMP}", "-jar", OPTIONS.built / "wallet.jar",
-                   *connection_properties()]
+                   "--nebis.idempotent.limits.start-timeout-millis=10m", *connection_properties()]
         with self.log_file.open("w") as log:
             self.process = subprocess.Popen(command, cwd=self.folder, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         unittest.addModuleCleanup(self.kill)
