@@ -2,6 +2,7 @@
 #pragma once
 
 #include "async_steps.hpp"
+#include "atomic_steps.hpp"
 #include "errors.hpp"
 #include "handles.hpp"
 #include "inputs.hpp"
@@ -19,6 +20,7 @@ struct nebis_call {
     std::shared_ptr<nebis::c::OpenEngine> open;
     std::shared_ptr<nebis::c::Steps> steps;       ///< for a blocking call
     std::shared_ptr<nebis::c::AsyncSteps> async;  ///< for a non-blocking call
+    std::optional<nebis::c::AtomicSteps> atomic;
     void* context = nullptr;
     bool own_transaction = false;
     bool own_coordinator = false;

@@ -17,6 +17,10 @@ nebis_status advance(nebis_call& call, CallStage stage) {
     return fail(NEBIS_ROLL_BACK, "the record could not be prepared for the commit; roll the transaction back");
 }
 
+CallStage end_transaction(nebis_call& call, const Steps::End& end) {
+    return call.atomic ? call.atomic->end(end) : call.steps->end(end);
+}
+
 std::exception_ptr unknown_outcome(const char* why) { return std::make_exception_ptr(OutcomeUnknown(why)); }
 
 }  // namespace
@@ -34,9 +38,10 @@ nebis_status nebis_begin(nebis_operation* operation, const nebis_request* reques
         made->open = operation->open;
         made->own_coordinator = operation->own_coordinator;
         made->own_transaction = operation->own_coordinator || operation->runner;
-        made->steps = std::make_shared<api::Steps>(made->own_transaction ? &made->open->pool : nullptr);
+        made->steps = std::make_shared<api::Steps>(made->own_coordinator ? &made->open->pool : nullptr);
+        if (operation->runner) made->atomic.emplace(*made->steps, operation->claims);
         api::advance(*made, made->steps->start(made->open->engine, operation->operation,
-                                               api::request_of(*operation, known), operation->runner));
+                                               api::request_of(*operation, known), made->atomic.has_value()));
         if (const auto execution = made->steps->execution()) api::show_attempt(*made, *execution);
         *call = made.release();
         return NEBIS_OK;
@@ -95,7 +100,8 @@ void nebis_free_call(nebis_call* call) {
         }
         if (call->stage == api::CallStage::done || call->stage == api::CallStage::claiming) return NEBIS_OK;
         const auto failure = api::unknown_outcome("the program freed the call without ending it");
-        call->own_transaction ? call->steps->end({NEBIS_UNDECIDED, failure}) : call->steps->finish({}, failure);
+        call->own_transaction ? api::end_transaction(*call, {NEBIS_UNDECIDED, failure})
+                              : call->steps->finish({}, failure);
         return NEBIS_OK;
     });
 }
@@ -113,13 +119,49 @@ nebis_status nebis_join_transaction(nebis_call* call, nebis_bytes transaction_id
     return api::guarded([&] { return api::advance(*call, call->steps->join(std::string(id))); });
 }
 
+nebis_status nebis_claim(nebis_call* call, const nebis_claim_result* result, const nebis_statement** statement) {
+    if (!call || !statement) return api::misuse("nebis_claim: an argument is null");
+    *statement = nullptr;
+    if (!call->atomic) return api::misuse("nebis_claim: register with mode=atomic");
+    const bool runs_claim = call->stage == api::CallStage::runs_claim;
+    if (!runs_claim && call->stage != api::CallStage::wants_claim && call->stage != api::CallStage::running)
+        return api::misuse("nebis_claim: the call is prepared or has ended");
+    if (result && !runs_claim) return api::misuse("nebis_claim: pass a result only for the statement that it returned");
+    if (call->was_forked()) return api::forked();
+    return api::guarded([&] {
+        nebis_claim_result known{};
+        if (result)
+            if (const nebis_status status = api::read_input("nebis_claim", result, known)) return status;
+        api::advance(*call, result ? call->atomic->continue_claim(known) : call->atomic->start_claim());
+        if (call->stage == api::CallStage::running)
+            if (const auto execution = call->steps->execution()) api::show_attempt(*call, *execution);
+        if (call->atomic->aborted()) return api::fail(NEBIS_ROLL_BACK, "the claim failed; roll the transaction back");
+        *statement = api::show_statement(*call);
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_release_claim(nebis_call* call, const nebis_statement** statement) {
+    if (!call || !statement) return api::misuse("nebis_release_claim: an argument is null");
+    *statement = nullptr;
+    if (!call->atomic || call->stage != api::CallStage::running)
+        return api::misuse("nebis_release_claim: call it after nebis_claim let you run, instead of nebis_prepare");
+    if (call->was_forked()) return api::forked();
+    return api::guarded([&] {
+        api::advance(*call, call->atomic->release_claim());
+        *statement = api::show_statement(*call);
+        return NEBIS_OK;
+    });
+}
+
 nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const nebis_statement** statement) {
     if (statement) *statement = nullptr;
     if (!call || !result || (!statement && !call->own_coordinator))
         return api::misuse("nebis_prepare: an argument is null");
     if (!call->own_transaction) return api::misuse("nebis_prepare: end this call with nebis_finish");
     if (call->stage != api::CallStage::running || call->http_failure)
-        return api::misuse("nebis_prepare: call it once, after nebis_begin or nebis_join_transaction let you run");
+        return api::misuse(
+            "nebis_prepare: call it once, after nebis_begin, nebis_claim or nebis_join_transaction let you run");
     if (call->was_forked()) return api::forked();
     return api::guarded([&] {
         nebis_result known{};
@@ -128,7 +170,8 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
         api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
         call->http_failure = ended.failure;
         if (ended.failure) return api::fail(NEBIS_ROLL_BACK, "the HTTP status is not final; roll the transaction back");
-        const nebis_status status = api::advance(*call, call->steps->prepare(std::move(ended.response)));
+        const nebis_status status = api::advance(*call, call->atomic ? call->atomic->prepare(std::move(ended.response))
+                                                                     : call->steps->prepare(std::move(ended.response)));
         if (status == NEBIS_OK && statement) *statement = api::show_statement(*call);
         return status;
     });
@@ -137,7 +180,7 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure) {
     if (!call) return api::misuse("nebis_end_transaction: the call is null");
     if (!call->own_transaction) return api::misuse("nebis_end_transaction: end this call with nebis_finish");
-    if (call->stage == api::CallStage::done) return NEBIS_OK;  // a global transaction that ran without a record
+    if (call->stage == api::CallStage::done) return NEBIS_OK;  // it ran without a record, or lost its claim
     if (call->was_forked()) return api::forked();
     return api::guarded([&] {
         nebis_result known{};
@@ -145,13 +188,13 @@ nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const 
             if (const nebis_status status = api::read_input("nebis_end_transaction", failure, known)) return status;
         if (ending == NEBIS_COMMITTED && call->stage != api::CallStage::may_commit) {
             const char* const what = "the transaction was committed although nebis_prepare had not allowed it";
-            api::advance(*call, call->steps->end({NEBIS_UNDECIDED, api::unknown_outcome(what)}));
+            api::advance(*call, api::end_transaction(*call, {NEBIS_UNDECIDED, api::unknown_outcome(what)}));
             return api::misuse(what);
         }
         std::exception_ptr reason =
             call->http_failure ? call->http_failure : api::failure_of(known, *call->open->presentation);
         if (!reason && ending != NEBIS_COMMITTED)
             reason = std::make_exception_ptr(nebis::NotExecuted("the transaction was rolled back"));
-        return api::advance(*call, call->steps->end({ending, reason}));
+        return api::advance(*call, api::end_transaction(*call, {ending, reason}));
     });
 }

@@ -57,14 +57,37 @@ std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std:
     return open;
 }
 
+/// Removes the setting "sql-dialect", which is no part of the policy, and returns its value.
+std::string take_dialect(std::vector<std::string>& settings) {
+    constexpr std::string_view prefix = "sql-dialect=";
+    const auto found = std::ranges::find_if(settings, [&](const std::string& one) { return one.starts_with(prefix); });
+    if (found == settings.end()) return {};
+    std::string dialect = found->substr(prefix.size());
+    settings.erase(found);
+    return dialect;
+}
+
+std::shared_ptr<const ClaimStatements> claims_for(const nebis_operation& operation, std::string_view dialect) {
+    const Configuration& configuration = operation.open->configuration;
+    auto claims = ClaimStatements::make(dialect, configuration.operation_text(operation.policy, "table-name").value());
+    if (!configuration.operation_text(operation.policy, "shards").value().empty())
+        claims = Error(ErrorKind::misconfigured, "`claim: inside` with `shards` is available only in C++", {},
+                       "set claim: before");
+    if (claims) return std::make_shared<const ClaimStatements>(*std::move(claims));
+    throw IdempotentException(Error(ErrorKind::misconfigured,
+                                    "operation '" + operation.policy.operation + "': " + claims.error().message(), {},
+                                    claims.error().hint()));
+}
+
 nebis_operation make_operation(const nebis_engine& handle, const std::string& name, std::vector<std::string> settings,
                                ResolverCallback callback) {
     const Engine& engine = handle.open->engine;
     std::vector<config::Diagnostic> warnings;
     nebis_operation made;
     made.open = handle.open;
+    made.settings = settings;
+    const std::string dialect = take_dialect(settings);
     made.policy = policy_from(name, settings, engine.core()->drivers(), handle.coordinator, warnings).value();
-    made.settings = std::move(settings);
     if (callback.function) {
         if (made.policy.outcome_resolver)
             throw IdempotentException(Error(ErrorKind::misconfigured, "operation '" + name + "' has two resolvers", {},
@@ -80,14 +103,16 @@ nebis_operation make_operation(const nebis_engine& handle, const std::string& na
                            effective("transaction-hooks").empty();
     if (mode != "atomic") {
         made.operation = engine.operation(made.policy).value();
-    } else if (effective("claim") == "inside") {
-        throw IdempotentException(Error(ErrorKind::misconfigured,
-                                        "operation '" + name + "': `claim: inside` is available only in C++", {},
-                                        "set claim: before"));
     } else {
-        made.runner = std::make_shared<OwnRunner>();
+        if (effective("claim") == "inside") made.claims = claims_for(made, dialect);
+        made.runner = std::make_shared<OwnRunner>(nullptr);
         const runtime::HandlerInfo handler{.runner = made.runner.get(), .checks_names = false};
         made.operation = Operation(engine.core()->operation(made.policy, &handler).value());
+        if (made.claims && made.operation.state()->shards.all().front().store->store()->name() == "sqlite")
+            throw IdempotentException(
+                Error(ErrorKind::misconfigured,
+                      "operation '" + name + "': `claim: inside` on SQLite is available only in C++", {},
+                      "set claim: before"));
     }
     for (const config::Diagnostic& warning : warnings)
         engine.core()->context()->telemetry->log->write(

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/handler_pool.hpp"
+#include "claim_statements.hpp"
 #include "host/hosts.hpp"
 #include "nebis/configuration.hpp"
 #include "nebis/engine.hpp"
@@ -42,7 +43,7 @@ struct ConsumerList {
 
 /// What an engine's handle shares with its calls.
 struct OpenEngine {
-    /// Each open transaction of the program occupies one thread; further ones wait in `nebis_begin`.
+    /// Each global transaction of the program occupies one thread; further ones wait in `nebis_begin`.
     static constexpr std::size_t most_transactions = 4096;
     /// For the resolvers and coordinators of non-blocking calls, which block; further ones wait in the queue.
     static constexpr std::size_t max_extension_threads = 32;
@@ -67,7 +68,8 @@ struct nebis_operation {
     std::vector<std::string> settings;  ///< as the program gave them, sorted
     nebis::Policy policy;
     nebis::Operation operation;
-    std::shared_ptr<nebis::TransactionRunner> runner;  ///< set in `atomic` mode
+    std::shared_ptr<nebis::TransactionRunner> runner;         ///< set in `atomic` mode
+    std::shared_ptr<const nebis::c::ClaimStatements> claims;  ///< set for `claim: inside`
     bool own_coordinator = false;
     std::shared_ptr<nebis::c::CallbackResolver> resolver;  ///< null unless the program gave one
 };

@@ -154,6 +154,10 @@ nebis_status read_input(const char* function, const nebis_dead_letters* given, n
     return NEBIS_OK;
 }
 
+nebis_status read_input(const char* function, const nebis_claim_result* given, nebis_claim_result& known) {
+    return copy_sized(function, "result", sizeof known, given, known);
+}
+
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known) {
     if (const nebis_status status = copy_sized(function, "result", first_result_size, given, known)) return status;
     if ((known.flags & ~std::uint64_t{NEBIS_HTTP_RULES}) != 0)

@@ -15,6 +15,7 @@ namespace nebis::c {
 /// read the program's struct, because it may be shorter. `function` names the caller in errors.
 nebis_status read_input(const char* function, const nebis_options* given, nebis_options& known);
 nebis_status read_input(const char* function, const nebis_request* given, nebis_request& known);
+nebis_status read_input(const char* function, const nebis_claim_result* given, nebis_claim_result& known);
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known);
 nebis_status read_input(const char* function, const nebis_dead_letters* given, nebis_dead_letters& known);
 nebis_status read_input(const char* function, const nebis_host* given, nebis_host& known);

@@ -50,12 +50,15 @@ void show_attempt(nebis_call& call, const Execution& execution) {
 }
 
 const nebis_statement* show_statement(nebis_call& call) {
-    const std::optional<SqlStatement>& statement = call.steps->statement();
+    if (!call.atomic) return nullptr;
+    const std::optional<SqlStatement>& statement = call.atomic->statement();
     if (!statement) return nullptr;
+    call.parameters.clear();
     call.parameters.reserve(statement->parameters.size());
     for (const SqlStatement::Parameter& one : statement->parameters)
         call.parameters.push_back({static_cast<nebis_parameter_type>(one.kind), one.integer, bytes_of(one.bytes)});
-    call.statement = {bytes_of(statement->text), call.parameters.data(), call.parameters.size()};
+    const bool timed = call.stage == nebis_call::Stage::runs_claim && call.atomic->claim_needs_timeout();
+    call.statement = {bytes_of(statement->text), call.parameters.data(), call.parameters.size(), timed ? 1 : 0};
     return &call.statement;
 }
 

@@ -24,7 +24,7 @@ struct ResponseView {
 void remove_refusal_type(Response& refusal);
 
 void show_attempt(nebis_call& call, const Execution& execution);
-/// Null if the call has no record.
+/// Null if the program has nothing to run.
 const nebis_statement* show_statement(nebis_call& call);
 void show_answer(nebis_call& call);
 

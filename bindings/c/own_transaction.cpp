@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "own_transaction.hpp"
 
-#include "sql/atomic_reports.hpp"
 #include "steps.hpp"
 
 #include <algorithm>
@@ -21,45 +20,16 @@ Error undecided() { return {ErrorKind::maybe_applied, "it is not known whether t
 Error rolled_back() { return {ErrorKind::unavailable, "the transaction was rolled back"}; }
 bool is_rollback(nebis_ending ending) { return ending == NEBIS_ROLLED_BACK || ending == NEBIS_NO_ROW_CHANGED; }
 
-Result<std::optional<SqlStatement>> statement_for(const AtomicClaim& claim, const Execution& execution,
-                                                  const Response& response) {
-    if (claim.unprotected) return std::optional<SqlStatement>();
-    const auto stored = driver::response_to_store(execution, claim.version, response, claim.max_response_bytes,
-                                                  std::chrono::milliseconds(claim.retention_millis));
-    if (!stored) return stored.error();
-    return claim.store->finish_statement(driver::end_of(claim, claim.version, RecordStatus::success, *stored));
-}
-
 }  // namespace
 
 // ---- atomic
 
-AtomicReport OwnRunner::run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline /*deadline*/) {
-    Steps& steps = Steps::current();
-    AtomicReport report;
-    if (!claim.unprotected) report.hold_mark = claim.store->hold_mark();
-    try {
-        report.response = body(nullptr);
-    } catch (...) {
-        report.failure = std::current_exception();  // the program has rolled back
-        return report;
-    }
-    auto statement = statement_for(claim, execution, report.response);
-    if (!statement) {
-        steps.await_end(Stage::must_roll_back);
-        return driver::not_committed(std::move(report), std::move(statement).error());
-    }
-    const Steps::End end = steps.await_end(Stage::may_commit, *std::move(statement));
-    switch (end.ending) {
-        case NEBIS_COMMITTED: report.kind = AtomicReport::Kind::committed; return report;
-        case NEBIS_ROLLED_BACK: report.failure = end.failure; return report;
-        case NEBIS_NO_ROW_CHANGED: return driver::ended(AtomicReport::Kind::fenced_off);
-        case NEBIS_UNDECIDED: break;
-    }
-    return driver::ended(AtomicReport::Kind::ambiguous, undecided());
+void OwnRunner::adopt(std::shared_ptr<runtime::HostTransaction> transaction) noexcept {
+    steps_->begin_atomic(std::move(transaction));
 }
 
 bool OwnRunner::serves(const Store& store) const noexcept {
+    if (steps_) return true;  // checked at registration
     try {
         return store.finish_statement({}).has_value();
     } catch (const std::bad_alloc&) {

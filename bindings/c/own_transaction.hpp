@@ -4,6 +4,7 @@
 #include "nebis/commit_observer.hpp"
 #include "nebis/extend.hpp"
 #include "nebis/nebis.h"
+#include "runtime/attempt/host_transaction.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -14,11 +15,19 @@
 /// The engine's two interfaces for transactions, for those that the program begins and ends itself.
 namespace nebis::c {
 
-/// `atomic`: hands the store's finish statement to the program, and reports how its transaction ended.
-class OwnRunner final : public TransactionRunner {
+class Steps;
+
+/// `atomic`: passes the engine's attempts to the steps of one call.
+class OwnRunner final : public runtime::HostRunner {
 public:
-    AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override;
+    /// `steps` is null while an operation is registered.
+    explicit OwnRunner(std::shared_ptr<Steps> steps) : steps_(std::move(steps)) {}
+
+    void adopt(std::shared_ptr<runtime::HostTransaction> transaction) noexcept override;
     bool serves(const Store& store) const noexcept override;
+
+private:
+    std::shared_ptr<Steps> steps_;
 };
 
 /// `hooked`: each hook waits for the program's next step. Recovery's questions wait until the program replies.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "steps.hpp"
 
+#include "own_transaction.hpp"
+
 #include <utility>
 
 namespace nebis::c {
@@ -14,11 +16,10 @@ thread_local Steps* current_steps = nullptr;
 
 // ---- the program's side
 
-Steps::Stage Steps::start(const Engine& engine, const Operation& operation, Request request,
-                          const std::shared_ptr<TransactionRunner>& runner) {
+Steps::Stage Steps::start(const Engine& engine, const Operation& operation, Request request, bool atomic) {
     // Only the handler holds this pointer, so its deleter runs when the engine is through with the call.
     std::shared_ptr<Steps> held(this, [self = shared_from_this()](Steps* steps) { steps->released(); });
-    engine.run_async(operation, std::move(request), handler_for(std::move(held), runner), *this,
+    engine.run_async(operation, std::move(request), handler_for(std::move(held), atomic), *this,
                      {.answers = &inline_executor()},
                      [self = shared_from_this()](Answer answer) { self->answered(std::move(answer)); });
     std::unique_lock lock(mutex_);
@@ -58,6 +59,15 @@ Steps::Stage Steps::end(End end) {
     return await_release(lock);
 }
 
+Steps::Stage Steps::hand_back(const std::function<void(runtime::HostTransaction&)>& last_step) {
+    std::unique_lock lock(mutex_);
+    stage_ = Stage::claiming;
+    lock.unlock();
+    last_step(*std::exchange(attempt_, nullptr));
+    lock.lock();
+    return leave(Stage::claiming, lock) == Stage::done ? await_release(lock) : stage_;
+}
+
 /// A thread that is woken while the mutex is held would only go back to sleep on it.
 void Steps::wake_engine(std::unique_lock<std::mutex>& lock) {
     enter(stage_, lock);
@@ -92,11 +102,10 @@ Steps::Stage Steps::leave(Stage from, std::unique_lock<std::mutex>& lock) {
 
 Steps& Steps::current() noexcept { return *current_steps; }
 
-Handler Steps::handler_for(std::shared_ptr<Steps> steps, const std::shared_ptr<TransactionRunner>& runner) {
-    if (runner)
-        return Handler::atomic(runner, [steps = std::move(steps)](const Request&, void*, Execution& execution) {
-            return steps->await_response(execution);
-        });
+Handler Steps::handler_for(std::shared_ptr<Steps> steps, bool atomic) {
+    if (atomic)
+        return Handler::atomic(std::make_shared<OwnRunner>(std::move(steps)),
+                               [](const Request&, void*, Execution&) { return Response(); });
     if (steps->pool_ != nullptr)
         return Handler([steps = std::move(steps)](const Request&, Execution& execution) {
             return steps->await_response(execution);
@@ -141,6 +150,13 @@ void Steps::begin_plain(Execution execution, Completion completion) {
     stage_ = Stage::running;
 }
 
+void Steps::begin_atomic(std::shared_ptr<runtime::HostTransaction> attempt) {
+    const std::lock_guard lock(mutex_);  // this is the program's thread too
+    execution_ = attempt->execution();
+    stage_ = attempt->claim().inside ? Stage::wants_claim : Stage::running;
+    attempt_ = std::move(attempt);
+}
+
 std::string Steps::await_transaction(const Execution& execution) {
     std::unique_lock lock(mutex_);
     execution_ = execution;
@@ -161,9 +177,8 @@ Response Steps::await_response(const Execution& execution) {
     }
 }
 
-Steps::End Steps::await_end(Stage stage, std::optional<SqlStatement> statement) {
+Steps::End Steps::await_end(Stage stage) {
     std::unique_lock lock(mutex_);
-    if (statement) statement_ = std::move(statement);
     enter(stage, lock);
     lock.lock();
     for (;; changed_.wait(lock))

@@ -3,6 +3,7 @@
 
 #include "nebis/engine.hpp"
 #include "nebis/nebis.h"
+#include "runtime/attempt/host_transaction.hpp"
 
 #include <condition_variable>
 #include <mutex>
@@ -13,11 +14,20 @@ namespace nebis::c {
 
 /// Turns one call of the engine, which calls back, into steps that the program takes.
 ///
-/// A plain handler needs no thread: the engine's tasks run on the program's thread while it waits here. The engine's
-/// interfaces for transactions block, so those calls run on a pool thread that waits here for the program.
+/// A plain or `atomic` handler needs no thread: the engine's tasks run on the program's thread while it waits here.
+/// Transaction hooks block, so those calls run on a pool thread that waits here for the program.
 class Steps final : public Executor, public std::enable_shared_from_this<Steps> {
 public:
-    enum class Stage : std::uint8_t { claiming, wants_transaction, running, may_commit, must_roll_back, done };
+    enum class Stage : std::uint8_t {
+        claiming,
+        wants_transaction,
+        wants_claim,
+        runs_claim,
+        running,
+        may_commit,
+        must_roll_back,
+        done
+    };
 
     /// How the program's transaction ended.
     struct End {
@@ -25,22 +35,23 @@ public:
         std::exception_ptr failure;  ///< null only after a commit
     };
 
-    /// `pool` is null for a plain handler.
+    /// `pool` is null unless the program is the coordinator.
     explicit Steps(Executor* pool) : pool_(pool) {}
 
     // ---- the program's side. Each function waits for the next stage and returns it.
 
-    Stage start(const Engine& engine, const Operation& operation, Request request,
-                const std::shared_ptr<TransactionRunner>& runner);
+    Stage start(const Engine& engine, const Operation& operation, Request request, bool atomic);
     Stage finish(Response response, const std::exception_ptr& failure);
     Stage join(std::string transaction);
     Stage prepare(Response response);
     Stage end(End end);
+    /// `atomic`: the attempt, from the stage `wants_claim` or `running` until it is handed back.
+    runtime::HostTransaction& transaction() const noexcept { return *attempt_; }
+    Stage hand_back(const std::function<void(runtime::HostTransaction&)>& last_step);
 
     std::optional<Execution> execution() const;
-    /// These two may be read after the stages `done` and `may_commit` were returned.
+    /// May be read after the stage `done` was returned.
     Answer& answer() noexcept { return answer_; }
-    const std::optional<SqlStatement>& statement() const noexcept { return statement_; }
 
     // ---- the engine's side
 
@@ -50,10 +61,11 @@ public:
     /// Waits for the id of the program's transaction; empty if that ended first.
     std::string await_transaction(const Execution& execution);
     /// Enters `stage` and waits until the transaction has ended.
-    End await_end(Stage stage, std::optional<SqlStatement> statement = {});
+    End await_end(Stage stage);
+    void begin_atomic(std::shared_ptr<runtime::HostTransaction> attempt);
 
 private:
-    static Handler handler_for(std::shared_ptr<Steps> steps, const std::shared_ptr<TransactionRunner>& runner);
+    static Handler handler_for(std::shared_ptr<Steps> steps, bool atomic);
     Response await_response(const Execution& execution);
     void begin_plain(Execution execution, Completion completion);
     void answered(Answer answer);
@@ -70,12 +82,12 @@ private:
     Stage stage_ = Stage::claiming;
     bool released_ = false;
     std::vector<std::function<void()>> tasks_;
-    // These two keep the engine's call alive, which keeps this object alive. They are dropped with the answer.
+    // These three keep the engine's call alive, which keeps this object alive. They are dropped with the answer.
     std::optional<Execution> execution_;
     std::optional<Completion> completion_;
+    std::shared_ptr<runtime::HostTransaction> attempt_;
     std::string transaction_;
     std::optional<Response> response_;
-    std::optional<SqlStatement> statement_;
     std::optional<End> end_;
     Answer answer_;
 };

@@ -4,7 +4,7 @@ nebis_core_part(runtime
             attempt/stored_response.cpp
             backend/admin_client.cpp backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
             call/admit.cpp call/backend_steps.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
-            call/delivery.cpp call/handler_steps.cpp call/out_of_resources.cpp call/previous_keys.cpp
+            call/delivery.cpp call/handler_steps.cpp call/hosted_attempt.cpp call/out_of_resources.cpp call/previous_keys.cpp
             call/request_log.cpp call/request_report.cpp
             call/wait_steps.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
             call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp

@@ -91,15 +91,21 @@ void nebis_delivery::check_expiry() {
 void nebis_delivery::check_crashes() {
     if (processor_.operation().mode() == nebis::Mode::execute && !reruns_unknown()) return;
     if (!consumer_->may_be_redelivered(message_) || consumer_->failures->has_failed(trace_id())) return;
-    const auto record = read_record();
-    if (!record) return consumer_->found_no_record(message_);
     const std::uint32_t limit = has_new_defaults()
                                     ? messaging::max_crashed_attempts
                                     : consumer_->state.settings.retry.max_attempts + messaging::crash_allowance;
+    constexpr const char* crashing =
+        "the message was begun too often without an end, so it may be crashing its consumers";
+    // With `claim: inside`, a crash leaves no record. The first delivery may not be counted.
+    if (consumer_->operation.claims &&
+        crashes_.emplace(processor_.engine(), processor_.operation(), request_).crashes() + 1 >= limit)
+        return park_if(true, "poison", crashing);
+    const auto record = read_record();
+    if (!record) return consumer_->found_no_record(message_);
     if (is_final(record->status) || record->attempts < limit) return;
     if (record->status == nebis::RecordStatus::processing && record->lease_expire_time > record->now)
         return decide(NEBIS_RETRY, "in-progress", consumer_->state.settings.retry.delay(1));
-    park_if(true, "poison", "the message was begun too often without an end, so it may be crashing its consumers");
+    park_if(true, "poison", crashing);
 }
 
 void nebis_delivery::report(nebis_handling handling, std::string_view problem, std::string_view detail) {

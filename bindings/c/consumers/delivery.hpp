@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "admin/consumers/crash_counter.hpp"
 #include "consumers/consumer.hpp"
 
 /// The decisions about one delivery of a message, before and after the program's call. **Threads**: one.
@@ -47,6 +48,7 @@ private:
     const nebis::messaging::Message message_;
     const std::uint64_t message_flags_;
     std::optional<std::string> trace_id_;
+    std::optional<nebis::admin::CrashCounter> crashes_;
     bool probe_ = false;
     nebis::messaging::Decision decision_;
     std::vector<nebis::Header> headers_;

@@ -44,7 +44,7 @@ public:
             for (const plain_sql::Value& one : statements[i].parameters)
                 parameters[i].push_back(
                     {static_cast<nebis_parameter_type>(one.kind), one.integer, bytes_of(one.bytes)});
-            views[i] = {bytes_of(statements[i].text), parameters[i].data(), parameters[i].size()};
+            views[i] = {bytes_of(statements[i].text), parameters[i].data(), parameters[i].size(), 0};
             list[i] = &views[i];
         }
         nebis_sql_reply reply;

@@ -302,6 +302,31 @@ JNIEXPORT void Java_io_nebis_jni_Native_joinTransaction(JNIEnv* env, jclass, jlo
     });
 }
 
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_claim(JNIEnv* env, jclass, jlong call, jbyteArray packed) {
+    return guarded(env, [&]() -> jbyteArray {
+        Reader in(env, packed);
+        nebis_claim_result result{};
+        if (packed != nullptr)
+            result = {sizeof result,
+                      in.number(),
+                      in.number(),
+                      in.name_or_null(),
+                      static_cast<int>(in.number()),
+                      static_cast<int>(in.number())};
+        const nebis_statement* statement = nullptr;
+        check(env, nebis_claim(as_call(call), packed != nullptr ? &result : nullptr, &statement));
+        return statement != nullptr ? Writer().statement(*statement).array(env) : nullptr;
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_releaseClaim(JNIEnv* env, jclass, jlong call) {
+    return guarded(env, [&]() -> jbyteArray {
+        const nebis_statement* statement = nullptr;
+        check(env, nebis_release_claim(as_call(call), &statement));
+        return statement != nullptr ? Writer().statement(*statement).array(env) : nullptr;
+    });
+}
+
 JNIEXPORT jbyteArray Java_io_nebis_jni_Native_prepare(JNIEnv* env, jclass, jlong call, jbyteArray packed) {
     return guarded(env, [&]() -> jbyteArray {
         Reader in(env, packed);

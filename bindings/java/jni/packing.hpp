@@ -136,7 +136,7 @@ public:
             if (parameter.type == NEBIS_INTEGER) number(parameter.integer);
             if (parameter.type == NEBIS_TEXT || parameter.type == NEBIS_BYTES) bytes(parameter.bytes);
         }
-        return *this;
+        return number(value.timeout_seconds);
     }
 
     jbyteArray array(JNIEnv* env) const { return to_array(env, data_.data(), data_.size()); }

@@ -24,6 +24,8 @@
 
 namespace nebis::runtime {
 
+class HostRunner;
+
 /// One request. Feeds events to its RequestMachine and performs the actions that the machine returns. Blocking,
 /// callback and coroutine calls share this loop. They differ in whether an action's result is returned at once or
 /// arrives later from a job, a timer or an executor.
@@ -61,6 +63,7 @@ private:
     using Action = protocol::Action;
     using Next = std::optional<Event>;  ///< an action's result; empty if it arrives later or the call has ended
     class BeginHandoff;
+    class HostedAttempt;
     struct PostedTask;
 
     static Deadline to_deadline(protocol::Millis until) { return Deadline(std::chrono::milliseconds(until)); }
@@ -146,6 +149,7 @@ private:
     AtomicReport transact(const Action& action);
     Event atomic_ended(AtomicReport report);
     Event run_unprotected_transaction();
+    Event unprotected_transaction_ended(AtomicReport report);
     Next run_hook(const Action& action);
     Next ask_resolver(const Action& action);
 
@@ -158,6 +162,10 @@ private:
             throw;
         }
     }
+
+    // ---- hosted_attempt.cpp: a transaction that a host runs in steps
+    HostRunner* host_runner() const noexcept;
+    Next run_hosted(HostRunner& host);
 
     // ---- wait_steps.cpp
     Next wait(const Action& action);

@@ -84,6 +84,7 @@ void Call::start_attempt(const Action& action) {
 
 Call::Next Call::run_handler(const Action& action) {
     start_attempt(action);
+    if (HostRunner* const host = host_runner()) return run_hosted(*host);
     const bool later = static_cast<bool>(runner_.handler().later());
     return dispatch(Event::Kind::handled, [this, later]() -> Next {
         if (!blocking() && came_too_late(ctx_.execution))
@@ -165,6 +166,7 @@ protocol::Event Call::handler_ended(HandlerExit&& exit) {
 
 Call::Next Call::run_atomic(const Action& action) {
     start_attempt(action);
+    if (HostRunner* const host = host_runner()) return run_hosted(*host);
     return dispatch(Event::Kind::atomic_ended, [this, action]() -> Next {
         AtomicReport report = transact(action);
         if (report.error && report.error->code() == shard_moved && !result_.handler_ran())
@@ -265,7 +267,10 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
 protocol::Event Call::run_unprotected_transaction() {
     Action action;
     action.unprotected = true;
-    AtomicReport report = transact(action);
+    return unprotected_transaction_ended(transact(action));
+}
+
+protocol::Event Call::unprotected_transaction_ended(AtomicReport report) {
     Event event = make_event(Event::Kind::handled);
     if (report.kind == AtomicReport::Kind::committed) {
         result_.set_committed(report, runner_.started());

@@ -112,10 +112,12 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 
 /// Registers an operation. `settings` is its policy in code: a null-terminated list of "key=value" with the operation
 /// keys of the configuration, such as "mode=atomic" or "retryable-exceptions=A,B". The configuration's section
-/// `operations.<name>` overrides them. Three keys exist only here:
+/// `operations.<name>` overrides them. Four keys exist only here:
 ///
 /// - "own-key=<description>": the key is `nebis_request.key`. The store records the description as the key rule.
 /// - "own-transaction=true": `hooked` mode, in which the program begins and ends the global transaction itself.
+/// - "sql-dialect=mariadb", "mysql" (also for TiDB), "postgres" or "h2": the program calls `nebis_claim`, so that
+///   "claim=inside" is allowed. Choose "mysql" for a MariaDB with innodb_rollback_on_timeout.
 /// - "request-forms=true": every instance sets `nebis_request.received` and names callers as this one does. If the
 ///   store does not know the operation yet, requests then never look for records under their earlier keys.
 nebis_status nebis_register(nebis_engine* engine, const char* name, const char* const* settings,
@@ -456,6 +458,7 @@ nebis_status nebis_resolve(nebis_resolution* resolution, const nebis_result* res
 // ---- your own transaction
 //
 // "mode=atomic":           begin, your work, prepare, run the statement, commit, end_transaction
+// with "claim=inside":     begin, claim, your work, prepare, run the statement, commit, end_transaction
 // "own-transaction=true":  begin, join_transaction, your work, prepare, commit, end_transaction
 //
 // After a failure at any step, roll back and call `nebis_end_transaction`.
@@ -473,12 +476,23 @@ typedef struct nebis_parameter {
     nebis_bytes bytes;
 } nebis_parameter;
 
-/// An UPDATE of the record, with one `?` for each parameter. If it changes no row, another attempt owns the record.
+/// A write of the record, with one `?` for each parameter. If it changes no row, another attempt owns the record.
 typedef struct nebis_statement {
     nebis_bytes text;
     const nebis_parameter* parameters;
     size_t parameter_count;
+    int timeout_seconds;  ///< if not 0, cancel the statement after this time, because it may wait for a lock
 } nebis_statement;
+
+/// How a statement of `nebis_claim` ended.
+typedef struct nebis_claim_result {
+    size_t size;
+    int64_t changed_rows;
+    int64_t generated_id;  ///< MariaDB: mysql_insert_id(), if the AUTO_INCREMENT column is `id`; otherwise 0
+    const char* sqlstate;  ///< null unless it failed; "HYT00" for a timeout in the client
+    int vendor_code;
+    int can_restart;  ///< nonzero: you can roll this transaction back and claim in a new one
+} nebis_claim_result;
 
 typedef enum nebis_ending {
     NEBIS_COMMITTED = 0,
@@ -496,6 +510,14 @@ nebis_status nebis_url_location(const char* url, const char* database, const cha
 
 /// Stores the id of the global transaction in the record. Call it before the first branch starts.
 nebis_status nebis_join_transaction(nebis_call* call, nebis_bytes transaction_id);
+/// Claims the key in your open transaction. Call it with a null `result`; while it returns a statement, run that and
+/// pass the result. Then run your handler if `nebis_get_answer` returns null. It may wait for a concurrent duplicate.
+/// After NEBIS_ROLL_BACK, roll back. With `can_restart` the call may have no answer yet; then start again with a null
+/// `result`, as you may after any rollback before `nebis_prepare`. Without "claim=inside" there is no statement.
+nebis_status nebis_claim(nebis_call* call, const nebis_claim_result* result, const nebis_statement** statement);
+/// For a transaction that has claimed the key and must commit although the request may run again. Run `*statement`
+/// unless it is null, commit, and report NEBIS_ROLLED_BACK.
+nebis_status nebis_release_claim(nebis_call* call, const nebis_statement** statement);
 /// Takes the result, which must be NEBIS_DONE, before the commit. NEBIS_OK means that you may commit. In `atomic` mode,
 /// first run `*statement` in your transaction; it is null if there is no record, and valid until the call is freed.
 /// With NEBIS_HTTP_RULES, a status that is not final returns NEBIS_ROLL_BACK.

@@ -121,16 +121,10 @@ Response HandlerRunner::run_body(void* transaction, Execution& execution) {
     }
 }
 
-AtomicReport HandlerRunner::run_in_transaction(AtomicClaim claim, Execution& execution,
-                                               const std::function<void()>& on_start) {
+std::optional<Error> HandlerRunner::complete_claim(AtomicClaim& claim, std::string& sealed_body) {
     const config::OperationSettings& settings = ctx_.settings();
     ExecutionState& state = ctx_.execution;
-    std::string sealed_body;  // `claim` points into it
-    if (auto error = seal_request(claim.begin, sealed_body)) {
-        AtomicReport report;
-        report.error = std::move(error);
-        return report;
-    }
+    if (auto error = seal_request(claim.begin, sealed_body)) return error;
     claim.owner = state.owner;
     claim.trace_id = state.trace_id;
     claim.retention_millis = settings.retention.count();
@@ -140,8 +134,19 @@ AtomicReport HandlerRunner::run_in_transaction(AtomicClaim claim, Execution& exe
     claim.store = &payload::without_seals(*ctx_.store().store());
     state.keeps_no_answer = settings.max_response_bytes == 0;
     started_ = Clock::now();
+    return std::nullopt;
+}
+
+AtomicReport HandlerRunner::run_in_transaction(AtomicClaim claim, Execution& execution,
+                                               const std::function<void()>& on_start) {
+    std::string sealed_body;
+    if (auto error = complete_claim(claim, sealed_body)) {
+        AtomicReport report;
+        report.error = std::move(error);
+        return report;
+    }
     // A transaction that holds its row renews no lease. The maximum lease length bounds it.
-    const Deadline deadline = Clock::now() + settings.lease_max;
+    const Deadline deadline = Clock::now() + ctx_.settings().lease_max;
     // A runner stores what the body returns, so credentials go around it to the caller.
     std::vector<Header> caller_headers;
     const auto body = [&](void* transaction) {

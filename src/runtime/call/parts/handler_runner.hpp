@@ -42,6 +42,8 @@ public:
     RecordStatus accept(HandlerExit&& exit);
     void count_duration(RecordStatus status);
 
+    /// `atomic`: adds the settings to `claim`, which may then point into `sealed_body`.
+    std::optional<Error> complete_claim(AtomicClaim& claim, std::string& sealed_body);
     /// `atomic`: completes `claim` and runs the handler in a transaction. Calls `on_start`, if set, before the handler.
     AtomicReport run_in_transaction(AtomicClaim claim, Execution& execution, const std::function<void()>& on_start);
 

@@ -40,14 +40,11 @@ public class Benchmark {
         Report report = new Report();
         for (Database database : options.databases()) {
             System.err.println(database.label());
-            List<String> properties = new ArrayList<>(List.of("--spring.datasource.url=" + database.url(),
-                    "--spring.data.redis.url=redis://" + Database.address("REDIS")));
-            options.settings().forEach(setting -> properties.add("--" + setting));
-            try (ConfigurableApplicationContext context =
-                    SpringApplication.run(Benchmark.class, properties.toArray(String[]::new))) {
+            try (ConfigurableApplicationContext context = start(database, "native", options);
+                    ConfigurableApplicationContext bridged = start(database, "application", options)) {
                 JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
                 database.schema().forEach(jdbc::execute);
-                Contest contest = new Contest(context.getBean(Orders.class), jdbc);
+                Contest contest = new Contest(context.getBean(Orders.class), bridged.getBean(Orders.class), jdbc);
                 Duration turn = Duration.ofMillis(options.quick() ? 200 : 1200);
                 // The second database finds most of the code compiled.
                 int warmUps = database == options.databases().get(0) ? 9 : 3;
@@ -58,5 +55,12 @@ public class Benchmark {
             report.save(new File(options.json()), options.quick());
         }
         return report;
+    }
+
+    private static ConfigurableApplicationContext start(Database database, String connections, Options options) {
+        List<String> properties = new ArrayList<>(List.of("--spring.datasource.url=" + database.url(),
+                "--spring.data.redis.url=redis://" + Database.address("REDIS"), "--nebis.connections=" + connections));
+        options.settings().forEach(setting -> properties.add("--" + setting));
+        return SpringApplication.run(Benchmark.class, properties.toArray(String[]::new));
     }
 }

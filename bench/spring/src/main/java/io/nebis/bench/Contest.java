@@ -22,11 +22,14 @@ final class Contest {
     private static final int DUPLICATED_KEYS = 256;
 
     private final Orders orders;
+    /** The same methods, in an application whose engine uses the application's connections. */
+    private final Orders bridged;
     private final JdbcTemplate jdbc;
     private final LongAdder created = new LongAdder();
 
-    Contest(Orders orders, JdbcTemplate jdbc) {
+    Contest(Orders orders, Orders bridged, JdbcTemplate jdbc) {
         this.orders = orders;
+        this.bridged = bridged;
         this.jdbc = jdbc;
     }
 
@@ -37,6 +40,9 @@ final class Contest {
         contestants.put("fresh-unprotected", () -> create(orders::unprotected));
         contestants.put("fresh-by-hand", () -> create(orders::byHand));
         contestants.put("fresh", () -> create(orders::starter));
+        contestants.put("fresh-bridge", () -> create(bridged::starter));
+        contestants.put("fresh-one-commit", () -> create(orders::oneCommit));
+        contestants.put("fresh-one-commit-bridge", () -> create(bridged::oneCommit));
         contestants.put("duplicates-by-hand", duplicates(orders::byHand));
         contestants.put("duplicates", duplicates(orders::starter));
         contestants.put("duplicates-uncached", duplicates(orders::starterUncached));

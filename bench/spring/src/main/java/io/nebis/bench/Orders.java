@@ -36,6 +36,12 @@ public class Orders {
         return insert(order);
     }
 
+    @Idempotent(bizType = "oneCommit", keyExpression = "#order.number", settings = "claim=inside")
+    @Transactional
+    public Receipt oneCommit(Order order) {
+        return insert(order);
+    }
+
     /** The configuration turns this operation's local cache off, so Redis answers its duplicates. */
     @Idempotent(bizType = "uncached", keyExpression = "#order.number")
     @Transactional

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,12 +13,15 @@ import java.util.stream.IntStream;
 
 /** Prints the lines that bench/README.md describes, and saves them for bench/update-figures. */
 final class Report {
-    /** A contestant's rate divided by that of its baseline in the same round. */
-    private record Ratio(String contestant, String baseline, double bound, double aim) {
+    /** A contestant's rate divided by that of its baseline in the same round. It may have no bound. */
+    private record Ratio(String contestant, String baseline, Double bound, double aim) {
     }
 
     private static final List<Ratio> RATIOS = List.of(
             new Ratio("fresh", "fresh-by-hand", 0.93, 1.5),
+            new Ratio("fresh-bridge", "fresh-by-hand", null, 1),
+            new Ratio("fresh-one-commit", "fresh-by-hand", null, 2),
+            new Ratio("fresh-one-commit-bridge", "fresh-by-hand", null, 2),
             new Ratio("duplicates", "duplicates-by-hand", 4.7, 6),
             new Ratio("duplicates-uncached", "duplicates-by-hand", 0.72, 3));
 
@@ -52,13 +56,17 @@ final class Report {
 
     private void addRatio(String name, Ratio ratio, List<Double> rounds) {
         double value = median(rounds);
-        missed |= value < ratio.bound();
-        System.out.printf(Locale.ROOT, "bound %s %.2f %s %s%n", name, value, ratio.bound(),
-                value < ratio.bound() ? "miss" : "ok");
+        Map<String, Object> saved = new HashMap<>(
+                Map.of("name", name, "value", value, "rounds", rounds, "sense", "at least", "aim", ratio.aim()));
+        saved.put("limit", ratio.bound());
+        bounds.add(saved);
+        if (ratio.bound() != null) {
+            missed |= value < ratio.bound();
+            System.out.printf(Locale.ROOT, "bound %s %.2f %s %s%n", name, value, ratio.bound(),
+                    value < ratio.bound() ? "miss" : "ok");
+        }
         System.out.printf(Locale.ROOT, "aim %s %.2f %s %s%n", name, value, ratio.aim(),
                 value < ratio.aim() ? "open" : "met");
-        bounds.add(Map.of("name", name, "value", value, "rounds", rounds, "sense", "at least",
-                "limit", ratio.bound(), "aim", ratio.aim()));
     }
 
     private void addMedian(String name, String unit, List<Double> rounds) {

@@ -73,6 +73,10 @@ final class Native {
 
     static native void joinTransaction(long call, byte[] transactionId);
 
+    static native byte[] claim(long call, byte[] result);
+
+    static native byte[] releaseClaim(long call);
+
     static native byte[] prepare(long call, byte[] result);
 
     static native void endTransaction(long call, int ending, byte[] failure);

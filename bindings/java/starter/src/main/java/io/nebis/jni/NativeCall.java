@@ -6,6 +6,7 @@ public final class NativeCall implements AutoCloseable {
     private long handle;
     private Answer answer;
     private Attempt attempt;
+    private boolean lostClaim;
 
     NativeCall(long handle) {
         this.handle = handle;
@@ -48,6 +49,32 @@ public final class NativeCall implements AutoCloseable {
     public synchronized void joinTransaction(String transactionId) {
         Native.joinTransaction(handle(), new Packer(128).text(transactionId).array());
         attempt = null;
+    }
+
+    /**
+     * Claims the key in the open transaction. Pass null, and then the result of each returned statement until there is
+     * none. Fails with {@link Status#ROLL_BACK} if the transaction must not commit. With {@code canRestart}, the call
+     * may then still claim in a new one.
+     */
+    public synchronized Statement claim(ClaimResult result, boolean canRestart) {
+        attempt = null;
+        try {
+            byte[] packed = Native.claim(handle(), result == null ? null : result.pack(canRestart));
+            return packed == null ? null : Statement.unpack(packed);
+        } finally {
+            lostClaim = answer() != null;
+        }
+    }
+
+    /** Returns whether {@link #claim} ended the call, so that the handler must not run. */
+    public synchronized boolean lostClaim() {
+        return lostClaim;
+    }
+
+    /** Returns the statement that frees the key in a transaction which commits without a result, or null. */
+    public synchronized Statement releaseClaim() {
+        byte[] packed = Native.releaseClaim(handle());
+        return packed == null ? null : Statement.unpack(packed);
     }
 
     /**

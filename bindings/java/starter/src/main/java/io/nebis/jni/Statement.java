@@ -9,8 +9,14 @@ import java.util.List;
  * An SQL statement that the application runs for the engine.
  *
  * @param parameters one for each question mark: null, Long, String or byte[]
+ * @param timeoutSeconds if not 0, the statement may wait for a lock and must be cancelled after this time
  */
-public record Statement(String text, List<Object> parameters) {
+public record Statement(String text, List<Object> parameters, int timeoutSeconds) {
+    /** A statement without a timeout. */
+    public Statement(String text, List<Object> parameters) {
+        this(text, parameters, 0);
+    }
+
     static Statement unpack(byte[] packed) {
         return unpack(new Unpacker(packed));
     }
@@ -26,7 +32,7 @@ public record Statement(String text, List<Object> parameters) {
                 default -> null;
             });
         }
-        return new Statement(text, Collections.unmodifiableList(parameters));
+        return new Statement(text, Collections.unmodifiableList(parameters), in.integer());
     }
 
     @Override

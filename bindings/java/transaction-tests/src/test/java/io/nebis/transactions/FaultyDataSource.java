@@ -41,6 +41,15 @@ final class FaultyDataSource extends DelegatingDataSource implements AutoCloseab
         });
     }
 
+    /** The pool does not notice that H2 has ended a session. */
+    void replaceConnections() {
+        pool.getHikariPoolMXBean().softEvictConnections();
+    }
+
+    boolean isExhausted() {
+        return pool.getHikariPoolMXBean().getActiveConnections() == pool.getMaximumPoolSize();
+    }
+
     int lent() {
         return lent.get();
     }

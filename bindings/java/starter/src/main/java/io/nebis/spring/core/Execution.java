@@ -8,6 +8,7 @@ import io.nebis.spring.effects.Effects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.aopalliance.intercept.MethodInvocation;
 
 /** One attempt, as a {@link TransactionPlan} sees it. */
 public interface Execution {
@@ -19,6 +20,11 @@ public interface Execution {
 
     /** Runs the remaining interceptors and the method. */
     Object proceed() throws Throwable;
+
+    /** Returns a new copy of what {@link #proceed} runs, or null if the other interceptors have already started. */
+    default MethodInvocation copyOfInvocation() {
+        return null;
+    }
 
     /** Runs {@link #proceed} and finishes the call with its value or exception; for a future, when it completes. */
     Object proceedAndFinish() throws Throwable;

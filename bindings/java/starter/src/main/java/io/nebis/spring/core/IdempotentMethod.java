@@ -28,6 +28,11 @@ public interface IdempotentMethod {
      */
     String requestedSetting(String key);
 
+    /** Returns whether the operation's section or the annotation has the setting. */
+    default boolean hasOwnSetting(String key) {
+        return false;
+    }
+
     /** Returns the operation; null during {@link TransactionStrategy#plan}. */
     NativeOperation operation();
 

@@ -10,7 +10,8 @@ import io.nebis.spring.listener.SkippedListener;
 final class ListenerCall implements Delivery.Call {
     private final ProtectedMethod method;
     private final Invocation invocation;
-    private boolean ran;
+    /** Null unless the engine let the method start. */
+    private NativeCall started;
 
     ListenerCall(ProtectedMethod method, Invocation invocation) {
         this.method = method;
@@ -26,13 +27,14 @@ final class ListenerCall implements Delivery.Call {
     @Override
     public Object proceed() throws Throwable {
         NativeCall call = method.begin(invocation);
-        ran = call.answer() == null;
-        return ran ? new RunningAttempt(method, call, invocation, null).run() : method.answer(call, invocation, true);
+        started = call.answer() == null ? call : null;
+        return started != null ? new RunningAttempt(method, call, invocation, null).run()
+                : method.answer(call, invocation, true);
     }
 
     @Override
     public boolean ran() {
-        return ran;
+        return started != null && !started.lostClaim();
     }
 
     @Override

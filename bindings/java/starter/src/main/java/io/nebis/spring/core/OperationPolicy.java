@@ -98,6 +98,10 @@ final class OperationPolicy {
         return section != null ? section : annotated.getOrDefault(key, inGeneral(key));
     }
 
+    boolean isOwn(String key) {
+        return inSection(key) != null || annotated.containsKey(key);
+    }
+
     /** Returns the business fields of the annotation and of the operation's section. */
     Map<String, String> ownFields() {
         Map<String, String> fields = BusinessFields.in(annotated, "");

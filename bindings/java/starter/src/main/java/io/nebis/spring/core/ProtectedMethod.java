@@ -320,6 +320,11 @@ final class ProtectedMethod implements IdempotentMethod {
     }
 
     @Override
+    public boolean hasOwnSetting(String key) {
+        return policy.isOwn(key);
+    }
+
+    @Override
     public NativeOperation operation() {
         return operation;
     }

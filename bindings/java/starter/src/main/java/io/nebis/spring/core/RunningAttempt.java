@@ -144,6 +144,11 @@ public final class RunningAttempt implements Execution, IdempotentContext {
     }
 
     @Override
+    public MethodInvocation copyOfInvocation() {
+        return inner != null ? null : invocation.target().invocableClone();
+    }
+
+    @Override
     public Object proceedAndFinish() throws Throwable {
         Object value;
         try {

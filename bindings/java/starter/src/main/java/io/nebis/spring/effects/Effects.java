@@ -4,6 +4,7 @@ package io.nebis.spring.effects;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** What one attempt has written to the application's databases, including the attempts nested in it. */
 public final class Effects {
@@ -14,6 +15,7 @@ public final class Effects {
     private final Set<Object> undecided = Collections.newSetFromMap(new IdentityHashMap<>(2));
     private boolean committed;
     private boolean connectionOpened;
+    private volatile boolean ignoring;
 
     private Effects() { }
 
@@ -62,7 +64,20 @@ public final class Effects {
         undecided.remove(this);
     }
 
+    /** Runs a write of the attempt's own record, which is no effect. */
+    public <T> T ignoring(Supplier<T> write) {
+        ignoring = true;
+        try {
+            return write.get();
+        } finally {
+            ignoring = false;
+        }
+    }
+
     synchronized void wrote(Object transaction) {
+        if (ignoring) {
+            return;
+        }
         undecided.add(transaction);
         if (outer != null) {
             outer.wrote(transaction);

@@ -68,12 +68,27 @@ final class WatchedConnection implements InvocationHandler {
         if ("commit".equals(name) || "setAutoCommit".equals(name) && (Boolean) arguments[0]) {
             effects.ended(this, false); // also a commit that fails may have been applied
         }
-        Object result = call(proxy, target, method, arguments);
         if ("rollback".equals(name) && method.getParameterCount() == 0) {
-            effects.ended(this, true);
+            rollBack();
+            return null;
         }
+        Object result = call(proxy, target, method, arguments);
         return result instanceof Statement statement && method.getReturnType().isInterface()
                 ? proxy(statement, new WatchedStatement(statement, proxy, sqlOf(arguments, null))) : result;
+    }
+
+    /** The server rolls back the transaction of a connection that has ended. */
+    private void rollBack() throws SQLException {
+        try {
+            target.rollback();
+        } catch (SQLException failure) {
+            if (target.isClosed() || Objects.toString(failure.getSQLState(), "").startsWith("08")
+                    || target.unwrap(Connection.class).isClosed()) {
+                effects.ended(this, true);
+            }
+            throw failure;
+        }
+        effects.ended(this, true);
     }
 
     private static Object proxy(Object target, InvocationHandler handler) {

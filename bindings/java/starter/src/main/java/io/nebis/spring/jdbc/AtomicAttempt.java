@@ -30,6 +30,8 @@ final class AtomicAttempt {
     private final Execution execution;
     private final TransactionAttribute attribute;
     private final Database database;
+    /** Null with {@code claim: before}. */
+    private final InsideClaim claim;
     private boolean prepared;
     /** Set once the finish statement has changed the record. */
     private TransactionWatch watch;
@@ -38,28 +40,53 @@ final class AtomicAttempt {
     /** Why the record could not be finished. That is never the method's own refusal. */
     private RuntimeException finishFailure;
 
-    AtomicAttempt(Execution execution, TransactionAttribute attribute, Database database) {
+    AtomicAttempt(Execution execution, TransactionAttribute attribute, Database database, boolean claimsInside) {
         this.execution = execution;
         this.attribute = attribute;
         this.database = database;
+        claim = claimsInside ? new InsideClaim(execution, database) : null;
     }
 
     Object run() throws Throwable {
         TransactionWatch.noteCallersTransaction(execution);
         Object value;
         try {
-            value = execution.proceed();
+            value = claim == null ? execution.proceed() : claim.proceed();
         } catch (Throwable failure) {
+            if (lostClaim()) {
+                claim.throwCause();
+                return null;
+            }
             end(() -> finishFailure != null ? rolledBack() : execution.failure(failure));
             keepFailureOfCommit();
             throw failure;
         }
-        end(() -> execution.rolledBack(Certainty.NOT_EXECUTED));
+        if (!lostClaim()) {
+            end(() -> execution.rolledBack(Certainty.NOT_EXECUTED));
+        }
         return value;
     }
 
     Object runInside(MethodInvocation invocation) throws Throwable {
         TransactionStatus status = checkTransaction();
+        if (claim == null) {
+            return runClaimed(invocation, status);
+        }
+        claim.take(status);
+        try {
+            return runClaimed(invocation, status);
+        } finally {
+            if (!prepared) {
+                claim.release(status);
+            }
+        }
+    }
+
+    private boolean lostClaim() {
+        return claim != null && claim.isLost();
+    }
+
+    private Object runClaimed(MethodInvocation invocation, TransactionStatus status) throws Throwable {
         Object value;
         try {
             value = invocation.proceed();
@@ -108,7 +135,7 @@ final class AtomicAttempt {
         if (TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
             throw refusal("cannot write its record in the caller's read-only transaction" + remedy);
         }
-        if (database.updatesFromSnapshot(Objects.requireNonNullElse(
+        if (claim == null && database.updatesFromSnapshot(Objects.requireNonNullElse(
                 TransactionSynchronizationManager.getCurrentTransactionIsolationLevel(),
                 TransactionDefinition.ISOLATION_DEFAULT))) {
             throw refusal("cannot see its record from the caller's transaction, whose isolation level is above "
@@ -159,7 +186,7 @@ final class AtomicAttempt {
     private void end(Supplier<Result> reason) {
         NativeCall call = execution.call();
         if (watch == null) {
-            call.endTransaction(fencedOff ? Ending.NO_ROW_CHANGED : Ending.ROLLED_BACK, execution.review(reason.get()));
+            endWithFailure(execution.review(reason.get()));
         } else if (watch.ending() == null) {
             execution.detach();
             watch.whenEnded(ending -> {
@@ -171,6 +198,22 @@ final class AtomicAttempt {
             // Spring also reports a commit to a method that joined a transaction which had already ended.
             endAfterStatement(ownsTransaction ? watch.ending() : Ending.UNDECIDED);
         }
+    }
+
+    private void endWithFailure(Result failure) {
+        NativeCall call = execution.call();
+        TransactionWatch holder = claim == null ? null : claim.holder();
+        if (holder == null || failure.certainty() == Certainty.NOT_EXECUTED) {
+            call.endTransaction(fencedOff ? Ending.NO_ROW_CHANGED : Ending.ROLLED_BACK, failure);
+            return;
+        }
+        // The engine may have to store this failure, which it cannot while the claim is locked.
+        execution.detach();
+        holder.whenEnded(ending -> {
+            try (call) {
+                call.endTransaction(Ending.ROLLED_BACK, failure);
+            }
+        });
     }
 
     /** The engine answers a failed commit with "unavailable". The caller needs the real reason, such as a conflict. */

@@ -11,6 +11,7 @@ import org.aopalliance.intercept.MethodInvocation;
 final class AtomicPlan implements TransactionPlan {
     private final DeclaredTransaction transaction;
     private final Database database;
+    private boolean claimsInside;
 
     AtomicPlan(DeclaredTransaction transaction, Database database) {
         this.transaction = transaction;
@@ -19,9 +20,10 @@ final class AtomicPlan implements TransactionPlan {
 
     @Override
     public List<String> settings() {
+        String dialect = "sql-dialect=" + database.dialect();
         // A renewal changes the record, after which such a transaction could never finish it.
         return database.updatesFromSnapshot(transaction.attribute().getIsolationLevel())
-                ? List.of("mode=atomic", "lock-renew.enabled=false") : List.of("mode=atomic");
+                ? List.of("mode=atomic", dialect, "lock-renew.enabled=false") : List.of("mode=atomic", dialect);
     }
 
     @Override
@@ -29,11 +31,15 @@ final class AtomicPlan implements TransactionPlan {
         if (operation.setting("shards").isEmpty()) {
             database.checkTable(operation.name(), operation.setting("table-name"));
         }
+        claimsInside = "inside".equals(operation.setting("claim"));
+        if (claimsInside) {
+            database.checkClaims(operation.name(), operation.setting("table-name"));
+        }
     }
 
     @Override
     public Object run(Execution execution) throws Throwable {
-        AtomicAttempt attempt = new AtomicAttempt(execution, transaction.attribute(), database);
+        AtomicAttempt attempt = new AtomicAttempt(execution, transaction.attribute(), database, claimsInside);
         execution.attach(attempt);
         return attempt.run();
     }

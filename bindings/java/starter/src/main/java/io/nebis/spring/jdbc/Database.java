@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.jni.ClaimResult;
 import io.nebis.jni.NativeRules;
 import io.nebis.jni.Statement;
+import io.nebis.spring.boot.Pools;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.util.HashSet;
@@ -22,24 +25,33 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class Database {
     private static final String GALERA = "wsrep_on";
     private static final String SNAPSHOTS = "innodb_snapshot_isolation";
+    private static final String TIMEOUT_ROLLS_BACK = "innodb_rollback_on_timeout";
+    private static final String REQUIRED = "trace_id, biz_type, status, version, owner, attempts, request_hash, "
+            + "lease_expire_time, expire_time, create_time, update_time";
 
     private final DataSource dataSource;
     private final String product;
     private final String location;
     private final int defaultIsolation;
     private final Set<String> enabledVariables = new HashSet<>();
+    private final boolean mariadb;
+    /** Whether all tables with {@code claim: inside} have the AUTO_INCREMENT column {@code id}. */
+    private volatile boolean generatesIds;
 
     private Database(DataSource dataSource, Connection connection) throws SQLException {
         DatabaseMetaData about = connection.getMetaData();
         this.dataSource = dataSource;
         product = about.getDatabaseProductName();
+        mariadb = about.getDatabaseProductVersion().contains("MariaDB");
+        generatesIds = mariadb;
         defaultIsolation = connection.getTransactionIsolation();
         // MySQL's driver adds the client's host to the user name.
         location = isMysql() || isPostgres() ? NativeRules.location(about.getURL(), connection.getCatalog(),
                 isMysql() ? about.getUserName().replaceFirst("@[^@]*$", "") : about.getUserName()) : "";
         if (isMysql()) {
             try (java.sql.Statement show = connection.createStatement(); ResultSet rows = show.executeQuery(
-                    "SHOW VARIABLES WHERE Variable_name IN ('" + GALERA + "', '" + SNAPSHOTS + "') AND Value = 'ON'")) {
+                    "SHOW VARIABLES WHERE Variable_name IN ('" + GALERA + "', '" + SNAPSHOTS + "', '"
+                            + TIMEOUT_ROLLS_BACK + "') AND Value = 'ON'")) {
                 while (rows.next()) {
                     enabledVariables.add(rows.getString(1));
                 }
@@ -83,15 +95,60 @@ final class Database {
 
     /** Fails unless the application's own user may update the record table. */
     void checkTable(String operation, String table) {
-        String quote = isPostgres() ? "\"" : "`";
         try (Connection connection = dataSource.getConnection();
                 java.sql.Statement probe = connection.createStatement()) {
-            probe.executeUpdate("UPDATE " + quote + table + quote + " SET version = version WHERE 1 = 0");
+            probe.executeUpdate("UPDATE " + quoted(table) + " SET version = version WHERE 1 = 0");
         } catch (SQLException failure) {
             throw new IllegalStateException("operation '" + operation + "' commits its record in its own transaction, "
                     + "but its DataSource cannot update the table " + table + ": " + failure.getMessage()
                     + ". Store the records in that database and grant SELECT and UPDATE on the table, "
                     + "or set `mode: execute` for this operation.", failure);
+        }
+    }
+
+    /** Returns the engine's name for the SQL of claims. */
+    String dialect() {
+        if (!isMysql()) {
+            return isPostgres() ? "postgres" : "h2";
+        }
+        // Druid and Seata parse each statement, and do not know MariaDB's own syntax.
+        boolean parsed = Pools.layers(dataSource).flatMap(Wrappers::types).map(Class::getName)
+                .anyMatch(name -> name.contains(".druid.") || name.contains(".seata."));
+        return mariadb && !parsed && !enabledVariables.contains(TIMEOUT_ROLLS_BACK) ? "mariadb" : "mysql";
+    }
+
+    /** Fails unless the application's own user may insert into the record table. */
+    void checkClaims(String operation, String table) {
+        String noRows = " FROM " + quoted(table) + " WHERE trace_id IS NULL";
+        try (Connection connection = dataSource.getConnection();
+                java.sql.Statement probe = connection.createStatement()) {
+            probe.executeUpdate("INSERT INTO " + quoted(table) + " (" + REQUIRED + ") SELECT " + REQUIRED + noRows);
+            ResultSetMetaData columns = probe.executeQuery("SELECT *" + noRows).getMetaData();
+            generatesIds = generatesIds && "id".equals(columns.getColumnName(1)) && columns.isAutoIncrement(1);
+        } catch (SQLException failure) {
+            throw new IllegalStateException("operation '" + operation + "' has `claim: inside`, but its DataSource "
+                    + "cannot insert into the table " + table + ": " + failure.getMessage()
+                    + ". Grant INSERT on the table, or set `claim: before` for this operation.", failure);
+        }
+    }
+
+    /** Runs a statement that claims a key in the current transaction. */
+    ClaimResult claim(Statement statement) {
+        boolean wantsId = generatesIds;
+        Connection connection = DataSourceUtils.getConnection(dataSource);
+        try (PreparedStatement write = connection.prepareStatement(statement.text(),
+                wantsId ? PreparedStatement.RETURN_GENERATED_KEYS : PreparedStatement.NO_GENERATED_KEYS)) {
+            if (statement.timeoutSeconds() > 0) {
+                write.setQueryTimeout(statement.timeoutSeconds());
+            }
+            bind(write, statement);
+            int changed = write.executeUpdate();
+            ResultSet keys = wantsId ? write.getGeneratedKeys() : null;
+            return new ClaimResult(changed, keys != null && keys.next() ? keys.getLong(1) : 0, null);
+        } catch (SQLException failure) {
+            return new ClaimResult(0, 0, failure);
+        } finally {
+            DataSourceUtils.releaseConnection(connection, dataSource);
         }
     }
 
@@ -102,14 +159,7 @@ final class Database {
         Connection connection = DataSourceUtils.getConnection(dataSource);
         try (PreparedStatement update = connection.prepareStatement(prefix + statement.text())) {
             DataSourceUtils.applyTransactionTimeout(update, dataSource);
-            int position = 0;
-            for (Object parameter : statement.parameters()) {
-                if (parameter == null) {
-                    update.setNull(++position, Types.NULL);
-                } else {
-                    update.setObject(++position, parameter);
-                }
-            }
+            bind(update, statement);
             return update.executeUpdate() > 0;
         } catch (SQLException failure) {
             String task = "Finishing the idempotency record";
@@ -118,6 +168,28 @@ final class Database {
         } finally {
             DataSourceUtils.releaseConnection(connection, dataSource);
         }
+    }
+
+    private static void bind(PreparedStatement prepared, Statement statement) throws SQLException {
+        int position = 0;
+        for (Object parameter : statement.parameters()) {
+            position++;
+            // Drivers search their converters for each setObject.
+            if (parameter instanceof Long number) {
+                prepared.setLong(position, number);
+            } else if (parameter instanceof byte[] bytes) {
+                prepared.setBytes(position, bytes);
+            } else if (parameter instanceof String text) {
+                prepared.setString(position, text);
+            } else {
+                prepared.setNull(position, Types.NULL);
+            }
+        }
+    }
+
+    private String quoted(String table) {
+        String quote = isPostgres() ? "\"" : "`";
+        return quote + table + quote;
     }
 
     private boolean isPostgres() {

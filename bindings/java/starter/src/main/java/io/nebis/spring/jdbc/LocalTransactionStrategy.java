@@ -21,6 +21,7 @@ import org.springframework.beans.factory.ObjectProvider;
 /** Chooses between the modes atomic and execute for each method. */
 final class LocalTransactionStrategy implements TransactionStrategy {
     private static final Logger LOG = LoggerFactory.getLogger(LocalTransactionStrategy.class);
+    private static final String ELSEWHERE = "its transaction is not known to be on the database of its records";
 
     private final BeanFactory beans;
     private final ObjectProvider<NebisSettings> settings;
@@ -43,6 +44,10 @@ final class LocalTransactionStrategy implements TransactionStrategy {
             }
             return new AtomicPlan(transaction, database(transaction));
         }
+        if (mode == null && method.hasOwnSetting("claim")
+                && "inside".equalsIgnoreCase(method.requestedSetting("claim"))) {
+            checkClaimInside(method, transaction);
+        }
         if (mode != null && !"execute".equalsIgnoreCase(mode)) {
             return null;
         }
@@ -50,8 +55,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (mode != null || !transactional || expectsOtherEffects(method)) {
             return new ExecutePlan(transactional, false);
         }
-        String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction)
-                : "its transaction is not known to be on the database of its records";
+        String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
             return new ExecutePlan(true, true);
@@ -66,6 +70,20 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (obstacle != null) {
             throw new IdempotentException("misconfigured", "operation '" + method.name() + "' is called inside "
                     + "@DSTransactional, but " + obstacle, 0, null, null);
+        }
+    }
+
+    /** As a general setting, {@code claim: inside} applies only to the methods that can have it. */
+    private void checkClaimInside(IdempotentMethod method, DeclaredTransaction transaction) {
+        String obstacle = obstacle(method, transaction);
+        if (obstacle == null && method.requestedSetting("shards") != null) {
+            obstacle = "its records have `shards`";
+        } else if (obstacle == null && !isOnRecordDatabase(method, transaction)) {
+            obstacle = ELSEWHERE + " (`mode: atomic` says that it is)";
+        }
+        if (obstacle != null) {
+            throw new IllegalStateException("operation '" + method.name() + "' cannot have `claim: inside`, because "
+                    + obstacle + ". Change that, or remove `claim` from this operation.");
         }
     }
 

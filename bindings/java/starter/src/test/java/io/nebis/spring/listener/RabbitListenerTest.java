@@ -13,6 +13,7 @@ import com.rabbitmq.client.GetResponse;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.boot.Applications;
+import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -42,9 +43,13 @@ import org.springframework.amqp.support.postprocessor.GZipPostProcessor;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.amqp.RabbitAutoConfiguration;
+import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
+import org.springframework.boot.autoconfigure.jdbc.DataSourceTransactionManagerAutoConfiguration;
+import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.transaction.annotation.Transactional;
 
 @Tag("brokers")
 class RabbitListenerTest extends BrokerCases {
@@ -80,6 +85,22 @@ class RabbitListenerTest extends BrokerCases {
 
         @RabbitListener(queues = "${destination}")
         @Idempotent(bizType = "consume")
+        public void on(String message) {
+            effects.handle(message);
+        }
+    }
+
+    @ImportAutoConfiguration({DataSourceAutoConfiguration.class, DataSourceTransactionManagerAutoConfiguration.class,
+        TransactionAutoConfiguration.class, LocalTransactionConfiguration.class})
+    static class Transactions { }
+
+    static class OneCommit {
+        @Autowired
+        Effects effects;
+
+        @RabbitListener(queues = "${destination}")
+        @Idempotent(bizType = "consume", keyExpression = "#p0", mode = "atomic", settings = "claim=inside")
+        @Transactional
         public void on(String message) {
             effects.handle(message);
         }
@@ -218,6 +239,22 @@ class RabbitListenerTest extends BrokerCases {
     void call(ApplicationContext context, String message) {
         context.getBeanProvider(Listener.class).ifAvailable(listener -> listener.on(message));
         context.getBeanProvider(Plain.class).ifAvailable(listener -> listener.on(message));
+    }
+
+    @Test
+    void aListenerWithClaimInsideRunsEachMessageOnce() {
+        String url = "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres";
+        effects.nextRun.put("a", () -> {
+            throw new IllegalStateException("rolls back");
+        });
+        try (var context = start(with(OneCommit.class).sources(Transactions.class), "spring.datasource.url=" + url,
+                "spring.datasource.username=app", "nebis.idempotent.datasources.primary.url=" + url,
+                "nebis.idempotent.datasources.primary.username=app")) {
+            send("a", "a", "a", "b");
+            awaitDoneInAnyOrder("a", "b");
+            awaitAnswers(context, "replayed", 1);
+            assertThat(effects.givenUp).containsExactly("a");
+        }
     }
 
     @Test

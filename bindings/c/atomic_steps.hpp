@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "claim_statements.hpp"
+#include "steps.hpp"
+
+namespace nebis::c {
+
+/// The program's side of a call in `atomic` mode. It makes the statements for the program's transaction, and tells the
+/// engine what became of them. Functions return the call's next stage.
+class AtomicSteps {
+public:
+    using Stage = Steps::Stage;
+
+    /// `claims` is null for `claim: before`.
+    AtomicSteps(Steps& steps, std::shared_ptr<const ClaimStatements> claims)
+        : steps_(steps), claims_(std::move(claims)) {}
+
+    /// Starts to claim the key in a new transaction.
+    Stage start_claim();
+    Stage continue_claim(const nebis_claim_result& result);
+    /// For a transaction that commits without a result.
+    Stage release_claim();
+    Stage prepare(Response response);
+    Stage end(const Steps::End& end);
+
+    /// What the program must run after the last function.
+    const std::optional<SqlStatement>& statement() const noexcept { return statement_; }
+    bool claim_needs_timeout() const noexcept { return claims_ && claims_->needs_timeout(); }
+    /// True if the transaction must be rolled back because of a failed claim.
+    bool aborted() const noexcept { return aborted_; }
+
+private:
+    using Retry = runtime::HostTransaction::Retry;
+
+    Stage retry_claim(Retry retry);
+    Stage next_claim_statement();
+    void set_finish(const FinishRequest& request);
+    AtomicReport report_of(const Steps::End& end);
+    Stage end_with(AtomicReport report);
+
+    Steps& steps_;
+    std::shared_ptr<const ClaimStatements> claims_;
+    std::optional<SqlStatement> statement_;
+    std::vector<SqlStatement> pending_;  ///< the rest of the claim; the next statement is the last
+    std::optional<Result<Response>> prepared_;
+    std::int64_t row_id_ = 0;
+    bool holds_lock_ = false;
+    bool aborted_ = false;
+};
+
+}  // namespace nebis::c

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "runtime/attempt/host_transaction.hpp"
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace nebis::c {
+
+/// The SQL with which a program's transaction claims a key for `claim: inside`. It leaves nothing in the session, and
+/// on MySQL it reads no table, because that would start the transaction's snapshot before the handler takes its locks.
+class ClaimStatements {
+public:
+    enum class Failure : std::uint8_t {
+        blocked,  ///< another transaction has the key; ours is unharmed
+        locked,   ///< the row has changed, and ours may now hold a lock on it
+        aborted,  ///< a conflict after which ours must be rolled back
+        other,
+    };
+
+    /// **Errors**: `misconfigured` for an unknown dialect.
+    static Result<ClaimStatements> make(std::string_view dialect, const std::string& table);
+
+    /// The statement changes one row if it claims the key.
+    SqlStatement claim(const BeginRequest& request, const runtime::HostTransaction::Write& write) const;
+    /// Statements to run before a take-over, in reverse order. One of them reports the row's id as a generated id.
+    std::vector<SqlStatement> find_row_id(std::string_view trace_id) const;
+    /// Adds the primary key to an UPDATE. Through the key's index, MariaDB would also lock the gap before the key, and
+    /// so block the claims of other keys until the transaction ends.
+    static void add_row_id(SqlStatement& update, std::int64_t row_id);
+    /// True if SQL cannot limit the statement's wait for a lock, so that the client must.
+    bool needs_timeout() const noexcept { return dialect_ == Dialect::mysql; }
+    /// `sqlstate` is null for a statement that changed no row.
+    Failure classify(const char* sqlstate, int vendor_code) const noexcept;
+
+private:
+    enum class Dialect : std::uint8_t { mariadb, mysql, postgres, h2 };
+
+    ClaimStatements(Dialect dialect, const std::string& table);
+
+    Dialect dialect_;
+    std::string table_, insert_, update_;
+};
+
+}  // namespace nebis::c

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+// The steps of a Call whose `atomic` transaction belongs to a host.
+//
+// With `claim: inside`, the record is read through the store and not in the host's transaction. So a repeat opens no
+// transaction, sees only durable rows, and neither depends on a REPEATABLE READ snapshot nor starts one. The read
+// grants nothing: the host's INSERT or compare-and-set decides.
+#include "base/failpoint.hpp"
+#include "payload/record_details.hpp"
+#include "payload/response_size.hpp"
+#include "payload/sealed_store.hpp"
+#include "runtime/attempt/host_transaction.hpp"
+#include "runtime/call/call.hpp"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+namespace nebis::runtime {
+
+class Call::HostedAttempt final : public HostTransaction,
+                                  public JobSink,
+                                  public std::enable_shared_from_this<HostedAttempt> {
+public:
+    HostedAttempt(std::shared_ptr<Call> call, HostRunner& host)
+        : call_(std::move(call)), ctx_(call_->ctx_), host_(host) {
+        claim_.unprotected = call_->action_.kind != Action::Kind::run_atomic;
+        claim_.inside = ctx_.rules().claim_inside && !claim_.unprotected;
+        claim_.version = call_->action_.version;
+    }
+
+    Next start() {
+        if (!claim_.inside)
+            return call_->dispatch(claim_.unprotected ? Event::Kind::handled : Event::Kind::atomic_ended,
+                                   [self = shared_from_this()] { return self->offer(); });
+        const auto job = job_for(FindRequest{ctx_.execution.trace_id});
+        job->sink = shared_from_this();
+        ctx_.store().submit(job);
+        return std::nullopt;
+    }
+
+    void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override {
+        const auto self = shared_from_this();
+        read_at_ = Clock::now();
+        call_->resume([&] {
+            return call_->dispatch(Event::Kind::atomic_ended, [self, job, lost] {
+                return self->decide(result_of<FindOutcome>(static_cast<StoreJob&>(*job), lost), true);
+            });
+        });
+    }
+
+    const AtomicClaim& claim() const noexcept override { return claim_; }
+    Execution execution() const override { return Execution(call_->execution_state()); }
+
+    const Write& next_write() override {
+        // The store's clock is at least this far. The host may have waited long for a connection.
+        const auto elapsed = std::chrono::duration_cast<std::chrono::microseconds>(Clock::now() - read_at_);
+        const std::int64_t micros = store_now_ * 1000 + elapsed.count();
+        write_.row = protocol::begun_row(write_.existing ? &*write_.existing : nullptr, verdict_, claim_.begin, 0,
+                                         {micros / 1000, static_cast<std::uint64_t>(micros)});
+        if (!wait_end_) wait_end_ = step_deadline();
+        base::failpoint("before-begin");
+        return write_;
+    }
+
+    void claimed() override {
+        claim_.version = write_.row.version;
+        ctx_.execution.version.store(write_.row.version, std::memory_order_release);
+        ctx_.execution.attempt.store(write_.row.attempts, std::memory_order_release);
+        wait_end_.reset();
+        base::failpoint("after-begin");
+        call_->flight_.mark_running();
+    }
+
+    void claim_failed(Retry retry) override {
+        may_wait_ = retry == Retry::yes;
+        call_->resume([&] {
+            const bool retries = retry != Retry::no && wait_end_ && Clock::now() + pause_ < *wait_end_;
+            if (retries) std::this_thread::sleep_for(std::exchange(pause_, std::min(pause_ * 2, max_pause)));
+            call_->flight_.query_sent(Clock::now());
+            auto found = ask<FindOutcome>(FindRequest{ctx_.execution.trace_id});
+            read_at_ = Clock::now();
+            return decide(std::move(found), retries);
+        });
+    }
+
+    void handler_ended() noexcept override {
+        call_->flight_.query_sent(Clock::now());
+        call_->flight_.mark_ending();
+    }
+
+    void end(AtomicReport report) override {
+        base::failpoint("transaction-over");
+        call_->resume([&]() -> Next {
+            if (claim_.unprotected) return call_->unprotected_transaction_ended(std::move(report));
+            const bool failed = claim_.inside && report.kind == AtomicReport::Kind::rolled_back && report.failure;
+            report.hold_mark = claim_.store->hold_mark();
+            Event event = call_->atomic_ended(std::move(report));
+            if (failed && claim_.version != 0)
+                keep_failure(event);
+            else if (failed)
+                event.result = RecordStatus::fail;  // the handler never had the key
+            return event;
+        });
+    }
+
+private:
+    static constexpr std::chrono::milliseconds max_pause{250};
+
+    Deadline step_deadline() const { return Clock::now() + ctx_.settings().budget / 2; }
+
+    template <class Input>
+    std::shared_ptr<StoreJob> job_for(const Input& request) const {
+        return std::make_shared<StoreJob>(request, step_deadline(), call_);
+    }
+
+    template <class Output>
+    static Result<Output> result_of(StoreJob& job, const std::optional<Error>& lost) {
+        if (lost) return *lost;
+        return std::move(std::get<Result<Output>>(job.out));
+    }
+
+    template <class Output, class Input>
+    Result<Output> ask(const Input& request) const {
+        const auto job = job_for(request);
+        return result_of<Output>(*job, ctx_.store().run(job));
+    }
+
+    Next offer() {
+        if (auto error = call_->runner_.complete_claim(claim_, sealed_request_)) return unavailable(*std::move(error));
+        if (std::string_view& snapshot = claim_.begin.request_snapshot;
+            snapshot.size() > payload::largest_body(ctx_.execution.store_limit))
+            snapshot = snapshot.substr(0, payload::details_size(snapshot, claim_.begin.request_hash));
+        call_->result_.set_handler_ran(true);
+        host_.adopt(shared_from_this());
+        return std::nullopt;
+    }
+
+    /// Answers from the record, or lets the host claim the key.
+    Next decide(Result<FindOutcome> found, bool may_claim) {
+        call_->result_.set_handler_ran(false);
+        if (!found) return unavailable(std::move(found).error());
+        std::optional<Record>& record = found->record;
+        store_now_ = found->now;
+        const bool binds = record && !call_->view(record, store_now_).expired;
+        if (binds && !call_->hash_.make_comparable(record->request_hash))
+            return unavailable(
+                Error(ErrorKind::unavailable, "this version of Nebis does not know the record's hash scheme"));
+        claim_.begin = call_->begin_request(call_->action_);
+        write_.existing.reset();
+        BeginOutcome refusal;
+        refusal.kind = BeginOutcome::Kind::in_progress;
+        if (record) {
+            const protocol::RowHead head{record->status,      record->version,      record->owner,
+                                         record->attempts,    record->request_hash, record->lease_expire_time,
+                                         record->expire_time, record->update_time};
+            const std::string_view hold_mark = payload::without_seals(*ctx_.store().store()).hold_mark();
+            if (!hold_mark.empty() && record->outcome_ref == hold_mark) claim_.begin.take_over_unknown = false;
+            verdict_ = protocol::judge_begin(head, claim_.begin, store_now_);
+            write_.existing = head;
+            if (!protocol::acquires(verdict_)) {
+                may_claim = false;
+                refusal = protocol::refused_begin(head, verdict_, store_now_);
+            }
+        }
+        if (may_claim) return offer();
+        if (may_wait_ && call_->correction_.applies_to(refusal)) return call_->correct();
+        if (refusal.kind == BeginOutcome::Kind::finished || refusal.kind == BeginOutcome::Kind::unknown)
+            refusal.record = std::move(record);
+        if (!may_wait_) call_->caller_gone_.store(true, std::memory_order_release);
+        Event event = call_->make_event(Event::Kind::atomic_ended);
+        event.report = AtomicReport::Kind::found;
+        call_->apply_begin(event, refusal);
+        return event;
+    }
+
+    Event unavailable(Error error) {
+        AtomicReport report;
+        report.error = std::move(error);
+        return call_->atomic_ended(std::move(report));
+    }
+
+    /// The rollback has removed the claim. A final refusal, or an unknown outcome that blocks the key, gets a record of
+    /// its own. Without that record it is an ordinary failure, which no cache may replay.
+    void keep_failure(Event& event) {
+        const bool held = event.result == RecordStatus::unknown && !call_->hold_mark_.empty();
+        if (!held && event.result != RecordStatus::rejected) return;
+        const Result<void> stored = store_failure(event.result);
+        event.now = millis_of(ctx_.now = Clock::now());
+        if (stored) return call_->flight_.set_recorded(event.result);
+        ctx_.metrics().finish_failures.add();
+        ctx_.engine->telemetry->log->write({.level = telemetry::Level::warn,
+                                            .message = "a failure was not recorded, so its request may run again",
+                                            .operation = *ctx_.operation->name,
+                                            .detail = stored.error().text()});
+        event.result = RecordStatus::fail;
+    }
+
+    Result<void> store_failure(RecordStatus status) {
+        Action action = call_->action_;
+        action.until = millis_of(step_deadline());
+        const auto begun = ask<BeginOutcome>(call_->begin_request(action));
+        if (!begun) return begun.error();
+        const Error taken(ErrorKind::unavailable, "another attempt has claimed the key");
+        if (begun->kind != BeginOutcome::Kind::acquired) return taken;
+        ctx_.execution.version.store(begun->version, std::memory_order_release);
+        call_->quota_.settle(begun->attempts == 1);
+        FinishRequest request;
+        request.trace_id = claim_.trace_id;
+        request.version = begun->version;
+        request.owner = claim_.owner;
+        request.status = status;
+        request.retention_millis = claim_.retention_millis;
+        if (status == RecordStatus::rejected)
+            request.response = &call_->result_.stored();
+        else
+            request.outcome_ref = call_->hold_mark_;
+        call_->result_.pin();
+        const auto finished = ask<FinishOutcome>(request);
+        if (!finished) return finished.error();
+        return finished->applied ? Result<void>() : taken;
+    }
+
+    const std::shared_ptr<Call> call_;
+    CallContext& ctx_;
+    HostRunner& host_;
+    AtomicClaim claim_;
+    std::string sealed_request_;  ///< `claim_` points into it
+    Write write_;
+    protocol::BeginVerdict verdict_ = protocol::BeginVerdict::counts_as_new;
+    StoreMillis store_now_ = 0;  ///< the store's clock in the reply that arrived at `read_at_`
+    Clock::time_point read_at_;
+    std::optional<Deadline> wait_end_;  ///< of the wait for another transaction
+    std::chrono::milliseconds pause_{4};
+    bool may_wait_ = true;
+};
+
+HostRunner* Call::host_runner() const noexcept {
+    return blocking() ? nullptr : dynamic_cast<HostRunner*>(runner_.handler().runner().get());
+}
+
+Call::Next Call::run_hosted(HostRunner& host) {
+    return std::make_shared<HostedAttempt>(shared_from_this(), host)->start();
+}
+
+}  // namespace nebis::runtime
