@@ -25,7 +25,7 @@ endef
 # `run`, `example` and `run-orders` have a build folder of their own, configured without the parts that need more packages.
 # It is not optimized, so that it builds sooner; PRESET=release is. The argument, ON or OFF, is for all drivers but SQLite.
 BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DNEBIS_BUILD_DEMO=ON \
-	$(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) \
+	$(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) -DNEBIS_WITH_MONGODB=OFF \
 	$(foreach driver,MYSQL POSTGRES REDIS ETCD ZOOKEEPER DTM,-DNEBIS_WITH_$(driver)=$(1)) >/dev/null \
 	&& cmake --build build/$(PRESET)-run -j$(JOBS)
 

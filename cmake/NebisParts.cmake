@@ -185,6 +185,17 @@ if(NEBIS_WITH_COAP)
     nebis_needs_(libcoap3-dev FOUND NEBIS_LIBCOAP NEBIS_LIBCOAP_INCLUDE UNLESS NEBIS_WITH_COAP)
 endif()
 
+# The MongoDB store is optional in the same way.
+set(NEBIS_WITH_MONGODB AUTO CACHE STRING "The MongoDB store: ON, OFF, or AUTO: when its library is here")
+set_property(CACHE NEBIS_WITH_MONGODB PROPERTY STRINGS ON OFF AUTO)
+if(NEBIS_PORTABLE)
+    set(NEBIS_WITH_MONGODB OFF)
+elseif(NEBIS_WITH_MONGODB)
+    find_path(NEBIS_MONGOC_INCLUDE mongoc/mongoc.h PATH_SUFFIXES libmongoc-1.0)
+    find_path(NEBIS_BSON_INCLUDE bson/bson.h PATH_SUFFIXES libbson-1.0)
+    nebis_needs_(libmongoc-dev FOUND NEBIS_MONGOC_INCLUDE NEBIS_BSON_INCLUDE UNLESS NEBIS_WITH_MONGODB)
+endif()
+
 if(NEBIS_MISSING)
     message(FATAL_ERROR "Nebis needs what these Debian packages hold:\n${NEBIS_MISSING}")
 endif()

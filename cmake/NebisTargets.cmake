@@ -300,7 +300,7 @@ endmacro()
 function(nebis_require_all_parts_)
     set(missing "")
     foreach(option IN ITEMS WITH_KAFKA WITH_RABBITMQ WITH_ROCKETMQ WITH_GRPC WITH_COAP BUILD_DASHBOARD BUILD_TESTS
-                            BUILD_EXAMPLES BUILD_PROOF BUILD_BENCH)
+                            BUILD_EXAMPLES BUILD_PROOF BUILD_BENCH WITH_MONGODB)
         if(NOT NEBIS_${option})
             list(APPEND missing NEBIS_${option})
         endif()

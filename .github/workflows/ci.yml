@@ -24,6 +24,9 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: mamba-org/setup-micromamba@v2  # the tests install MongoDB with it
+        with:
+          init-shell: none
       - run: .ci/run
   jar:
     runs-on: ubuntu-24.04

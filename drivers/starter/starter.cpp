@@ -16,6 +16,9 @@
 #ifdef NEBIS_WITH_ETCD
 #include "nebis/etcd.hpp"
 #endif
+#ifdef NEBIS_WITH_MONGODB
+#include "nebis/mongodb.hpp"
+#endif
 #ifdef NEBIS_WITH_MYSQL
 #include "nebis/mysql.hpp"
 #endif
@@ -38,7 +41,7 @@ namespace nebis {
 Drivers standard_drivers() {
     Drivers drivers;
     // List every standard name, so that a driver that was not built is reported as such and not as unknown.
-    for (const char* store : {"mysql", "postgres", "redis", "sqlite"}) drivers.store_keys[store];
+    for (const char* store : {"mongodb", "mysql", "postgres", "redis", "sqlite"}) drivers.store_keys[store];
     for (const char* lock : {"etcd", "redis", "zookeeper"}) drivers.gate_keys[lock];
     memory::add_to(drivers);
     local::add_to(drivers);
@@ -47,6 +50,9 @@ Drivers standard_drivers() {
     plugins::add_to(drivers);
 #ifdef NEBIS_WITH_ETCD
     etcd::add_to(drivers);
+#endif
+#ifdef NEBIS_WITH_MONGODB
+    mongodb::add_to(drivers);
 #endif
 #ifdef NEBIS_WITH_MYSQL
     mysql::add_to(drivers);

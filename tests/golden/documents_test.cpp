@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "../../drivers/stores/mongodb/keys.hpp"
 #include "nebis/gateway.hpp"
 #include "nebis/starter.hpp"
 
@@ -36,6 +37,8 @@ TEST(Documents, every_configuration_they_show_is_accepted) {
     options.use_environment = false;
     Drivers drivers = standard_drivers();
     gateway::add_to(drivers);
+    drivers.stores.try_emplace("mongodb");  // this build may lack the driver; loading needs only its keys
+    drivers.store_keys["mongodb"] = mongodb::keys();
     int shown = 0;
     for (const auto* place :
          {".", "docs", "docs/guide", "docs/operate", "docs/reference", "adapters/http", "examples/order_service"}) {

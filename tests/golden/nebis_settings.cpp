@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Writes the pages that are made of tables, or compares them with what is committed.
+#include "../../drivers/stores/mongodb/keys.hpp"
 #include "config/default_changes.hpp"
 #include "config/reference_page.hpp"
 #include "nebis/coordinators.hpp"
@@ -67,6 +68,7 @@ int main(int argc, char** argv) {
     nebis::sqlite::add_to(drivers);
     nebis::etcd::add_to(drivers);
     nebis::local::add_to(drivers);
+    drivers.store_keys["mongodb"] = nebis::mongodb::keys();  // this build may lack the driver
     nebis::mysql::add_to(drivers);
     nebis::postgres::add_to(drivers);
     nebis::redis::add_to(drivers);
