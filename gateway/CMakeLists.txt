@@ -16,7 +16,7 @@ add_library(nebis_gateway STATIC
 nebis_position_independent_(nebis_gateway)
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_gateway PUBLIC Nebis::http
-                                    PRIVATE nebis_flags CURL::libcurl OpenSSL::SSL OpenSSL::Crypto event_core crypt
+                                    PRIVATE nebis_flags OpenSSL::SSL OpenSSL::Crypto event_core crypt
                                             nebis_dashboard_assets)
 
 # admin/api.cpp includes the OpenAPI file as a string literal.

@@ -6,4 +6,4 @@ add_library(nebis_gateway_callers STATIC
 )
 nebis_position_independent_(nebis_gateway_callers)
 target_include_directories(nebis_gateway_callers PUBLIC .. PRIVATE ${NEBIS_PRIVATE_INCLUDES})
-target_link_libraries(nebis_gateway_callers PUBLIC Nebis::core PRIVATE nebis_flags CURL::libcurl OpenSSL::Crypto)
+target_link_libraries(nebis_gateway_callers PUBLIC Nebis::core PRIVATE nebis_flags Nebis::http_client OpenSSL::Crypto)

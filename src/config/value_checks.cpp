@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/value_checks.hpp"
 
-#include "base/number.hpp"
+#include "base/host_port.hpp"
 #include "config/schedule/cron.hpp"
 #include "identify/expression/key_expression.hpp"
 
@@ -115,14 +115,11 @@ std::optional<Complaint> check_exception_type(std::string_view text) {
 std::optional<Complaint> check_listen(std::string_view text) {
     const auto complaint =
         plain("is not an address and port", "write address:port, such as 127.0.0.1:8080 or [::1]:8080");
-    const auto colon = text.rfind(':');
-    if (colon == std::string_view::npos || colon == 0) return complaint;
-    const auto host = text.substr(0, colon);
-    const auto port = text.substr(colon + 1);
-    const bool bracketed = host.starts_with("[") && host.ends_with("]") && host.size() > 2;
-    if (!bracketed && std::ranges::any_of(host, [](char c) { return !is_alnum(c) && !is_one_of(c, ".-_"); }))
+    const auto parts = base::split_host_port(text);
+    if (!parts.port || parts.host.empty()) return complaint;
+    if (!parts.bracketed &&
+        std::ranges::any_of(parts.host, [](char c) { return !is_alnum(c) && !is_one_of(c, ".-_"); }))
         return complaint;
-    if (!base::parse_number<std::uint16_t>(port)) return complaint;
     return std::nullopt;
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/digest.hpp"
 #include "base/json_writer.hpp"
+#include "http_client/url.hpp"
 
 #include <boost/json/parse.hpp>
 
@@ -119,18 +120,18 @@ Result<void> Api::register_branch(const std::string& gid, const TccBranch& branc
 }
 
 Result<Transaction> Api::query(const std::string& gid) {
-    const auto reply = send("query", "?gid=" + url_encoded(gid), {});
+    const auto reply = send("query", "?gid=" + http_client::url_encoded(gid), {});
     if (!reply) return reply.error();
     auto transaction = transaction_of(parsed(*reply));
     if (!transaction) return unexpected_reply("query", "it does not describe a transaction");
     return *std::move(transaction);
 }
 
-Result<HttpReply> Api::call_try(const std::string& gid, const TccBranch& branch, std::chrono::milliseconds timeout) {
+Result<Response> Api::call_try(const std::string& gid, const TccBranch& branch, std::chrono::milliseconds timeout) {
     const std::string url = branch.url + (branch.url.find('?') == std::string::npos ? "?" : "&") +
-                            "dtm=" + url_encoded(settings_.url) + "&gid=" + url_encoded(gid) +
+                            "dtm=" + http_client::url_encoded(settings_.url) + "&gid=" + http_client::url_encoded(gid) +
                             "&trans_type=tcc&branch_id=" + branch.name + "&op=try";
-    return http_.send({url, branch.payload, settings_.branch_authorization, timeout});
+    return exchange(url, branch.payload, settings_.branch_authorization, timeout);
 }
 
 Result<void> Api::post(const std::string& call, const std::string& body) {
@@ -141,7 +142,7 @@ Result<void> Api::post(const std::string& call, const std::string& body) {
 }
 
 Result<std::string> Api::send(const std::string& call, const std::string& query, const std::string& body) {
-    auto reply = http_.send({settings_.url + "/" + call + query, body, settings_.authorization, settings_.timeout});
+    auto reply = exchange(settings_.url + "/" + call + query, body, settings_.authorization, settings_.timeout);
     if (!reply)
         return Error(reply.error().kind(), "the coordinator '" + settings_.name + "' is unavailable",
                      call + ": " + reply.error().message(),
@@ -150,6 +151,17 @@ Result<std::string> Api::send(const std::string& call, const std::string& query,
     // dtm's own message is left out, because it can quote a branch's response.
     if (reply->status != 200) return unexpected_reply(call, "status " + std::to_string(reply->status));
     return std::move(reply->body);
+}
+
+Result<Response> Api::exchange(const std::string& url, const std::string& body, const std::string& authorization,
+                               std::chrono::milliseconds timeout) {
+    http_client::Request request{.url = url, .ca_file = settings_.ca_file, .timeout = timeout};
+    request.max_body_bytes = std::size_t{16} << 20;  // `query` returns every payload twice
+    request.may_resend = body.empty();               // a second `submit` would make dtm skip the confirms
+    if (!body.empty()) request.body = body;
+    request.headers.push_back({"Content-Type", "application/json"});
+    if (!authorization.empty()) request.headers.push_back({"Authorization", authorization});
+    return http_.send(request);
 }
 
 Error Api::unexpected_reply(const std::string& call, std::string detail) const {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "dtm/http_client.hpp"
 #include "dtm/settings.hpp"
+#include "http_client/client.hpp"
 #include "nebis/dtm.hpp"
 
 #include <cstdint>
@@ -41,7 +41,7 @@ struct Refusal {
 /// One function for each call of dtm's HTTP API. None is repeated. **Threads**: safe.
 class Api {
 public:
-    explicit Api(Settings settings) : settings_(std::move(settings)), http_(settings_.ca_file) {}
+    explicit Api(Settings settings) : settings_(std::move(settings)) {}
 
     const Settings& settings() const noexcept { return settings_; }
 
@@ -57,16 +57,19 @@ public:
     Result<void> submit_saga(const std::string& body) { return post("submit", body); }
 
     /// Calls a branch, as dtm's own clients do.
-    Result<HttpReply> call_try(const std::string& gid, const TccBranch& branch, std::chrono::milliseconds timeout);
+    Result<Response> call_try(const std::string& gid, const TccBranch& branch, std::chrono::milliseconds timeout);
 
 private:
+    /// A GET if `body` is empty, otherwise a POST of JSON.
+    Result<Response> exchange(const std::string& url, const std::string& body, const std::string& authorization,
+                              std::chrono::milliseconds timeout);
     std::string tcc_body(const std::string& gid) const;
     Result<void> post(const std::string& call, const std::string& body);
     Result<std::string> send(const std::string& call, const std::string& query, const std::string& body);
     Error unexpected_reply(const std::string& call, std::string detail) const;
 
     const Settings settings_;
-    HttpClient http_;
+    http_client::Client http_;
 };
 
 }  // namespace nebis::dtm

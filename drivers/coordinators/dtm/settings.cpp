@@ -3,7 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "base/number.hpp"
-#include "dtm/http_client.hpp"
+#include "http_client/url.hpp"
 
 #include <fstream>
 
@@ -41,6 +41,11 @@ Result<Settings> read_settings(std::string name, const SettingsSource& source) {
     read_millis("timeout-millis", settings.timeout);
     read_millis("transaction-timeout-millis", settings.transaction_timeout);
     return settings;
+}
+
+bool is_http_url(const std::string& url) {
+    return (url.starts_with("http://") || url.starts_with("https://")) && url.find('#') == std::string::npos &&
+           http_client::parse_url(url);
 }
 
 }  // namespace nebis::dtm

@@ -28,4 +28,7 @@ struct SettingsSource {
 
 Result<Settings> read_settings(std::string name, const SettingsSource& source);
 
+/// True for an `http` or `https` URL without a fragment.
+bool is_http_url(const std::string& url);
+
 }  // namespace nebis::dtm

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "seata/connection.hpp"
 
-#include "base/number.hpp"
+#include "base/host_port.hpp"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -77,18 +77,12 @@ Result<std::unique_ptr<Connection>> connect_to(const Address& address, Deadline 
 }  // namespace
 
 std::optional<Address> parse_address(std::string_view text) {
-    std::string_view host = text.substr(0, text.find(':'));
-    std::string_view rest = text.substr(host.size());
-    if (text.starts_with('[')) {
-        const std::size_t end = text.find(']');
-        if (end == std::string_view::npos) return std::nullopt;
-        host = text.substr(1, end - 1);
-        rest = text.substr(end + 1);
-    }
-    if (host.empty() || host.find_first_of(" /@") != std::string_view::npos) return std::nullopt;
-    if (rest.empty()) return Address{std::string(host), "8091"};
-    if (!rest.starts_with(':') || base::parse_port(rest.substr(1)) == 0) return std::nullopt;
-    return Address{std::string(host), std::string(rest.substr(1))};
+    const auto parts = base::split_host_port(text);
+    const std::uint16_t port = parts.port_or(8091);
+    if (port == 0 || parts.host.empty() ||
+        parts.host.find_first_of(parts.bracketed ? " /@[]" : " /@[]:") != std::string_view::npos)
+        return std::nullopt;
+    return Address{std::string(parts.host), std::to_string(port)};
 }
 
 Result<std::unique_ptr<Connection>> Connection::open(const Address& address, std::string_view registration,

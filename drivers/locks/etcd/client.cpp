@@ -17,30 +17,12 @@ Error as_not_applied(Error why) {
 
 }  // namespace
 
-std::unique_ptr<HttpClient> Client::take() {
-    {
-        const std::lock_guard lock(mutex_);
-        if (!idle_.empty()) {
-            auto http = std::move(idle_.back());
-            idle_.pop_back();
-            return http;
-        }
-    }
-    return std::make_unique<HttpClient>(options_);
-}
-
-void Client::give_back(std::unique_ptr<HttpClient> http) {
-    const std::lock_guard lock(mutex_);
-    if (idle_.size() < most_idle) idle_.push_back(std::move(http));
-}
-
 Result<std::string> Client::call(std::string_view path, const std::string& body, Deadline deadline) {
-    auto http = take();
     const std::size_t first = preferred_.load(std::memory_order_relaxed);
     Result<std::string> out = Error(ErrorKind::internal, "no etcd member was contacted");
     for (std::size_t i = 0; i < members_.size(); ++i) {
         const std::size_t which = (first + i) % members_.size();
-        out = call_member(*http, members_[which], path, body, deadline);
+        out = call_member(members_[which], path, body, deadline);
         const bool alive =
             out || (out.error().kind() != ErrorKind::unavailable && out.error().kind() != ErrorKind::maybe_applied);
         preferred_.store(alive ? which : (which + 1) % members_.size(), std::memory_order_relaxed);
@@ -48,17 +30,16 @@ Result<std::string> Client::call(std::string_view path, const std::string& body,
         if (alive || out.error().kind() == ErrorKind::maybe_applied || is_lease_gone(out.error())) break;
         if (std::chrono::steady_clock::now() >= deadline) break;
     }
-    give_back(std::move(http));
     return out;
 }
 
-Result<std::string> Client::call_member(HttpClient& http, const Address& member, std::string_view path,
-                                        const std::string& body, Deadline deadline) {
+Result<std::string> Client::call_member(const Address& member, std::string_view path, const std::string& body,
+                                        Deadline deadline) {
     std::string stale;
     for (int tries = 0;; ++tries) {
-        auto word = token(http, member, stale, deadline);
+        auto word = token(member, stale, deadline);
         if (!word) return as_not_applied(std::move(word).error());
-        auto reply = http.post(member, path, body, *word, deadline);
+        auto reply = http_.post(member, path, body, *word, deadline);
         if (!reply) return std::move(reply).error();
         // A stream may report an error after its status line.
         if (reply->status == 200 && !reply->body.starts_with(R"({"error":)")) return std::move(reply->body);
@@ -70,8 +51,7 @@ Result<std::string> Client::call_member(HttpClient& http, const Address& member,
 }
 
 /// Returns the cached token, or logs in if there is none or it equals `stale`. Returns "" if no user is configured.
-Result<std::string> Client::token(HttpClient& http, const Address& member, const std::string& stale,
-                                  Deadline deadline) {
+Result<std::string> Client::token(const Address& member, const std::string& stale, Deadline deadline) {
     const auto& who = options_->credentials;
     if (who.username.empty()) return std::string();
     {
@@ -84,7 +64,7 @@ Result<std::string> Client::token(HttpClient& http, const Address& member, const
         if (!read) return std::move(read).error();
         password = *std::move(read);
     }
-    auto reply = http.post(member, "/v3/auth/authenticate", login_body(who.username, password), {}, deadline);
+    auto reply = http_.post(member, "/v3/auth/authenticate", login_body(who.username, password), {}, deadline);
     if (!reply) return std::move(reply).error();
     if (reply->status != 200) return error_of(reply->status, reply->body);
     auto fresh = read_token(reply->body);

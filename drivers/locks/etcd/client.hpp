@@ -29,19 +29,15 @@ public:
 private:
     /// Returns the body of a successful reply.
     Result<std::string> call(std::string_view path, const std::string& body, Deadline deadline);
-    Result<std::string> call_member(HttpClient& http, const Address& member, std::string_view path,
-                                    const std::string& body, Deadline deadline);
-    Result<std::string> token(HttpClient& http, const Address& member, const std::string& stale, Deadline deadline);
+    Result<std::string> call_member(const Address& member, std::string_view path, const std::string& body,
+                                    Deadline deadline);
+    Result<std::string> token(const Address& member, const std::string& stale, Deadline deadline);
 
-    std::unique_ptr<HttpClient> take();
-    void give_back(std::unique_ptr<HttpClient> http);
-
-    static constexpr std::size_t most_idle = 8;
     const std::shared_ptr<const Options> options_;
     const std::vector<Address> members_;
     std::atomic<std::size_t> preferred_{0};  ///< the member to try first
-    std::mutex mutex_;
-    std::vector<std::unique_ptr<HttpClient>> idle_;
+    HttpClient http_{options_};
+    std::mutex mutex_;  ///< guards `token_`
     std::string token_;
 };
 

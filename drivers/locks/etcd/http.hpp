@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "http_client/client.hpp"
 #include "nebis/error.hpp"
 #include "nebis/etcd.hpp"
 #include "nebis/store.hpp"
 
-#include <array>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 namespace nebis::etcd {
 
@@ -23,33 +23,20 @@ struct Address {
 /// **Errors**: `misconfigured`.
 Result<Address> parse_address(const std::string& text);
 
-struct HttpReply {
-    long status = 0;
-    std::string body;
-};
-
-/// An HTTP client on libcurl that sends one request at a time and keeps connections open. It follows no redirects,
-/// ignores proxy variables and never resends a request.
+/// Posts to one member, and explains a failure in terms of the lock's settings. It never resends a request.
+/// **Threads**: safe.
 class HttpClient {
 public:
-    explicit HttpClient(std::shared_ptr<const Options> options);
-    ~HttpClient();
-    HttpClient(const HttpClient&) = delete;
-    HttpClient& operator=(const HttpClient&) = delete;
+    explicit HttpClient(std::shared_ptr<const Options> options) : options_(std::move(options)) {}
 
     /// **Errors**: `unavailable` if the request cannot have arrived, `maybe_applied` once sending has started, and
     /// `misconfigured` for wrong TLS settings. **Time**: returns by the deadline.
-    Result<HttpReply> post(const Address& address, std::string_view path, const std::string& body,
-                           const std::string& token, Deadline deadline);
+    Result<Response> post(const Address& address, std::string_view path, const std::string& body,
+                          const std::string& token, Deadline deadline);
 
 private:
-    struct Progress;
-    void prepare();
-    Error failed(int code, const Progress& progress, const Address& address) const;
-
     const std::shared_ptr<const Options> options_;
-    void* curl_;                                    ///< CURL
-    std::unique_ptr<std::array<char, 256>> words_;  ///< libcurl's last error message
+    http_client::Client client_;
 };
 
 }  // namespace nebis::etcd
