@@ -26,7 +26,7 @@ endef
 # It is not optimized, so that it builds sooner; PRESET=release is. The argument, ON or OFF, is for all drivers but SQLite.
 BUILD_RUN = cmake --preset $(PRESET) -B build/$(PRESET)-run -DCMAKE_CXX_FLAGS_DEBUG=-O0 -DNEBIS_BUILD_DEMO=ON \
 	$(foreach part,TESTS PROOF BENCH CONFORMANCE,-DNEBIS_BUILD_$(part)=OFF) -DNEBIS_WITH_MONGODB=OFF \
-	$(foreach driver,MYSQL POSTGRES REDIS ETCD ZOOKEEPER DTM,-DNEBIS_WITH_$(driver)=$(1)) >/dev/null \
+	$(foreach driver,MYSQL POSTGRES REDIS ETCD ZOOKEEPER DTM ELASTICSEARCH,-DNEBIS_WITH_$(driver)=$(1)) >/dev/null \
 	&& cmake --build build/$(PRESET)-run -j$(JOBS)
 
 .DEFAULT_GOAL := help

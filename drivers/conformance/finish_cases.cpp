@@ -208,11 +208,11 @@ void one_asks(StoreBench& b) {
     b.expect(b.renew("k", row.version, row.owner, b.short_lease(), true) == Renewed::renewed,
              "renew with `ask` reserves an UNKNOWN row");
     b.expect(b.row("k").status == RecordStatus::unknown, "renew with `ask` leaves the row UNKNOWN");
-    b.expect(b.renew("k", row.version, row.owner, b.short_lease(), true, &b.other_session()) == Renewed::lost,
-             "renew with `ask` returns lost for a row that is already reserved");
     b.pass_lease();
     b.expect(b.renew("k", row.version, row.owner, 60'000, true) == Renewed::renewed,
              "renew with `ask` reserves a row whose earlier reservation has expired");
+    b.expect(b.renew("k", row.version, row.owner, b.short_lease(), true, &b.other_session()) == Renewed::lost,
+             "renew with `ask` returns lost for a row that is already reserved");
     b.expect(b.finish("k", row.version, row.owner, RecordStatus::success).applied,
              "finish settles a reserved UNKNOWN row");
 }

@@ -1,6 +1,6 @@
 # Registers the standard drivers that are built, for `Engine::open("nebis.yaml")`.
 set(drivers memory local)
-foreach(driver IN ITEMS mongodb mysql postgres redis redis_store sqlite etcd zookeeper)
+foreach(driver IN ITEMS elasticsearch mongodb mysql postgres redis redis_store sqlite etcd zookeeper)
     if(TARGET Nebis::${driver} AND NOT NEBIS_PORTABLE)
         list(APPEND drivers ${driver})
         string(TOUPPER "NEBIS_WITH_${driver}" definition)

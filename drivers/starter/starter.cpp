@@ -13,6 +13,9 @@
 #include <utility>
 
 // CMakeLists.txt defines NEBIS_WITH_… for each driver that is built.
+#ifdef NEBIS_WITH_ELASTICSEARCH
+#include "nebis/elasticsearch.hpp"
+#endif
 #ifdef NEBIS_WITH_ETCD
 #include "nebis/etcd.hpp"
 #endif
@@ -41,13 +44,17 @@ namespace nebis {
 Drivers standard_drivers() {
     Drivers drivers;
     // List every standard name, so that a driver that was not built is reported as such and not as unknown.
-    for (const char* store : {"mongodb", "mysql", "postgres", "redis", "sqlite"}) drivers.store_keys[store];
+    for (const char* store : {"elasticsearch", "mongodb", "mysql", "postgres", "redis", "sqlite"})
+        drivers.store_keys[store];
     for (const char* lock : {"etcd", "redis", "zookeeper"}) drivers.gate_keys[lock];
     memory::add_to(drivers);
     local::add_to(drivers);
     messaging::add_to(drivers);
     coordinators::add_to(drivers);
     plugins::add_to(drivers);
+#ifdef NEBIS_WITH_ELASTICSEARCH
+    elasticsearch::add_to(drivers);
+#endif
 #ifdef NEBIS_WITH_ETCD
     etcd::add_to(drivers);
 #endif

@@ -1,3 +1,6 @@
+if(NEBIS_WITH_ELASTICSEARCH)
+    add_subdirectory(elasticsearch)
+endif()
 add_subdirectory(memory)
 add_subdirectory(plain_sql)
 if(NEBIS_WITH_MYSQL)

@@ -4,6 +4,7 @@
 #include "config/default_changes.hpp"
 #include "config/reference_page.hpp"
 #include "nebis/coordinators.hpp"
+#include "nebis/elasticsearch.hpp"
 #include "nebis/etcd.hpp"
 #include "nebis/gateway.hpp"
 #include "nebis/local.hpp"
@@ -66,6 +67,7 @@ int main(int argc, char** argv) {
     nebis::Drivers drivers;
     nebis::memory::add_to(drivers);
     nebis::sqlite::add_to(drivers);
+    nebis::elasticsearch::add_to(drivers);
     nebis::etcd::add_to(drivers);
     nebis::local::add_to(drivers);
     drivers.store_keys["mongodb"] = nebis::mongodb::keys();  // this build may lack the driver

@@ -1,5 +1,6 @@
 add_subdirectory(composed)
 add_subdirectory(dtm)
+add_subdirectory(elasticsearch)
 add_subdirectory(engines)
 add_subdirectory(etcd)
 add_subdirectory(faultproxy)

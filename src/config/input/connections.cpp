@@ -29,6 +29,7 @@ public:
         : path_(std::move(path)), all_(all), drivers_(drivers), faults_(faults), warnings_(warnings) {}
 
     void translate() {
+        accept_scheme_as_driver();
         if (select_by_declared_scheme()) return;
         if (Written* driver = find("driver")) {
             std::string& name = driver->value.items[0];
@@ -71,6 +72,14 @@ private:
                 return name;
         }
         return {};
+    }
+
+    /// A declared scheme also names its driver, as in `driver: opensearch`.
+    void accept_scheme_as_driver() {
+        Written* driver = find("driver");
+        if (!driver || is_registered(driver->value.items[0])) return;
+        std::string& name = driver->value.items[0];
+        if (std::string declaring = driver_declaring(name + "://"); !declaring.empty()) name = std::move(declaring);
     }
 
     /// Returns true if the section needs no translation, because its driver parses the URL itself.
