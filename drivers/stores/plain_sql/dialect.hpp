@@ -16,6 +16,8 @@ struct Dialect {
     Product product = Product::mysql;
     bool galera = false;
     std::size_t max_packet = 0;  ///< the longest statement; 0 if there is no limit
+    /// For InnoDB: the unique index on trace_id. An adopted table may have another name for it.
+    std::string key_index = "uk_trace_id";
 
     bool is(Product other) const noexcept { return product == other; }
     bool innodb() const noexcept { return is(Product::mysql) || is(Product::mariadb); }

@@ -77,7 +77,8 @@ Statements closing_statements(const Dialect& dialect, const std::string& end, st
     if (dialect.is(Product::postgres)) return {end};
     if (dialect.is(Product::h2))
         return {end, "SET LOCK_TIMEOUT @nebis_lock_timeout",
-                "EXECUTE IMMEDIATE '" + std::string(h2_set_isolation) + "' || @nebis_isolation"};
+                "EXECUTE IMMEDIATE '" + std::string(h2_set_isolation) + "' || @nebis_isolation",
+                "SET @nebis_lock_timeout = NULL", "SET @nebis_isolation = NULL"};
     // RELEASE_ALL_LOCKS would also release locks that the application has left on this connection.
     std::string set, releases;
     for (const std::string& name : lock_names) append_item(releases, "RELEASE_LOCK(" + name + ")");

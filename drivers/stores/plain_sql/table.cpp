@@ -19,6 +19,10 @@ std::string guarded(const Changes& changes, std::size_t column, std::string valu
     return "CASE WHEN " + changes.guard + " THEN " + value + " END";
 }
 
+/// InnoDB would scan a small table. That locks other rows, and locks a row before its key, which deadlocks with a
+/// finish in the application's transaction.
+std::string key_hint(const Dialect& dialect) { return dialect.innodb() ? dialect.index_hint(dialect.key_index) : ""; }
+
 }  // namespace
 
 Keys keys_of(const Rows& rows) {
@@ -46,7 +50,7 @@ std::string Table::is_one_of(const std::string& column, const Keys& values) {
 }
 
 std::string Table::select(const std::string& columns, const Keys& keys) {
-    return "SELECT " + columns + " FROM " + quoted_ + " WHERE " + is_one_of("trace_id", keys);
+    return "SELECT " + columns + " FROM " + quoted_ + key_hint(dialect_) + " WHERE " + is_one_of("trace_id", keys);
 }
 
 std::string Table::version_floor() const {
@@ -127,7 +131,7 @@ void Table::update(const Changes& changes) {
         transaction_.write("UPDATE " + quoted_ + " AS present SET " + set + " FROM " + relation(changes) +
                            " WHERE present.trace_id = changed.trace_id");
     else
-        transaction_.write("UPDATE " + quoted_ + " SET " + set + " WHERE " +
+        transaction_.write("UPDATE " + quoted_ + key_hint(dialect_) + " SET " + set + " WHERE " +
                            is_one_of("trace_id", keys_of(changes.rows)));
 }
 

@@ -25,9 +25,24 @@ std::unique_ptr<Connection> borrow_from(const Database& database, Purpose purpos
     return database.source->borrow(purpose, deadline).value();
 }
 
+void find_key_index(Dialect& dialect, const std::string& table, Connection& connection, Deadline deadline) {
+    const SqlStatement query{
+        "SELECT CONCAT('`', REPLACE(index_name, '`', '``'), '`') FROM information_schema.statistics WHERE "
+        "table_schema = DATABASE() AND table_name = '" +
+            table + "' AND non_unique = 0 GROUP BY index_name HAVING COUNT(*) = 1 AND MAX(column_name) = 'trace_id'",
+        {}};
+    const Replies result = connection.run({&query, 1}, deadline);
+    if (result.failure) {
+        connection.discard();
+        fail(driver::surely_not_applied(error_of(dialect, *result.failure)));
+    }
+    if (const Rows& rows = result.replies.at(0).rows; !rows.empty()) dialect.key_index = rows[0].at(0).bytes;
+}
+
 Dialect dialect_of(Database& database, Connection& connection, Deadline deadline) {
-    if (const auto known = database.dialect()) return *known;
-    const Dialect detected = detect_dialect(connection, deadline).value();
+    if (auto known = database.dialect()) return *std::move(known);
+    Dialect detected = detect_dialect(connection, deadline).value();
+    if (detected.innodb()) find_key_index(detected, database.table, connection, deadline);
     database.set_dialect(detected);
     return detected;
 }

@@ -67,6 +67,18 @@ class PoolsTest {
         }
     }
 
+    /** The store names this index in its statements. */
+    @Test
+    void theKeyIndexMayHaveAnotherName() {
+        String url = Databases.url("mariadb");
+        String name = Shop.unique();
+        Shop.start(Databases.hikari(url, 1), "name=" + name).close();
+        Databases.observer(url).execute("ALTER TABLE " + name + " RENAME INDEX uk_trace_id TO `by trace`");
+        try (Shop shop = Shop.start(Databases.hikari(url, 1), "name=" + name)) {
+            shop.assertWorks();
+        }
+    }
+
     @Test
     void aPoolThatCannotSpareAConnectionStopsTheStart() throws SQLException {
         DataSource pool = Databases.pool("dbcp", Databases.url("postgres"), 1);
