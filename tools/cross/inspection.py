@@ -11,6 +11,8 @@ SYSTEM_LIBRARIES = {
     "Windows": r"(?i)(api-ms-win-crt-.*|kernel32|advapi32|bcrypt|ntdll|user32)\.dll",
     "Darwin": r"/usr/lib/libSystem\.B\.dylib",
 }
+# Zig's Mach-O linker also exports two symbols of its own, and libc++'s replaceable operators new and delete.
+MACOS_RUNTIME_EXPORTS = r"_mh_dylib_header|__dso_handle|_Z(nw|na|dl|da)\w+"
 
 
 def imports_of(target: Target, library: Path) -> list[str]:
@@ -22,7 +24,8 @@ def exports_of(target: Target, library: Path) -> set[str]:
     if target.system == "Windows":
         return set(re.findall(r"Name: (\S+)", run(["llvm-readobj-14", "--coff-exports", library])))
     if target.system == "Darwin":
-        return set(re.findall(r"(?m)^0x\w+ +_(\S+)", run(["llvm-objdump-14", "--macho", "--exports-trie", library])))
+        names = re.findall(r"(?m)^0x\w+ +_(\S+)", run(["llvm-objdump-14", "--macho", "--exports-trie", library]))
+        return {name for name in names if not re.fullmatch(MACOS_RUNTIME_EXPORTS, name)}
     return set(re.findall(r"(?m)^\w+ [^A] ([^@\s]+)", run(["llvm-nm-14", "--dynamic", "--defined-only", library])))
 
 
