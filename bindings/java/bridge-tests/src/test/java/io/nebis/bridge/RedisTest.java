@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.Banner;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.data.redis.LettuceClientConfigurationBuilderCustomizer;
@@ -57,11 +58,14 @@ class RedisTest {
     @ImportAutoConfiguration(RedisAutoConfiguration.class)
     static class Clients { }
 
-    /** Like a cloud's token service, it is slower than the engine's default connect timeout. */
+    /** Like a cloud's token service, it is slower than the native driver's connect timeout. */
     static class Tokens implements RedisCredentialsProviderFactory {
+        @Value("${role}")
+        private String role;
+
         @Override
         public RedisCredentialsProvider createCredentialsProvider(RedisConfiguration servers) {
-            return () -> Mono.just(RedisCredentials.just("nebis-lock", "lock-secret"))
+            return () -> Mono.just(RedisCredentials.just("nebis-" + role, role + "-secret"))
                     .delayElement(Duration.ofMillis(600));
         }
 
@@ -216,14 +220,15 @@ class RedisTest {
         }
     }
 
-    @Test
-    void aCredentialsProviderIsUsedWithoutASetting() {
-        try (Shop shop = start(application("lettuce", REDIS).sources(Tokens.class), Shop.AUTO, MEMORY,
-                "nebis.idempotent.fail-open=false")) {
-            assertThat(shop.context().getBean(NebisSettings.class).usesHost("lock")).isTrue();
-            assertThat(observer.clientList()).containsPattern("name=nebis .*user=nebis-lock");
+    @ParameterizedTest
+    @CsvSource({"lock,memory,lock", "store,redis,datasources.primary"})
+    void aCredentialsProviderIsUsedWithoutASetting(String role, String store, String section) {
+        try (Shop shop = start(application("lettuce", REDIS).sources(Tokens.class), Shop.AUTO, "role=" + role,
+                "nebis.idempotent.datasources.primary.driver=" + store, "nebis.idempotent.fail-open=false")) {
+            assertThat(shop.context().getBean(NebisSettings.class).usesHost(section)).isTrue();
+            assertThat(observer.clientList()).containsPattern("name=nebis .*user=nebis-" + role);
         }
-        await().until(() -> !observer.clientList().contains("user=nebis-lock"));
+        await().until(() -> !observer.clientList().contains("user=nebis-" + role));
     }
 
     @Test

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import io.nebis.jni.RedisHost;
 import io.nebis.spring.redis.ClientFactory;
 import io.nebis.spring.redis.RedisConnections;
 import java.util.Collections;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -12,6 +14,8 @@ import org.springframework.core.env.Environment;
 /** Decides how each Redis store and lock service connects: natively, with the application's client, or with the JDK. */
 final class RedisSections {
     private static final String DRIVER = "redis";
+    /** TLS in a cold JVM, or fetching a token, can take longer than the native default. */
+    private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
     private static final Pattern NAMES_REDIS = Pattern.compile(
             "(lock|(?:locks|datasources)\\.[^=]+)\\.(?:driver|url)=\\s*(?i:redis|valkey)s?(?::.*)?\\s*");
 
@@ -46,7 +50,7 @@ final class RedisSections {
         ClientFactory factory = factoryFor(section, redis);
         redis.copyKeys(settings, section, factory == null);
         if (factory == null) {
-            settings.useHost(section, DRIVER, redis.origin(), () -> RedisConnections.overSockets(redis.bundle()));
+            useHost(section, redis.origin(), () -> RedisConnections.overSockets(redis.bundle()));
             ConnectionChoice.logApplication(section, redis.origin() + " over Java sockets", reason);
         } else {
             useFactory(section, factory, reason);
@@ -66,7 +70,7 @@ final class RedisSections {
                 String origin = settings.connectionOrigin(section);
                 ConnectionChoice.logApplication(section, origin + " over Java sockets",
                         choice.reasonForApplication(DRIVER, () -> null));
-                settings.useHost(section, DRIVER, origin, () -> RedisConnections.overSockets(null));
+                useHost(section, origin, () -> RedisConnections.overSockets(null));
             }
         }
     }
@@ -84,8 +88,15 @@ final class RedisSections {
 
     private void useFactory(String section, ClientFactory factory, String reason) {
         String origin = "the " + factory.client() + "ConnectionFactory";
-        settings.useHost(section, DRIVER, origin, factory::newHost);
+        useHost(section, origin, factory::newHost);
         ConnectionChoice.logApplication(section, origin, reason);
+    }
+
+    private void useHost(String section, String origin, Supplier<RedisHost> host) {
+        settings.useHost(section, DRIVER, origin, host);
+        if (!String.valueOf(settings.get(section + ".url")).matches("(?i).*[?&]connect[^=]*timeout.*")) {
+            settings.offer(section + ".connect-timeout-millis", CONNECT_TIMEOUT_MILLIS, "the default");
+        }
     }
 
     private String obstacleForNative(String section, RedisConnection redis) {

@@ -27,6 +27,8 @@ import org.springframework.core.NestedExceptionUtils;
 public final class RedisConnections extends RedisHost {
     private static final int MAX_CONNECTING = 64;
     private static final long KEEP_SECONDS = 30;
+    /** Reached only with a small share of a CPU; a silent server meets the limits of the connector first. */
+    private static final long WARM_UP_SECONDS = 60;
 
     private final Connector connector;
     private final ExecutorService threads;
@@ -55,7 +57,7 @@ public final class RedisConnections extends RedisHost {
     /** Loads the client's classes, which takes longer than the engine waits. The engine reports any failure later. */
     void warmUp(Endpoint endpoint) {
         start(endpoint).thenAccept(RedisStream::close).exceptionally(failure -> null)
-                .completeOnTimeout(null, Connector.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
+                .completeOnTimeout(null, WARM_UP_SECONDS, TimeUnit.SECONDS).join();
     }
 
     @Override

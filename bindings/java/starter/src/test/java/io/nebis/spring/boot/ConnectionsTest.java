@@ -78,6 +78,12 @@ class ConnectionsTest {
     }
 
     @Test
+    void aRedisWithItsOwnUrlNeedsNoNativeDriver() {
+        assertThat(resolved(false, Map.of(), Applications.MEMORY, "nebis.idempotent.lock.url=rediss://cache"))
+                .contains("lock.driver=redis", "lock.url=rediss://cache", "lock.connect-timeout-millis=2000");
+    }
+
+    @Test
     void storesRecordsInRedisWhenThereIsNoDatabase() {
         String[] address = Applications.server("REDIS").split(":");
         Applications.assertSharesRecords(() -> Applications.builder().properties("spring.data.redis.host=" + address[0],
