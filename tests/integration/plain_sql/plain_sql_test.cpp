@@ -1,0 +1,343 @@
+// SPDX-License-Identifier: Apache-2.0
+// What the plain SQL store promises beyond the conformance suites.
+#include "nebis/admin_store.hpp"
+#include "nebis/lease_census.hpp"
+#include "nebis/rewrite.hpp"
+#include "test_pool.hpp"
+
+#include <gmock/gmock.h>
+
+#include <array>
+#include <future>
+#include <thread>
+
+namespace nebis::test {
+namespace {
+
+using Begun = BeginOutcome::Kind;
+using testing::EndsWith;
+using testing::HasSubstr;
+
+Deadline limit() { return std::chrono::steady_clock::now() + std::chrono::minutes(1); }
+
+bool contains(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+bool commits(const std::string& sql) { return sql.ends_with("COMMIT") || contains(sql, "COMMIT AND"); }
+
+template <class T>
+std::string code_of(const Result<T>& result) {
+    return result ? "no error" : result.error().code();
+}
+
+BeginRequest claim_of(std::string_view key) {
+    BeginRequest request;
+    request.trace_id = key;
+    request.operation = "订单 \"{a,b}\" \\ '?'";
+    request.owner.bytes.fill(0xF1);
+    request.lease_millis = request.retention_millis = 600'000;
+    return request;
+}
+
+FinishRequest result_of(std::string_view key, std::uint64_t version) {
+    FinishRequest request;
+    request.trace_id = key;
+    request.version = version;
+    request.owner = claim_of(key).owner;
+    return request;
+}
+
+Result<BeginOutcome> claim(StoreSession& session, const BeginRequest& request) {
+    Result<BeginOutcome> outcome = BeginOutcome{};
+    session.begin({&request, 1}, {&outcome, 1}, limit());
+    return outcome;
+}
+
+Result<FindOutcome> look_up(StoreSession& session, std::string_view key) {
+    const FindRequest request{key};
+    Result<FindOutcome> outcome = FindOutcome{};
+    session.find({&request, 1}, {&outcome, 1}, limit());
+    return outcome;
+}
+
+class PlainSql : public testing::TestWithParam<std::string> {
+protected:
+    static bool postgres() { return GetParam() == "postgres"; }
+    static bool tidb() { return GetParam() == "tidb"; }
+
+    std::uint64_t acquire(std::string_view key) {
+        const BeginOutcome outcome = claim(*session_, claim_of(key)).value();
+        EXPECT_EQ(outcome.kind, Begun::acquired);
+        return outcome.version;
+    }
+
+    Result<FinishOutcome> finish(const FinishRequest& request) {
+        Result<FinishOutcome> outcome = FinishOutcome{};
+        session_->finish({&request, 1}, {&outcome, 1}, limit());
+        return outcome;
+    }
+
+    /// Runs `action` once, before the first statement that contains `part`.
+    void before(const std::string& part, std::function<void()> action) {
+        pool_->before = [part, action](const std::string& sql) mutable {
+            if (action && contains(sql, part)) std::exchange(action, nullptr)();
+            return true;
+        };
+    }
+
+    static inline int tables_ = 0;
+    const std::string table_ = "plain_" + std::to_string(++tables_);
+    const std::unique_ptr<TestConnection> other_ = TestConnection::open(GetParam(), true);
+    const std::shared_ptr<TestPool> pool_ = std::make_shared<TestPool>(GetParam());
+    plain_sql::Options options_{.create_schema = true, .require_durable_commits = false};
+    const std::shared_ptr<Store> store_ = plain_sql::store(pool_, options_, table_);
+    const std::unique_ptr<StoreSession> session_ = store_->open(limit()).value();
+};
+
+TEST_P(PlainSql, the_native_driver_shares_tables_and_records) {
+    const auto native = native_store(GetParam(), table_);
+    native->verify(limit()).value();
+    EXPECT_EQ(store_->hold_mark(), native->hold_mark());
+    const AdminSchema schema = dynamic_cast<AdminStore&>(*store_).open_admin(limit()).value()->schema(limit()).value();
+    EXPECT_TRUE(schema.tables && schema.list_index);
+    const std::uint64_t version = acquire("k");
+    const Record seen = look_up(*native->open(limit()).value(), "k").value().record.value();
+    EXPECT_EQ(seen.version, version);
+    EXPECT_EQ(seen.operation, claim_of("k").operation);
+    EXPECT_LT(std::abs(seen.now - seen.create_time), 600'000) << "the session's time zone must not matter";
+    EXPECT_EQ(look_up(*session_, "k").value().record.value().operation, seen.operation);
+    EXPECT_EQ(dynamic_cast<LeaseCensus&>(*session_).leases(limit()).value().live, 1U);
+}
+
+TEST_P(PlainSql, the_session_is_left_as_it_was) {
+    const std::string settings = postgres() ? "SELECT name, setting FROM pg_settings"
+                                            : "SHOW SESSION VARIABLES WHERE Variable_name REGEXP "
+                                              "'timeout|mode|isolation|^char|zone|checks|autocommit|in_transaction'";
+    if (!postgres()) pool_->run("SELECT GET_LOCK('of the application', 0)");
+    finish(result_of("k", acquire("k"))).value();
+    EXPECT_EQ(session_->clean({}, limit()).value(), 1U);
+    other_->run("ALTER TABLE " + table_ + " DROP COLUMN instance");
+    EXPECT_THAT(code_of(claim(*session_, claim_of("k"))), EndsWith("-column"));
+    EXPECT_THAT(code_of(look_up(*session_, "k")), EndsWith("-column"));
+    EXPECT_EQ(pool_->discarded, 0);
+    EXPECT_EQ(pool_->run(settings), TestPool(GetParam()).run(settings));
+    EXPECT_EQ(pool_->run(postgres() ? "SELECT 1 + count(*) FROM pg_locks WHERE locktype = 'advisory'"
+                                    : "SELECT RELEASE_ALL_LOCKS()"),
+              "1");
+}
+
+TEST_P(PlainSql, a_batch_has_one_commit) {
+    const std::array finishes{result_of("a", acquire("a")), result_of("b", acquire("b"))};
+    const std::array begins{claim_of("c"), claim_of("d")};
+    std::vector<Result<FinishOutcome>> finished(2, FinishOutcome{});
+    std::vector<Result<BeginOutcome>> begun(2, BeginOutcome{});
+    std::vector<std::string> sent;
+    pool_->before = [&](const std::string& sql) { return sent.push_back(sql), true; };
+    session_->write(finishes, finished, begins, begun, limit());
+    for (const auto& outcome : finished) EXPECT_TRUE(outcome.value().applied);
+    for (const auto& outcome : begun) EXPECT_EQ(outcome.value().kind, Begun::acquired);
+    EXPECT_EQ(std::ranges::count_if(sent, commits), 1);
+    EXPECT_EQ(sent.size(), postgres() || contains(other_->run("SELECT version()"), "MariaDB") ? 2U : tidb() ? 8U : 9U);
+}
+
+TEST_P(PlainSql, an_uncommitted_claim_blocks_only_its_key) {
+    const std::array finishes{result_of("done", acquire("done"))};
+    other_->run("BEGIN");
+    other_->run("INSERT INTO " + table_ +
+                " (trace_id, biz_type, status, version, owner, attempts, request_hash, lease_expire_time, "
+                "expire_time, create_time, update_time) VALUES ('b', 'order', 0, 1, 'owner', 1, 'hash', 1, 1, 1, 1)");
+    const std::string lock_waits = postgres() || tidb() ? "SELECT 0" : "SHOW GLOBAL STATUS LIKE 'Innodb_row_lock_time'";
+    const std::string waited = other_->run(lock_waits);
+    const std::array begins{claim_of("a"), claim_of("b"), claim_of("c")};
+    std::vector<Result<FinishOutcome>> finished(1, FinishOutcome{});
+    std::vector<Result<BeginOutcome>> begun(3, BeginOutcome{});
+    session_->write(finishes, finished, begins, begun, limit());
+    EXPECT_TRUE(finished[0].value().applied);
+    EXPECT_EQ(begun[0].value().kind, Begun::acquired);
+    EXPECT_EQ(begun[1].value().kind, Begun::in_progress);
+    EXPECT_EQ(begun[2].value().kind, Begun::acquired);
+    EXPECT_EQ(other_->run(lock_waits), waited);
+    EXPECT_FALSE(look_up(*session_, "b").value().record);
+    other_->run("ROLLBACK");
+    acquire("b");
+}
+
+TEST_P(PlainSql, a_locked_row_is_skipped) {
+    const Owner owner = claim_of("a").owner;
+    const std::array renewals{RenewRequest{"a", acquire("a"), owner, 600'000},
+                              RenewRequest{"b", acquire("b"), owner, 600'000}};
+    finish(result_of("expired", acquire("expired"))).value();
+    other_->run("BEGIN");
+    for (const char* key : {"a", "expired"})
+        other_->run("UPDATE " + table_ + " SET attempts = 2 WHERE trace_id = '" + key + "'");
+    std::vector<Result<RenewOutcome>> renewed(2, RenewOutcome{});
+    session_->renew(renewals, renewed, limit());
+    EXPECT_EQ(renewed[0].value().kind, RenewOutcome::Kind::locked);
+    EXPECT_EQ(renewed[1].value().kind, RenewOutcome::Kind::renewed);
+
+    const std::array finishes{result_of("a", renewals[0].version), result_of("b", renewals[1].version)};
+    const std::array begins{claim_of("expired"), claim_of("new")};
+    std::vector<Result<FinishOutcome>> finished(2, FinishOutcome{});
+    std::vector<Result<BeginOutcome>> begun(2, BeginOutcome{});
+    session_->write(finishes, finished, begins, begun, limit());
+    EXPECT_THAT(code_of(finished[0]), EndsWith("-lock-timeout"));
+    EXPECT_TRUE(finished[1].value().applied);
+    EXPECT_EQ(begun[0].value().kind, Begun::in_progress);
+    EXPECT_EQ(begun[1].value().kind, Begun::acquired);
+    EXPECT_EQ(session_->clean({}, limit()).value(), 1U);
+    other_->run("ROLLBACK");
+    EXPECT_TRUE(finish(finishes[0]).value().applied);
+}
+
+TEST_P(PlainSql, the_native_driver_respects_its_locks) {
+    const auto native = native_store(GetParam(), table_)->open(limit()).value();
+    Result<BeginOutcome> rival = BeginOutcome{};
+    before("INSERT INTO", [&] { rival = claim(*native, claim_of("k")); });
+    finish(result_of("k", acquire("k"))).value();
+    EXPECT_EQ(rival.value().kind, Begun::in_progress);
+    std::string cleaning;
+    before("DELETE", [&] { cleaning = code_of(native->clean({}, limit())); });
+    EXPECT_EQ(session_->clean({}, limit()).value(), 1U);
+    EXPECT_EQ(cleaning, tidb() ? "no error" : "upkeep-elsewhere");
+}
+
+TEST_P(PlainSql, a_delayed_claim_changes_nothing) {
+    finish(result_of("expired", acquire("expired"))).value();
+    for (const char* key : {"new", "expired"}) {
+        BeginRequest request = claim_of(key);
+        request.not_after = session_->now(limit()).value() + 300;
+        before(" <= ", [] { std::this_thread::sleep_for(std::chrono::milliseconds(350)); });
+        EXPECT_EQ(claim(*session_, request).value().kind, Begun::late);
+        acquire(key);
+    }
+}
+
+TEST_P(PlainSql, only_a_lost_commit_is_maybe_applied) {
+    for (const bool at_commit : {false, true}) {
+        const char* const key = at_commit ? "late" : "early";
+        pool_->before = [&](const std::string& sql) { return at_commit && !commits(sql); };
+        const auto lost = claim(*session_, claim_of(key));
+        pool_->before = nullptr;
+        ASSERT_FALSE(lost);
+        EXPECT_EQ(lost.error().kind(), at_commit ? ErrorKind::maybe_applied : ErrorKind::unavailable);
+        EXPECT_EQ(other_->run("SELECT COUNT(*) FROM " + table_), at_commit ? "1" : "0");
+    }
+    EXPECT_EQ(pool_->discarded, 2);
+}
+
+TEST_P(PlainSql, a_read_only_server_is_refused) {
+    const std::string set = tidb() ? "SET GLOBAL tidb_super_read_only = " : "SET GLOBAL read_only = ";
+    postgres() ? pool_->run("SET default_transaction_read_only = on") : other_->run(set + "1");
+    EXPECT_THAT(code_of(claim(*session_, claim_of("k"))), EndsWith("-readonly"));
+    EXPECT_EQ(pool_->discarded, 1) << "a new connection may reach the new primary";
+    if (!postgres()) other_->run(set + "0");
+    acquire("next");
+}
+
+TEST_P(PlainSql, expired_records_pass_through_the_archive) {
+    options_.archive = {true, {}, std::chrono::days(1)};
+    const auto archiving = plain_sql::store(pool_, options_, table_)->open(limit()).value();
+    for (int use = 0; use < 2; ++use) {
+        finish(result_of("k", acquire("k"))).value();
+        EXPECT_EQ(archiving->clean({}, limit()).value(), 1U);
+    }
+    const auto archive = dynamic_cast<RowRewriter&>(*archiving).archive(limit()).value();
+    const Record second = archive->page(archive->page({}, 1, limit()).value().last, 1, limit()).value().rows.at(0);
+    const RewriteRequest rewrite{&second, "resealed"};
+    Result<bool> rewritten = false;
+    archive->rewrite({&rewrite, 1}, {&rewritten, 1}, limit());
+    EXPECT_TRUE(rewritten.value());
+    EXPECT_EQ(other_->run("SELECT length(request_body) FROM " + table_ + "_archive ORDER BY version"), "0 8");
+    options_.archive.keep = {};
+    EXPECT_EQ(plain_sql::store(pool_, options_, table_)->open(limit()).value()->clean({}, limit()).value(), 2U);
+}
+
+TEST_P(PlainSql, versions_stay_above_those_of_deleted_records) {
+    constexpr std::uint64_t future = std::uint64_t{1} << 60;
+    acquire("k");
+    other_->run("UPDATE " + table_ + " SET version = " + std::to_string(future));
+    EXPECT_TRUE(session_->purge("k", future, limit()).value());
+    EXPECT_GT(acquire("k"), future);
+}
+
+TEST_P(PlainSql, instances_create_a_table_at_the_same_time) {
+    const auto start = [&] { return plain_sql::store(pool_, options_, table_ + "_new")->verify(limit()); };
+    std::array starts{std::async(std::launch::async, start), std::async(std::launch::async, start)};
+    for (auto& started : starts) started.get().value();
+}
+
+TEST_P(PlainSql, migrations_create_tables_and_refuse_the_rest) {
+    const std::string table = table_ + "_new";
+    options_.create_schema = false;
+    const auto store = plain_sql::store(pool_, options_, table);
+    const auto migrations = plain_sql::migrations(pool_, options_, table);
+    EXPECT_THAT(code_of(store->verify(limit())), EndsWith("-no-table"));
+    EXPECT_EQ(migrations->status({}, limit()).value().state, SchemaState::missing);
+    migrations->up({}, limit()).value();
+    EXPECT_EQ(migrations->status({}, limit()).value().state, SchemaState::current);
+    store->verify(limit()).value();
+    EXPECT_EQ(code_of(migrations->down(0, {}, limit())), "schema-down-unsupported");
+    other_->run("ALTER TABLE " + table +
+                (postgres() ? " DROP CONSTRAINT " + table + "_pkey" : " DROP KEY uk_trace_id"));
+    EXPECT_THAT(code_of(store->verify(limit())), EndsWith("-no-key"));
+    const auto refused = migrations->up({}, limit());
+    ASSERT_FALSE(refused);
+    EXPECT_THAT(refused.error().text(), HasSubstr("no unique key on trace_id"));
+}
+
+class PlainMysqlFamily : public PlainSql {};
+
+TEST_P(PlainMysqlFamily, a_long_key_is_not_truncated) {
+    const std::string key(300, 'k');
+    EXPECT_EQ(code_of(claim(*session_, claim_of(key))), "mysql-data");
+}
+
+TEST_P(PlainMysqlFamily, a_response_above_the_limit_leaves_a_tombstone) {
+    const Response large{200, {}, std::string(store_->response_limit().value().bytes + 20'000, 'x'), false};
+    FinishRequest request = result_of("k", acquire("k"));
+    request.response = &large;
+    EXPECT_TRUE(finish(request).value().applied);
+    EXPECT_TRUE(look_up(*session_, "k").value().record.value().response.value().tombstone);
+}
+
+TEST_P(PlainMysqlFamily, a_null_result_character_set_is_restored) {
+    pool_->run("SET character_set_results = NULL");  // as Connector/J does
+    acquire("k");
+    EXPECT_EQ(pool_->run("SELECT @@character_set_results"), "");
+    EXPECT_EQ(pool_->discarded, 0);
+}
+
+class PlainInnodb : public PlainSql {};
+
+TEST_P(PlainInnodb, both_drivers_wait_for_its_commit_lock) {
+    std::string name;
+    pool_->before = [&](const std::string& sql) {
+        if (const auto at = sql.find("GET_LOCK('nebis!"); at != std::string::npos) name = sql.substr(at + 9, 32);
+        return true;
+    };
+    acquire("k");
+    ASSERT_EQ(other_->run("SELECT GET_LOCK(" + name + ", 0)"), "1");
+    EXPECT_EQ(code_of(look_up(*session_, "k")), "mysql-committing");
+    EXPECT_EQ(code_of(claim(*session_, claim_of("k"))), "mysql-committing");
+    EXPECT_EQ(code_of(look_up(*native_store(GetParam(), table_)->open(limit()).value(), "k")), "mysql-committing");
+    other_->run("SELECT RELEASE_ALL_LOCKS()");
+}
+
+TEST_P(PlainInnodb, a_server_without_durable_commits_is_refused) {
+    EXPECT_EQ(code_of(plain_sql::store(pool_, {}, table_)->verify(limit())), "mysql-not-durable");
+}
+
+auto kinds_except(std::initializer_list<std::string> left_out) {
+    std::vector<std::string> kinds = plain_sql_kinds();
+    for (const std::string& kind : left_out) std::erase(kinds, kind);
+    return testing::ValuesIn(kinds);
+}
+
+std::string kind_name(const testing::TestParamInfo<std::string>& info) { return info.param; }
+
+INSTANTIATE_TEST_SUITE_P(On, PlainSql, kinds_except({}), kind_name);
+INSTANTIATE_TEST_SUITE_P(On, PlainMysqlFamily, kinds_except({"postgres"}), kind_name);
+INSTANTIATE_TEST_SUITE_P(On, PlainInnodb, kinds_except({"postgres", "tidb"}), kind_name);
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PlainMysqlFamily);
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PlainInnodb);
+
+}  // namespace
+}  // namespace nebis::test
