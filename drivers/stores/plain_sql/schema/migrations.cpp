@@ -146,7 +146,8 @@ void run_step(Transaction& transaction, const PlannedStep& step) {
 
 Result<void> create_objects(Database& database, Scope scope, Deadline deadline) {
     return transact(database, Purpose::maintenance, deadline, [&](Transaction& transaction) {
-        if (Planner(transaction).plan(scope).steps.empty()) return;
+        // A table can look incomplete while another instance is creating it, so that also waits for the lock.
+        if (Planner(transaction).plan(scope).status.missing.empty()) return;
         check_server(transaction);
         await_schema_lock(transaction, deadline);
         const SchemaPlan plan = Planner(transaction).plan(scope);  // the lock's last holder may have done the work
