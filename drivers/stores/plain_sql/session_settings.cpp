@@ -58,9 +58,9 @@ Statements open_postgres(Purpose purpose, Deadline deadline, Parameters& paramet
 constexpr const char* h2_set_isolation = "SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL ";
 
 Statements open_h2(Purpose purpose) {
-    return {"SET @nebis_lock_timeout = LOCK_TIMEOUT()",
-            "SET @nebis_isolation = (SELECT ISOLATION_LEVEL FROM INFORMATION_SCHEMA.SESSIONS WHERE SESSION_ID = "
-            "SESSION_ID())",
+    const std::string isolation =
+        "(SELECT ISOLATION_LEVEL FROM INFORMATION_SCHEMA.SESSIONS WHERE SESSION_ID = SESSION_ID())";
+    return {"SET @nebis_lock_timeout = LOCK_TIMEOUT()", "SET @nebis_isolation = " + isolation,
             purpose == Purpose::maintenance ? "SET LOCK_TIMEOUT 2000" : "SET LOCK_TIMEOUT 50",
             std::string(h2_set_isolation) + "READ COMMITTED", "BEGIN"};
 }

@@ -43,11 +43,11 @@ def post(port: int, order: str, user: str = "first") -> tuple[int, str]:
         return response.status, response.read().decode()
 
 
-def retried(port: int, order: str, user: str = "first") -> tuple[int, str]:
+def retried(port: int, order: str) -> tuple[int, str]:
     until = time.monotonic() + 120
     while time.monotonic() < until:
         with contextlib.suppress(ConnectionRefusedError):
-            if (response := post(port, order, user))[0] not in (409, 503):
+            if (response := post(port, order))[0] not in (409, 503):
                 return response
         time.sleep(0.1)
     raise TimeoutError(order)
@@ -79,7 +79,7 @@ def check_gateways(servers: "subprocess.Popen[str]") -> None:
         for order in orders:
             assert list(pool.map(retried, (one, two), (order, order))) == [(201, order)] * 2
         assert retried(one, "unpaid") == (402, "unpaid")
-        assert retried(two, "tea0", "second")[0] >= 400
+        assert "other-credential" in post(two, "tea0", "second")[1]
         control(servers, "stop")
         assert post(one, "coffee")[0] == 503
         control(servers, "start")
@@ -103,7 +103,7 @@ def main() -> None:
         assert "30 passed, 0 failed" in nebis("selftest")
         check_gateways(servers)
         nebis("doctor")
-        assert nebis("records", "list").upper().count("SUCCESS") == 11
+        assert nebis("records", "list").upper().count("SUCCESS") == len(effects)
         assert "SUCCESS" in nebis("records", "find", "5f0c7a1e-93b4-coffee").upper()
         nebis("stats")
         assert "DROP TABLE" in nebis("migrate", "down", status=4)
