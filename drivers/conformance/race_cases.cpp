@@ -37,7 +37,7 @@ Result<BeginOutcome> begin(StoreSession& session, std::string_view key, const Ow
     request.owner = who;
     request.request_hash = request_hash(1);
     request.lease_millis = 60'000;
-    request.retention_millis = 60'000;
+    request.retention_millis = 3'600'000;
     request.take_over_lease = take_over_lease;
     Result<BeginOutcome> out = Error(ErrorKind::internal, "not set");
     session.begin({&request, 1}, {&out, 1}, StoreBench::soon());
@@ -51,7 +51,7 @@ Result<FinishOutcome> finish(StoreSession& session, std::string_view key, std::u
     request.version = version;
     request.owner = who;
     request.status = status;
-    request.retention_millis = 60'000;
+    request.retention_millis = 3'600'000;
     Result<FinishOutcome> out = Error(ErrorKind::internal, "not set");
     session.finish({&request, 1}, {&out, 1}, StoreBench::soon());
     return out;
