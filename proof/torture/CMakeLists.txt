@@ -3,15 +3,16 @@ if(NOT TARGET nebis_order_service)
 endif()
 
 nebis_program(nebis-torture-service SOURCES torture_service.cpp parts.cpp diary.cpp operators_door.cpp
-              LINK nebis_order_service Nebis::etcd Nebis::redis_store Nebis::zookeeper)
+              LINK nebis_order_service Nebis::etcd Nebis::redis_store Nebis::starter Nebis::zookeeper)
 nebis_program(nebis-torture-upstream SOURCES upstream.cpp "${Nebis_SOURCE_DIR}/examples/order_service/bank/ledger.cpp"
               LINK nebis_order_call Boost::json)
 # Order services on real servers, their clients, and who sees what they do.
 add_library(nebis_torture_stage STATIC load.cpp http_target.cpp islands.cpp engines.cpp services.cpp evidence.cpp transactions.cpp
                                        sqlite_witness.cpp postgres_witness.cpp mysql_witness.cpp redis_witness.cpp
                                        chaos.cpp pulse.cpp trial.cpp vitals.cpp secrets.cpp at_rest.cpp gateways.cpp
+                                       document_stores.cpp
                                        "${Nebis_SOURCE_DIR}/tests/support/planted.cpp")
-nebis_compile_alone(mysql_witness.cpp)
+nebis_compile_alone(mysql_witness.cpp document_stores.cpp)
 target_include_directories(nebis_torture_stage SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 target_include_directories(nebis_torture_stage PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(nebis_torture_stage PRIVATE nebis_flags nebis_source_dir SQLite::SQLite3 PostgreSQL::PostgreSQL mariadb

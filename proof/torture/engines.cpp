@@ -52,7 +52,7 @@ void resume_all(nebis::test::Server& servers) {
 
 Engines::Engines(const std::string& store, const std::string& gate, const std::filesystem::path& folder,
                  const EnginesOptions& options)
-    : store_(store), where_((folder / "orders.db").string()) {
+    : store_(store), documents_(document_store(store)), where_((folder / "orders.db").string()) {
     if (options.islands) {
         if (store_ == "sqlite") throw std::invalid_argument("nobody can be cut off from a file of SQLite");
         islands_.emplace(2);
@@ -73,11 +73,14 @@ void Engines::open_store() {
     {
         std::optional<DataIn> there;
         if (disk_) there.emplace(disk_->folder());
-        database_.emplace(store_ == "mysql" ? "mariadb" : store_);
+        database_.emplace(documents_ ? documents_->server_kind : store_ == "mysql" ? "mariadb" : store_);
     }
     where_ = database_->address();
     troubles_.push_back({"database killed", [this](auto& chance) { restart_one(*database_, chance); }});
-    if (store_ == "redis") {
+    if (documents_) {
+        where_ = documents_->url(*database_);
+        arguments_ = {"--records", store_ + "=" + where_};
+    } else if (store_ == "redis") {
         arguments_ = {"--records", where_};
         troubles_.push_back({"database flushed", [this](auto&) { shop::redis_says(database_->port(), "FLUSHALL"); }});
     } else {
@@ -117,6 +120,8 @@ std::vector<std::string> Engines::settings() const {
     std::vector<std::string> all = {source + "driver=" + store_, source + "create-schema=true"};
     if (store_ == "sqlite")
         all.push_back(source + "path=" + where_);
+    else if (documents_)
+        all.push_back(source + "url=" + where_);
     else
         all.insert(all.end(), {source + "address=" + where_, source + "username=app"});
     if (redis_)
@@ -125,6 +130,7 @@ std::vector<std::string> Engines::settings() const {
 }
 
 std::unique_ptr<Witness> Engines::witness(bool with_orders) const {
+    if (documents_) return documents_->witness(*database_);
     if (store_ == "redis") return redis_witness(database_->pid());
     if (store_ == "sqlite") return sqlite_witness(where_, with_orders);
     return store_ == "mysql" ? mysql_witness(where_) : postgres_witness(where_, with_orders);
@@ -132,7 +138,8 @@ std::unique_ptr<Witness> Engines::witness(bool with_orders) const {
 
 std::vector<std::uint16_t> Engines::ports() const {
     std::vector<std::uint16_t> all = redis_ ? redis_->ports() : std::vector<std::uint16_t>{};
-    if (database_) all.push_back(database_->port());
+    if (database_)
+        for (const auto& member : database_->members()) all.push_back(database_->port(member));
     if (locks_)
         for (const auto& member : locks_->members()) all.push_back(locks_->port(member));
     return all;
@@ -174,11 +181,11 @@ void Engines::free_disk() {
 void Engines::pause() {
     if (redis_) redis_->pause();
     if (locks_) pause_all(*locks_);
-    if (database_) database_->pause();
+    if (database_) pause_all(*database_);
 }
 
 void Engines::resume() {
-    if (database_) database_->resume();
+    if (database_) resume_all(*database_);
     if (locks_) resume_all(*locks_);
     if (redis_) redis_->resume();
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "document_stores.hpp"
 #include "islands.hpp"
 #include "redis_group.hpp"
 #include "support/small_disk.hpp"
@@ -18,7 +19,11 @@
 namespace nebis::torture {
 
 /// Where records, and the orders beside them, can lie; and what can stand in front of it.
-inline const std::vector<std::string> all_stores = {"sqlite", "postgres", "mysql", "redis"};
+inline const std::vector<std::string> all_stores = [] {
+    std::vector<std::string> names = {"sqlite", "postgres", "mysql", "redis"};
+    for (const DocumentStore& store : document_stores()) names.push_back(store.driver);
+    return names;
+}();
 inline const std::vector<std::string> all_gates = {"local", "redis",        "redis-sentinel", "redis-cluster",
                                                    "etcd",  "etcd-cluster", "zookeeper",      "zookeeper-cluster"};
 
@@ -35,12 +40,12 @@ public:
     Engines(const std::string& store, const std::string& gate, const std::filesystem::path& folder,
             const EnginesOptions& options = {});
 
-    /// Else only payments: Redis has no transaction that would hold an order and its record.
-    bool has_orders() const noexcept { return store_ != "redis"; }
+    /// Else only payments: only the SQL stores have a transaction for an order and its record.
+    bool has_orders() const noexcept { return store_ != "redis" && !documents_; }
     /// How `nebis-torture-service` finds them.
     const std::vector<std::string>& arguments() const noexcept { return arguments_; }
-    /// The same as `key=value` settings, for `nebis gateway`. Only for SQLite or PostgreSQL, and at most a single
-    /// Redis.
+    /// The same as `key=value` settings, for `nebis gateway`. Only for SQLite, PostgreSQL or a document store, and at
+    /// most a single Redis.
     std::vector<std::string> settings() const;
     /// Once a service has made the tables. `with_orders`: whether one of them is the table of orders.
     std::unique_ptr<Witness> witness(bool with_orders = true) const;
@@ -71,7 +76,9 @@ private:
     void open_store();
     void open_gate(const std::string& gate);
 
-    std::string store_, where_;
+    std::string store_;
+    const DocumentStore* documents_;  // null for the other stores
+    std::string where_;
     std::optional<Islands> islands_;  // before all servers: they are to be on its mainland
     std::optional<nebis::test::SmallDisk> disk_;
     std::optional<nebis::test::Server> database_, locks_;

@@ -190,7 +190,7 @@ int main(int argc, char** argv) {
           "mostly an instance's wall clock jumps by hours, ahead or back; on PostgreSQL unless told otherwise");
     other("--gateway", About::gateway,
           "two `nebis gateway` processes before an unprotected service are killed, stopped and reloaded; "
-          "on sqlite or postgres, behind local or redis");
+          "on sqlite, postgres or a document store, behind local or redis");
     app.add_option("--upgrade-from", options.upgrade_from,
                    "start with this nebis-torture-service of an earlier release; upgrade, roll back and upgrade again")
         ->check(CLI::ExistingFile)
@@ -218,12 +218,15 @@ int main(int argc, char** argv) {
     if (options.cycles == 0) options.cycles = trial.store == "sqlite" && !gateway ? 500 : 200;
     if (trial.chaos.seed == 0) trial.chaos.seed = std::random_device{}();
     try {
-        if (trial.store == "redis" && trial.mode == "orders")
-            throw std::invalid_argument("a Redis keeps payments only: it has no transaction for an order");
+        const bool documents = nebis::torture::document_store(trial.store) != nullptr;
+        if (documents && (straw_man || trial.chaos.about == About::full_disk || trial.chaos.about == About::partition))
+            throw std::invalid_argument("--straw-man, --full-disk and --partition need an SQL store or Redis");
+        if ((trial.store == "redis" || documents) && trial.mode == "orders")
+            throw std::invalid_argument("this store keeps payments only: it has no transaction for an order");
         if (trial.store == "sqlite" && trial.chaos.services.clocks)
             throw std::invalid_argument("an instance's clock is that of its SQLite, too, and there may be but one");
-        if (gateway && trial.store != "sqlite" && trial.store != "postgres")
-            throw std::invalid_argument("--gateway needs --store sqlite or --store postgres");
+        if (gateway && !documents && trial.store != "sqlite" && trial.store != "postgres")
+            throw std::invalid_argument("--gateway needs --store sqlite, postgres or a document store");
         if (gateway && trial.gate != "local" && trial.gate != "redis")
             throw std::invalid_argument("--gateway needs --gate local or --gate redis");
         if (gateway && trial.mode == "orders")

@@ -5,18 +5,33 @@
 
 #include <nebis/etcd.hpp>
 #include <nebis/redis_store.hpp>
+#include <nebis/starter.hpp>
 #include <nebis/zookeeper.hpp>
 
 #include <sstream>
+#include <thread>
 #include <vector>
 
 namespace nebis::torture {
 namespace {
 
+std::shared_ptr<Store> open_records(const std::string& where) {
+    const auto equals = where.find('=');
+    if (equals == std::string::npos) return redis::store({.servers = {.addresses = {where}}}).value();
+    const DriverSettings settings{.data_source = "primary", .values = {{"url", where.substr(equals + 1)}}};
+    auto store = standard_drivers().stores.at(where.substr(0, equals))(settings).value();
+    // The servers may still be electing a primary.
+    const Deadline deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+    for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+        const auto created = store->create_schema(deadline);
+        if (created) return store;
+        if (std::chrono::steady_clock::now() >= deadline) throw IdempotentException(created.error());
+    }
+}
+
 class PaymentsOnly final : public shop::OrderBook {
 public:
-    explicit PaymentsOnly(const std::string& redis)
-        : records_(redis::store({.servers = {.addresses = {redis}}}).value()) {}
+    explicit PaymentsOnly(const std::string& where) : records_(open_records(where)) {}
 
     std::shared_ptr<Store> records() const override { return records_; }
     void take_orders(http::Server&, const Policy&, shop::Packing) override {}
@@ -28,8 +43,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<shop::OrderBook> payments_only(const std::string& redis) {
-    return std::make_unique<PaymentsOnly>(redis);
+std::unique_ptr<shop::OrderBook> payments_only(const std::string& where) {
+    return std::make_unique<PaymentsOnly>(where);
 }
 
 std::shared_ptr<Gate> lock_gate(const std::string& where) {

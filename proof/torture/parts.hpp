@@ -10,8 +10,8 @@
 
 namespace nebis::torture {
 
-/// Records in that Redis, and no orders: it has no transaction that would hold an order and its record. Payments only.
-std::unique_ptr<shop::OrderBook> payments_only(const std::string& redis);
+/// For stores without transactions, which take no orders. `where` is the `host:port` of a Redis, or `driver=URL`.
+std::unique_ptr<shop::OrderBook> payments_only(const std::string& where);
 
 /// Locks of etcd or ZooKeeper: `etcd=host:port,…`. **Errors**: throws.
 std::shared_ptr<Gate> lock_gate(const std::string& where);

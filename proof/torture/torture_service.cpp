@@ -3,7 +3,7 @@
 // the n-th time; `point:n:stop` stops it there with SIGSTOP. The points are those of runtime/probe.hpp, `in-handler`,
 // and `before-payment`, behind the last look at the lease.
 // With `--leak` it leaks whatever it can, its settings' secrets too, so that somebody can prove to notice.
-// `--records host:port` keeps the records in that Redis, and takes payments only; `--locks etcd=host:port,…` (or
+// `--records` names a store that takes payments only (parts.hpp); `--locks etcd=host:port,…` (or
 // `zookeeper=…`) is what stands in front. `--diary file` is where it writes down its transactions (diary.hpp).
 // Operators may purge (operators_door.hpp).
 #include "base/failpoint.hpp"

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "document_stores.hpp"
+
+#include <algorithm>
+
+namespace nebis::torture {
+
+const std::vector<DocumentStore>& document_stores() {
+    static const std::vector<DocumentStore> all{};
+    return all;
+}
+
+const DocumentStore* document_store(const std::string& driver) {
+    const auto found = std::ranges::find(document_stores(), driver, &DocumentStore::driver);
+    return found == document_stores().end() ? nullptr : &*found;
+}
+
+}  // namespace nebis::torture
