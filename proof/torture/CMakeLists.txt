@@ -61,6 +61,13 @@ if(TARGET nebis AND TARGET nebis_gateway)
     nebis_script_test(torture.gateway_unprotected_is_convicted COMMAND nebis-torture --gateway --unprotected --cycles 2
                       NEEDS nebis LABELS integration TIMEOUT 240)
 endif()
+if(NEBIS_WITH_MONGODB)
+    add_library(nebis_mongodb_witness STATIC mongodb_witness.cpp)
+    target_link_libraries(nebis_mongodb_witness PRIVATE nebis_flags nebis_checker nebis_order_servers nebis_mongodb_client)
+    target_link_libraries(nebis_torture_stage PRIVATE nebis_mongodb_witness)
+    set_property(SOURCE document_stores.cpp APPEND PROPERTY COMPILE_DEFINITIONS NEBIS_WITH_MONGODB)
+    nebis_script_test(torture.mongodb COMMAND nebis-torture --store mongodb --cycles 10 LABELS integration TIMEOUT 600 SERIAL)
+endif()
 # For `make chaos`, by the seed that it prints.
 foreach(store IN ITEMS postgres mysql)
     nebis_script_test(torture.minute_${store} COMMAND nebis-torture --store ${store} --gate redis --stand-still

@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "document_stores.hpp"
 
+#include "mongodb_witness.hpp"
+
 #include <algorithm>
 
 namespace nebis::torture {
 
 const std::vector<DocumentStore>& document_stores() {
-    static const std::vector<DocumentStore> all{};
+    static const std::vector<DocumentStore> all{
+#ifdef NEBIS_WITH_MONGODB
+        mongodb_store(),
+#endif
+    };
     return all;
 }
 
