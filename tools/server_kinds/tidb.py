@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""TiDB 8.4's SQL layer with its built-in storage, without TiKV. Go builds it once from modules with pinned checksums."""
+"""TiDB 8.4's SQL layer with its built-in storage, without TiKV. Go builds it once from pinned modules."""
 import fcntl
 import json
 import os
@@ -66,8 +66,8 @@ class Tidb(Server):
         pathlib.Path(self.dir, "first.sql").write_text(Mariadb.FIRST)
         pathlib.Path(self.dir, "tidb.toml").write_text(
             f'enable-telemetry = false\nsplit-table = false\ntmp-storage-path = "{self.dir}/spill"\n')
-        return [program(), "-config", "tidb.toml", "-host", HOST, "-P", str(self.port), "-report-status=false", "-L", "error",
-                "-store", "unistore", "-path", f"{self.dir}/data", "-temp-dir", f"{self.dir}/temp",
+        return [program(), "-config", "tidb.toml", "-host", HOST, "-P", str(self.port), "-report-status=false",
+                "-L", "error", "-store", "unistore", "-path", f"{self.dir}/data", "-temp-dir", f"{self.dir}/temp",
                 "-socket", f"{self.dir}/tidb.sock", "-initialize-sql-file", "first.sql"]
 
     def ready(self) -> bool:

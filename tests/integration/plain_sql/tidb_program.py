@@ -29,8 +29,8 @@ class Shop(http.server.BaseHTTPRequestHandler):
 
 
 def nebis(*arguments: str, status: int = 0) -> str:
-    result = subprocess.run([PROGRAM, *arguments, "--config", "nebis.yaml"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                            text=True, timeout=300, check=False)
+    result = subprocess.run([PROGRAM, *arguments, "--config", "nebis.yaml"], stdout=subprocess.PIPE,
+                            stderr=subprocess.STDOUT, text=True, timeout=300, check=False)
     print("$ nebis", *arguments, "\n" + result.stdout, flush=True)
     assert result.returncode == status, result.returncode
     return result.stdout
@@ -38,7 +38,8 @@ def nebis(*arguments: str, status: int = 0) -> str:
 
 def post(port: int, order: str, user: str = "first") -> tuple[int, str]:
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as link:
-        link.request("POST", "/orders", order, {"Idempotency-Key": f"5f0c7a1e-93b4-{order}", "Authorization": f"Bearer {user}"})
+        link.request("POST", "/orders", order,
+                     {"Idempotency-Key": f"5f0c7a1e-93b4-{order}", "Authorization": f"Bearer {user}"})
         response = link.getresponse()
         return response.status, response.read().decode()
 
@@ -75,7 +76,8 @@ def check_gateways(servers: "subprocess.Popen[str]") -> None:
     shop = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Shop)
     threading.Thread(target=shop.serve_forever, daemon=True).start()
     orders = [f"tea{number}" for number in range(10)]
-    with gateway(shop.server_port) as one, gateway(shop.server_port) as two, concurrent.futures.ThreadPoolExecutor() as pool:
+    with (gateway(shop.server_port) as one, gateway(shop.server_port) as two,
+          concurrent.futures.ThreadPoolExecutor() as pool):
         for order in orders:
             assert list(pool.map(retried, (one, two), (order, order))) == [(201, order)] * 2
         assert retried(one, "unpaid") == (402, "unpaid")
@@ -91,7 +93,8 @@ def check_gateways(servers: "subprocess.Popen[str]") -> None:
 
 def main() -> None:
     with (tempfile.TemporaryDirectory() as folder, contextlib.chdir(folder),
-          subprocess.Popen([SERVERS, "up", "tidb"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as servers):
+          subprocess.Popen([SERVERS, "up", "tidb"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                           text=True) as servers):
         assert servers.stdout
         address = servers.stdout.readline().split()[1]
         assert servers.stdout.readline() == "ready\n"
