@@ -8,3 +8,6 @@
 run_tests "TiDB 8.4" NEBIS_PLAIN_SQL_SERVER=tidb -- -R '^plain_sql_(conformance_)?test$'
 run_tests "TiDB 8.4 through Connector/J" NEBIS_BRIDGE_SERVERS=tidb -- -R '^bridge_conformance_test$'
 run_command "TiDB 8.4, the nebis program" python3 "$root/tests/integration/plain_sql/tidb_program.py" "$build/bin/nebis"
+run_command "TiDB 8.4, claim: inside from Spring" "$root/tools/servers" run tidb -- \
+    "$root/tools/maven" --projects transaction-tests --also-make test -Dtest=TidbInside \
+    -Dsurefire.failIfNoSpecifiedTests=false "-Dnebis.library.path=$(realpath "$build")/lib/libnebis_jni.so"
