@@ -4,12 +4,14 @@ package io.nebis.bridge;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.boot.NebisEngineAutoConfiguration;
 import io.nebis.spring.boot.NebisSettings;
 import io.nebis.spring.core.IdempotentConfiguration;
 import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
@@ -103,7 +105,11 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
 
     void assertWorks() {
         String order = unique();
-        assertThat(orders().ship(order)).isEqualTo(orders().ship(order)).isNotEqualTo(orders().ship(unique()));
+        String receipt = orders().ship(order);
+        // A result that meets a slow renewal is recorded after its call has returned.
+        String replay = await().pollInSameThread().ignoreExceptionsInstanceOf(IdempotentException.class)
+                .until(() -> orders().ship(order), Objects::nonNull);
+        assertThat(replay).isEqualTo(receipt).isNotEqualTo(orders().ship(unique()));
         assertThat(orders().pay(order)).isEqualTo(orders().pay(order));
     }
 
