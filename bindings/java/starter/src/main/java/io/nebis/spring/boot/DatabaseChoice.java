@@ -96,7 +96,8 @@ final class DatabaseChoice {
         }
         settings.put(section + ".create-schema", "true");
         useJdbc(connection, pool, "the database is H2");
-        onFailure(failure -> failure.code().matches("sql-unsupported-server|h2-(permission|readonly)"), this::useMemory);
+        onFailure(failure -> failure.code().matches("sql-unsupported-server|h2-(permission|readonly)"),
+                this::useMemory);
     }
 
     private void useMemory(String problem) {
@@ -160,7 +161,8 @@ final class DatabaseChoice {
         }
         if (settings.hasAny(section, TLS_KEYS)) {
             throw new NebisStartupException(NebisSettings.PREFIX + section + " has TLS keys of the native driver, but "
-                    + "it connects with JDBC, because " + reason + ".", "Put the TLS options into the JDBC URL instead.");
+                    + "it connects with JDBC, because " + reason + ".",
+                    "Put the TLS options into the JDBC URL instead.");
         }
         String file = value("password-file");
         String password = ownUser != null || value("password") != null ? value("password") : connection.password();
