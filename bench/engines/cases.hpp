@@ -11,6 +11,7 @@ void redis_mariadb_fresh(Context& context);
 void redis_postgres_lone(Context& context);
 void redis_duplicates(Context& context);
 void redis_store_fresh(Context& context);
+void opensearch_store_fresh(Context& context);
 void redis_dies(Context& context);
 void postgres_claims(Context& context);
 void mariadb_claims(Context& context);
