@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "transport.hpp"
 
+#include "base/host_port.hpp"
 #include "base/number.hpp"
 #include "messages.hpp"
 
@@ -39,14 +40,12 @@ Context make_context(const ServerOptions& options) {
 }
 
 std::uint16_t listen_on(coap_context_t* context, const std::string& address) {
-    const std::size_t colon = address.rfind(':');
-    std::string host = address.substr(0, colon);
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-    const std::string port = colon == address.npos ? "" : address.substr(colon + 1);
+    const auto parts = base::split_host_port(address);
+    const std::string host(parts.host), port = std::to_string(parts.port_or(0));
     addrinfo hints{};
     hints.ai_socktype = SOCK_DGRAM;
     addrinfo* found = nullptr;
-    if (!base::parse_number<std::uint16_t>(port) || getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) {
+    if (!parts.port || getaddrinfo(host.c_str(), port.c_str(), &hints, &found) != 0) {
         throw IdempotentException(Error(ErrorKind::misconfigured, "the CoAP address \"" + address + "\" is invalid", {},
                                         "write host and port, such as 127.0.0.1:5683 or [::1]:5683"));
     }

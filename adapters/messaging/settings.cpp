@@ -2,6 +2,7 @@
 // The keys under `brokers` in the configuration.
 #include "attempt_limits.hpp"
 #include "base/ascii.hpp"
+#include "base/host_port.hpp"
 #include "base/number.hpp"
 #include "base/platform/files.hpp"
 #include "nebis/adapter_setting.hpp"
@@ -122,9 +123,8 @@ private:
         if (address.find('/') != std::string_view::npos)
             return settings_.error_at("servers", "'" + std::string(address) + "' has a path",
                                       "move it to virtual-host");
-        const auto colon = address.rfind(':');
-        if (colon != std::string_view::npos && !address.ends_with(']') &&
-            (colon == 0 || base::parse_port(address.substr(colon + 1)) == 0))
+        const auto parts = base::split_host_port(address);
+        if (parts.has_port && (parts.host.empty() || parts.port_or(0) == 0))
             return settings_.error_at("servers", "'" + std::string(address) + "' is not an address",
                                       "write host, host:port or [v6]:port");
         if (!address.empty()) settings_.servers.emplace_back(address);

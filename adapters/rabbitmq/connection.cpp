@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "connection.hpp"
 
-#include "base/number.hpp"
+#include "base/host_port.hpp"
 
 #include <openssl/ssl.h>
 
@@ -43,16 +43,11 @@ Result<std::unique_ptr<Connection>> Connection::open(const messaging::Settings& 
 }
 
 Result<void> Connection::connect(std::string_view address, bool heartbeats) {
-    std::string_view host = address;
-    int port = settings_.tls.enabled ? 5671 : 5672;
-    if (const auto colon = host.rfind(':'); colon != std::string_view::npos && !host.ends_with(']')) {
-        port = base::parse_port(host.substr(colon + 1));
-        host = host.substr(0, colon);
-    }
-    if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+    const auto parts = base::split_host_port(address);
+    const int port = parts.port_or(settings_.tls.enabled ? 5671 : 5672);
     const auto socket = make_socket();
     if (!socket) return socket.error();
-    const int status = amqp_socket_open_noblock(*socket, std::string(host).c_str(), port, &timeout_);
+    const int status = amqp_socket_open_noblock(*socket, std::string(parts.host).c_str(), port, &timeout_);
     if (status == AMQP_STATUS_SSL_PEER_VERIFY_FAILED || status == AMQP_STATUS_SSL_HOSTNAME_VERIFY_FAILED)
         return settings_.error_at("tls", "the certificate of " + std::string(address) + " is not accepted",
                                   "set tls.ca-file to its issuer, and use a host name that it lists");

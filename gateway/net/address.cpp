@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/address.hpp"
 
+#include "base/host_port.hpp"
 #include "base/number.hpp"
 #include "path.hpp"
 
@@ -67,12 +68,9 @@ std::optional<SocketAddress> unix_address(std::string_view path) {
 
 std::optional<HostPort> split_host_port(std::string_view text) {
     if (!http::valid_authority(text)) return std::nullopt;
-    const bool bracketed = text.starts_with('[');
-    const auto end = bracketed ? text.find(']') + 1 : std::min(text.find(':'), text.size());
-    HostPort parts{std::string(bracketed ? text.substr(1, end - 2) : text.substr(0, end)), std::nullopt};
-    if (end == text.size()) return parts;
-    parts.port = base::parse_number<std::uint16_t>(text.substr(end + 1));
-    return parts.port ? std::optional(parts) : std::nullopt;
+    const auto parts = base::split_host_port(text);
+    if (parts.has_port && !parts.port) return std::nullopt;
+    return HostPort{std::string(parts.host), parts.port};
 }
 
 Result<std::vector<SocketAddress>> resolve_host(const std::string& host, std::uint16_t port) {

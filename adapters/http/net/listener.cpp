@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "net/listener.hpp"
 
-#include "base/number.hpp"
+#include "base/host_port.hpp"
 #include "connection.hpp"
 #include "net/coroutine.hpp"
 
@@ -34,17 +34,13 @@ Result<tcp::endpoint> endpoint_of(const std::string& listen) {
         return Error(ErrorKind::misconfigured, "'" + listen + "' is not a valid listen address", {},
                      "write host:port, \"127.0.0.1:8080\" or \"[::1]:8080\"");
     };
-    const auto colon = listen.rfind(':');
-    if (colon == std::string::npos) return wrong();
-    auto host = listen.substr(0, colon);
-    const auto port = base::parse_number<std::uint16_t>(std::string_view(listen).substr(colon + 1));
-    if (!port) return wrong();
-    if (host.size() > 2 && host.front() == '[' && host.back() == ']') host = host.substr(1, host.size() - 2);
-    if (host == "localhost") host = "127.0.0.1";
+    const auto parts = base::split_host_port(listen);
+    if (!parts.port) return wrong();
+    const std::string host(parts.host == "localhost" ? "127.0.0.1" : parts.host);
     error_code bad;
     const auto address = asio::ip::make_address(host, bad);
     if (bad) return wrong();
-    return tcp::endpoint(address, *port);
+    return tcp::endpoint(address, *parts.port);
 }
 
 /// The time that handshakes in progress get to complete after new ones are blocked.

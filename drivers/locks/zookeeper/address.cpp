@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "address.hpp"
 
-#include "base/number.hpp"
+#include "base/host_port.hpp"
 
 namespace nebis::zookeeper {
 namespace {
@@ -14,13 +14,10 @@ Error bad(std::string_view why) {
 }
 
 Result<std::string> one(std::string_view text) {
-    const auto colon = text.rfind(':');
-    if (colon == std::string_view::npos) return bad("has no port");
-    std::string_view host = text.substr(0, colon);
-    const std::uint16_t number = base::parse_port(text.substr(colon + 1));
+    const auto [host, bracketed, has_port, port] = base::split_host_port(text);
+    if (!has_port) return bad("has no port");
+    const std::uint16_t number = port.value_or(0);
     if (number == 0) return bad("has no port between 1 and 65535");
-    const bool bracketed = host.starts_with('[') && host.ends_with(']');
-    if (bracketed) host = host.substr(1, host.size() - 2);
     if (host.empty()) return bad("has no host");
     if (bracketed != (host.find(':') != std::string_view::npos)) return bad("is malformed");
     for (const char c : host)

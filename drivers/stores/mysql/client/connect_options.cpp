@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connect_options.hpp"
 
-#include "base/number.hpp"
+#include "base/host_port.hpp"
 #include "tls.hpp"
 #include "toolkit/password_file.hpp"
 
@@ -40,14 +40,10 @@ Result<Place> parse(const std::string& address) {
         if (!place.socket.starts_with('/')) return bad_address(address);
         return place;
     }
-    const auto colon = address.rfind(':');
-    if (colon == std::string::npos || colon == 0) return bad_address(address);
-    place.host = address.substr(0, colon);
-    if (place.host.starts_with('[') && place.host.ends_with(']'))
-        place.host = place.host.substr(1, place.host.size() - 2);
-    else if (place.host.find_first_of(":@") != std::string::npos)
-        return bad_address(address);
-    place.port = base::parse_port(std::string_view(address).substr(colon + 1));
+    const auto parts = base::split_host_port(address);
+    if (!parts.bracketed && parts.host.find_first_of(":@") != std::string::npos) return bad_address(address);
+    place.host = parts.host;
+    place.port = parts.port_or(0);
     if (place.port == 0 || place.host.empty()) return bad_address(address);
     return place;
 }

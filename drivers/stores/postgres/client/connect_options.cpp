@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/connect_options.hpp"
 
+#include "base/host_port.hpp"
 #include "base/number.hpp"
 #include "errors.hpp"
 #include "toolkit/password_file.hpp"
@@ -44,14 +45,11 @@ Result<Place> parse(const std::string& address) {
         place.host = address.substr(unix_scheme.size(), name - unix_scheme.size());
         place.port = address.substr(name + socket_name.size());
     } else {
-        const auto colon = address.rfind(':');
-        if (colon == std::string::npos || colon == 0) return bad_address(address);
-        place.host = address.substr(0, colon);
-        place.port = address.substr(colon + 1);
-        if (place.host.starts_with('[') && place.host.ends_with(']'))
-            place.host = place.host.substr(1, place.host.size() - 2);
-        else if (place.host.find_first_of(":@") != std::string::npos)
+        const auto parts = base::split_host_port(address);
+        if (parts.host.empty() || (!parts.bracketed && parts.host.find_first_of(":@") != std::string::npos))
             return bad_address(address);
+        place.host = parts.host;
+        place.port = std::to_string(parts.port_or(0));
         if (is_number(place.host)) place.number = place.host;
     }
     if (base::parse_port(place.port) == 0 || place.host.find_first_of(std::string_view(",\0", 2)) != std::string::npos)
