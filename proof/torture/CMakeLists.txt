@@ -10,13 +10,15 @@ nebis_program(nebis-torture-upstream SOURCES upstream.cpp "${Nebis_SOURCE_DIR}/e
 add_library(nebis_torture_stage STATIC load.cpp http_target.cpp islands.cpp engines.cpp services.cpp evidence.cpp transactions.cpp
                                        sqlite_witness.cpp postgres_witness.cpp mysql_witness.cpp redis_witness.cpp
                                        chaos.cpp pulse.cpp trial.cpp vitals.cpp secrets.cpp at_rest.cpp gateways.cpp
-                                       document_stores.cpp
+                                       document_stores.cpp opensearch_witness.cpp
                                        "${Nebis_SOURCE_DIR}/tests/support/planted.cpp")
-nebis_compile_alone(mysql_witness.cpp document_stores.cpp)
+nebis_compile_alone(mysql_witness.cpp document_stores.cpp opensearch_witness.cpp)
 target_include_directories(nebis_torture_stage SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 target_include_directories(nebis_torture_stage PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}")
 target_link_libraries(nebis_torture_stage PRIVATE nebis_flags nebis_source_dir SQLite::SQLite3 PostgreSQL::PostgreSQL mariadb
                                           PUBLIC nebis_checker nebis_order_servers)
+target_include_directories(nebis_torture_stage PRIVATE ${NEBIS_PRIVATE_INCLUDES})
+target_link_libraries(nebis_torture_stage PRIVATE Nebis::http_client)
 add_dependencies(nebis_torture_stage nebis-torture-service nebis-torture-upstream nebis-flaky-bank)
 
 nebis_program(nebis-torture SOURCES main.cpp straw_man.cpp LINK nebis_torture_stage nebis_strawman_engines CLI11::CLI11)
@@ -47,6 +49,8 @@ nebis_script_test(torture.no_thread_local_ends_a_service
                   LABELS integration)
 nebis_script_test(torture.partition COMMAND nebis-torture --partition --store mysql --cycles 2 LABELS integration TIMEOUT 240)
 nebis_script_test(torture.clocks COMMAND nebis-torture --clocks --gate zookeeper --cycles 6 LABELS integration TIMEOUT 240)
+nebis_script_test(torture.opensearch COMMAND nebis-torture --store elasticsearch --cycles 10 --lease-millis 4000
+                  --patience-seconds 200 LABELS integration TIMEOUT 900 SERIAL)
 nebis_script_test(torture.locks COMMAND nebis-torture --gate zookeeper --cycles 4 LABELS integration TIMEOUT 240)
 nebis_script_test(torture.redis_store COMMAND nebis-torture --store redis --gate etcd --cycles 10 LABELS integration
                   TIMEOUT 240)

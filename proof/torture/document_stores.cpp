@@ -2,6 +2,7 @@
 #include "document_stores.hpp"
 
 #include "mongodb_witness.hpp"
+#include "opensearch_witness.hpp"
 
 #include <algorithm>
 
@@ -9,6 +10,7 @@ namespace nebis::torture {
 
 const std::vector<DocumentStore>& document_stores() {
     static const std::vector<DocumentStore> all{
+        {"elasticsearch", "opensearch-history", prepare_opensearch, opensearch_witness},
 #ifdef NEBIS_WITH_MONGODB
         mongodb_store(),
 #endif
