@@ -34,6 +34,13 @@ target_include_directories(nebis-bench-engines PRIVATE "${Nebis_SOURCE_DIR}/driv
                            "${Nebis_SOURCE_DIR}/tests")
 target_include_directories(nebis-bench-engines SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 set_property(SOURCE engines/postgres_floor.cpp PROPERTY INCLUDE_DIRECTORIES "${Nebis_SOURCE_DIR}/drivers/stores/postgres")
+if(NEBIS_WITH_MONGODB)
+    target_sources(nebis-bench-engines PRIVATE engines/mongodb_store.cpp)
+    target_link_libraries(nebis-bench-engines PRIVATE Nebis::mongodb)
+    target_compile_definitions(nebis-bench-engines PRIVATE NEBIS_WITH_MONGODB)
+    target_include_directories(nebis-bench-engines SYSTEM PRIVATE "${NEBIS_MONGOC_INCLUDE}" "${NEBIS_BSON_INCLUDE}")
+    set_property(SOURCE engines/mongodb_store.cpp PROPERTY INCLUDE_DIRECTORIES "${Nebis_SOURCE_DIR}/drivers/stores/mongodb")
+endif()
 
 # Lists and searches among millions of records: `make bench-records`.
 nebis_program(nebis-bench-records SOURCES records/bulk.cpp records/cases.cpp records/dataset.cpp ../tests/support/servers.cpp

@@ -14,6 +14,9 @@ std::span<const Case> cases() {
          redis_store_fresh},
         {"redis-dies", "requests while Redis dies or hangs in front of PostgreSQL", redis_dies},
         {"opensearch-store-fresh", "fresh requests with OpenSearch as the store, 64 in flight", opensearch_store_fresh},
+#ifdef NEBIS_WITH_MONGODB
+        {"mongodb-store-fresh", "fresh requests with MongoDB as the only store, 64 in flight", mongodb_store_fresh},
+#endif
         {"postgres-claims", "`atomic` with one business insert, 8 connections to PostgreSQL", postgres_claims},
         {"mariadb-claims", "the same with MariaDB", mariadb_claims},
         {"postgres-clean-up", "begins while 5 million expired rows are cleaned from PostgreSQL", postgres_clean_up},

@@ -13,6 +13,7 @@ void redis_duplicates(Context& context);
 void redis_store_fresh(Context& context);
 void opensearch_store_fresh(Context& context);
 void redis_dies(Context& context);
+void mongodb_store_fresh(Context& context);
 void postgres_claims(Context& context);
 void mariadb_claims(Context& context);
 void postgres_clean_up(Context& context);
