@@ -166,14 +166,15 @@ class Application(unittest.TestCase):
     def test_when_killed_it_keeps_records_and_deletes_the_old_library(self):
         login = self.user()
         first = self.app.post("/pay", login)
-        old, = self.app.libraries()
+        old = self.app.libraries()  # on Windows, also those of other JVMs that have ended
+        self.assertTrue(old)
         self.app.kill()
         if OPTIONS.database:
             redis("flushall")
         self.app.start()
         self.assertEqual(self.app.post("/pay", login), first.replay())
         self.assertEqual(self.balance(login), 90)
-        self.assertFalse(old.parent.exists())
+        self.assertEqual([library for library in old if library.parent.exists()], [])
 
     def deploy_three_times(self, *options):
         result = subprocess.run([*OPTIONS.java, *JVM, f"-Duser.home={self.app.folder}", *options, "-cp", OPTIONS.built,
