@@ -11,8 +11,9 @@ SYSTEM_LIBRARIES = {
     "Windows": r"(?i)(api-ms-win-crt-.*|kernel32|advapi32|bcrypt|ntdll|user32)\.dll",
     "Darwin": r"/usr/lib/libSystem\.B\.dylib",
 }
-# Zig's Mach-O linker also exports two symbols of its own, and libc++'s replaceable operators new and delete.
-MACOS_RUNTIME_EXPORTS = r"_mh_dylib_header|__dso_handle|_Z(nw|na|dl|da)\w+"
+# Zig's Mach-O linker also exports two symbols of its own, libc++'s replaceable operators new and delete, and the
+# classes that Boost declares visible.
+MACOS_RUNTIME_EXPORTS = r"_mh_dylib_header|__dso_handle|_Z(nw|na|dl|da)\w+|_Z[A-Z]+5boost\w+"
 
 
 def imports_of(target: Target, library: Path) -> list[str]:
