@@ -1,4 +1,4 @@
-foreach(script IN ITEMS common begin finish renew find due lapse clean purge open count rule now probe)
+foreach(script IN ITEMS layout common begin_one begin finish_one finish renew find due lapse clean purge open count rule now probe)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS lua/${script}.lua)
     file(READ lua/${script}.lua NEBIS_REDIS_${script})
 endforeach()

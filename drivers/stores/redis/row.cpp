@@ -14,7 +14,7 @@ namespace nebis::redis::records {
 namespace {
 
 constexpr std::uint64_t format = 1;
-constexpr std::uint64_t greatest = 9'007'199'253'740'991;  // as in common.lua
+constexpr std::uint64_t greatest = 9'007'199'253'740'991;  // as in layout.lua
 constexpr std::size_t asker_bytes = 125, size_bytes = 4;
 
 /// Reads fields in order. Reading past the end returns fewer bytes and sets `was_short`.

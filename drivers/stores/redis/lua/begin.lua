@@ -4,6 +4,7 @@
 -- An answer is a code, `now`, and these fields:
 -- 0 acquired: version, attempts, took over, counts as new. 1 in progress: version, attempts, owner, remaining lease.
 -- 2 mismatch: version, attempts. 3 finished, 4 unknown, 5 other scheme: the row. 6 late. 7 damaged: reason. 8 resend.
+-- `all_new` comes from begin_one.lua.
 local leases, expiries, floor_key, unknowns = KEYS[1], KEYS[2], KEYS[3], KEYS[4]
 local now, micros = clock()
 
@@ -37,7 +38,6 @@ end
 
 local answers, taken, rows, highest = {}, {}, {}, least
 local leased, marked, unleased, unmarked, settled, ends = {}, {}, {}, {}, {}, {}
-local all_new = call('EXISTS', unpack(KEYS, 5)) == 0
 
 local function decide(i)
     local key, asker = KEYS[4 + i], ARGV[2 * i]

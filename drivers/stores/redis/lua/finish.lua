@@ -2,9 +2,9 @@
 -- ARGV for each row: the packed parameters (times in ms), and the new outcome_ref, if any, joined with the response.
 -- Returns an answer for each row, then the default answer; a plain 0 stands for the default.
 -- Codes: 1 applied. 0 not applied: the row, if it exists. 7 damaged: reason. 8 resend.
+-- `texts` comes from finish_one.lua.
 local leases, expiries, unknowns = KEYS[1], KEYS[2], KEYS[3]
 local now = clock()
-local texts = call('MGET', unpack(KEYS, 4))
 local spoilt = index('ZCARD', leases) or index('ZCARD', expiries)
 local answers, rows, ends = {}, {}, {}
 local unleased, unexpired, leased, expiring, unknown, settled = {}, {}, {}, {}, {}, {}
