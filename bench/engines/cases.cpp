@@ -12,6 +12,7 @@ std::span<const Case> cases() {
         {"redis-duplicates", "finished duplicates answered from Redis, 128 in flight; two rivals", redis_duplicates},
         {"redis-store-fresh", "fresh requests with Redis as the only store, 64 in flight; two rivals",
          redis_store_fresh},
+        {"redis-store-cpu", "Redis's CPU time for one caller's fresh request; Powertools", redis_store_cpu},
         {"redis-dies", "requests while Redis dies or hangs in front of PostgreSQL", redis_dies},
         {"opensearch-store-fresh", "fresh requests with OpenSearch as the store, 64 in flight", opensearch_store_fresh},
 #ifdef NEBIS_WITH_MONGODB

@@ -12,6 +12,7 @@ void redis_postgres_lone(Context& context);
 void redis_duplicates(Context& context);
 void redis_store_fresh(Context& context);
 void opensearch_store_fresh(Context& context);
+void redis_store_cpu(Context& context);
 void redis_dies(Context& context);
 void mongodb_store_fresh(Context& context);
 void postgres_claims(Context& context);

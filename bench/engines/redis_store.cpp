@@ -8,6 +8,8 @@
 #include "rival.hpp"
 
 #include <algorithm>
+#include <ctime>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -45,6 +47,37 @@ void redis_store_fresh(Context& context) {
     context.at_least("redis-store", ratio(figures[1], figures[0]), {.bound = 0.60, .aim = 0.85});
     context.at_least("redis-store-to-rivals", std::min(ratio(figures[1], figures[2]), ratio(figures[1], figures[3])),
                      {.bound = 1.15, .aim = 2});
+}
+
+/// One caller, and no flushes, which would hide the scripts' cost. The time includes the writes to the search index.
+void redis_store_cpu(Context& context) {
+    const std::size_t total = context.count(10'000);
+    const test::Server server("redis", /*quick=*/true);
+    clockid_t clock{};
+    if (::clock_getcpuclockid(server.pid(), &clock) != 0) give_up("the CPU time of Redis cannot be read");
+    const auto micros_per_request = [&](const std::function<void()>& work) {
+        timespec before{}, after{};
+        ::clock_gettime(clock, &before);
+        work();
+        ::clock_gettime(clock, &after);
+        const auto nanos = (after.tv_sec - before.tv_sec) * 1'000'000'000 + after.tv_nsec - before.tv_nsec;
+        return static_cast<double>(nanos) / 1e3 / static_cast<double>(total);
+    };
+    redis::StoreOptions options;
+    options.servers.addresses = {server.address()};
+    std::vector<Keys> keys;
+    keys.emplace_back(900);
+    // Each run has its own engine, so that none of its background work counts for Powertools.
+    const auto ours = [&] {
+        const Engine engine = open_engine(redis::store(options).value());
+        thread_rate(engine, engine.operation(order_policy()).value(), keys, total);
+    };
+    Rival powertools = Rival::powertools(server.port());
+    const auto figures = context.interleave({
+        {"Redis's CPU time: Nebis", "us", [&] { return micros_per_request(ours); }},
+        {"Redis's CPU time: Powertools", "us", [&] { return micros_per_request([&] { powertools.fresh(total, 1); }); }},
+    });
+    context.at_most("redis-store-cpu-to-powertools", ratio(figures[0], figures[1]), {.aim = 2});
 }
 
 }  // namespace nebis::bench
