@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Connection URLs, `host`, `port`, `user` and other names of drivers become the drivers' own keys.
 #include "loading.hpp"
+#include "nebis/driver_url.hpp"
 
 #include <gmock/gmock.h>
 
@@ -37,6 +38,27 @@ TEST(ConnectionUrls, postgres) {
               "postgres address=db:5432 connect-timeout-millis=3000 database=shop password=pw sslmode=verify-full "
               "tls-ca-file=ca.pem username=me@db");
     EXPECT_EQ(from_url("jdbc:postgresql:shop"), "postgres database=shop");
+}
+
+TEST(ConnectionUrls, a_driver_declares_its_schemes) {
+    Drivers drivers;
+    drivers.stores["docs"];
+    drivers.store_keys["docs"] = {url_key({"docs", "docs+srv"}, "The server.")};
+    drivers.store_keys["unbuilt"];
+    const LoadOptions options{.drivers = &drivers};
+    const std::string url = "docs+srv://app:hunter2@a,b/shop?any=%2F";
+    const auto settings = loaded("datasources.primary.url: '" + url + "'", options);
+    EXPECT_EQ(summary(settings.data_sources.at("primary")), "docs url=" + url);
+    EXPECT_THAT(settings.shown.at("datasources.primary.url").yaml, Not(HasSubstr("hunter2")));
+    EXPECT_EQ(primary("driver: docs, url: 'https://h'", options), "docs url=https://h");
+
+    const auto error = [&](const std::string& keys) {
+        const auto result = load_text("datasources.primary: {" + keys + "}", "nebis.yaml", options);
+        return result ? std::string() : result.error().text();
+    };
+    EXPECT_THAT(error("driver: postgres, url: '" + url + "'"),
+                AllOf(HasSubstr("a URL for the driver 'docs'"), Not(HasSubstr("hunter2"))));
+    EXPECT_THAT(error("url: 'unbuilt+srv://h'"), HasSubstr("-DNEBIS_WITH_UNBUILT=ON"));
 }
 
 TEST(ConnectionUrls, mysql) {
