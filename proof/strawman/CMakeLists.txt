@@ -4,7 +4,7 @@ target_link_libraries(nebis_strawman PRIVATE nebis_flags SQLite::SQLite3 PUBLIC 
 
 # The same in a real Redis and on real databases.
 add_library(nebis_strawman_engines STATIC redis_lock.cpp postgres_table.cpp mysql_table.cpp)
-target_include_directories(nebis_strawman_engines PUBLIC "${Nebis_SOURCE_DIR}/drivers/common")
+target_include_directories(nebis_strawman_engines PUBLIC "${Nebis_SOURCE_DIR}/drivers/common" PRIVATE "${Nebis_SOURCE_DIR}/src")
 target_include_directories(nebis_strawman_engines SYSTEM PRIVATE "${NEBIS_MARIADB_INCLUDE}")
 target_link_libraries(nebis_strawman_engines PRIVATE nebis_flags PostgreSQL::PostgreSQL mariadb
                                              PUBLIC nebis_strawman Nebis::redis_client)
