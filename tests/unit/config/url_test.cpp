@@ -43,6 +43,7 @@ TEST(ConnectionUrls, postgres) {
 TEST(ConnectionUrls, a_driver_declares_its_schemes) {
     Drivers drivers;
     drivers.stores["docs"];
+    drivers.gates["local"];
     drivers.store_keys["docs"] = {url_key({"docs", "docs+srv"}, "The server.")};
     drivers.store_keys["unbuilt"];
     const LoadOptions options{.drivers = &drivers};
@@ -53,7 +54,7 @@ TEST(ConnectionUrls, a_driver_declares_its_schemes) {
     EXPECT_EQ(primary("driver: docs, url: 'https://h'", options), "docs url=https://h");
 
     const auto error = [&](const std::string& keys) {
-        const auto result = load_text("datasources.primary: {" + keys + "}", "nebis.yaml", options);
+        const auto result = load_text("nebis.idempotent.datasources.primary: {" + keys + "}", "nebis.yaml", options);
         return result ? std::string() : result.error().text();
     };
     EXPECT_THAT(error("driver: postgres, url: '" + url + "'"),
