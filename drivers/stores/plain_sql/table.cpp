@@ -50,7 +50,9 @@ std::string Table::is_one_of(const std::string& column, const Keys& values) {
 }
 
 std::string Table::select(const std::string& columns, const Keys& keys) {
-    return "SELECT " + columns + " FROM " + quoted_ + key_hint(dialect_) + " WHERE " + is_one_of("trace_id", keys);
+    const bool is_archive = quoted_ != dialect_.quoted(transaction_.database().table);  // which has other indexes
+    const std::string hint = is_archive ? "" : key_hint(dialect_);
+    return "SELECT " + columns + " FROM " + quoted_ + hint + " WHERE " + is_one_of("trace_id", keys);
 }
 
 std::string Table::version_floor() const {
