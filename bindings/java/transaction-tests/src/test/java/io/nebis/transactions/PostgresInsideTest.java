@@ -7,12 +7,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.nebis.transactions.Fixture.Status;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.DataIntegrityViolationException;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.UnexpectedRollbackException;
 
 /** With Hibernate and its transaction manager. */
 class PostgresInsideTest extends InsideCases {
     PostgresInsideTest() {
-        super(Application.Server.POSTGRES.url(), true, "native", "application", "application");
+        super(createDatabase(), true, "native", "application", "application");
+    }
+
+    /** The other tests store different key rules for {@link Invoices}. */
+    private static String createDatabase() {
+        String url = Application.Server.POSTGRES.url();
+        new JdbcTemplate(new DriverManagerDataSource(url + "?user=admin")).execute("CREATE DATABASE inside OWNER app");
+        return url.replace("/postgres", "/inside");
     }
 
     @Override

@@ -49,6 +49,8 @@ import org.springframework.boot.autoconfigure.transaction.TransactionAutoConfigu
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.annotation.Transactional;
 
 @Tag("brokers")
@@ -243,7 +245,10 @@ class RabbitListenerTest extends BrokerCases {
 
     @Test
     void aListenerWithClaimInsideRunsEachMessageOnce() {
-        String url = "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres";
+        String server = "jdbc:postgresql://" + Applications.server("POSTGRES");
+        new JdbcTemplate(new DriverManagerDataSource(server + "/postgres?user=admin"))
+                .execute("CREATE DATABASE inside OWNER app");
+        String url = server + "/inside";
         effects.nextRun.put("a", () -> {
             throw new IllegalStateException("rolls back");
         });
