@@ -34,6 +34,8 @@ set(_nebis_default AUTO)
 if(PROJECT_IS_TOP_LEVEL)
     set(_nebis_default ON)
 endif()
+# A command line that turns off the other users of libcurl must keep working without it.
+set(NEBIS_WITH_ELASTICSEARCH AUTO CACHE STRING "The Elasticsearch store: ON, OFF, or AUTO: when libcurl is here")
 foreach(driver IN LISTS _nebis_drivers)
     set(NEBIS_WITH_${driver} ${_nebis_default} CACHE STRING "The driver for it: ON, OFF, or AUTO: when its library is here")
     set_property(CACHE NEBIS_WITH_${driver} PROPERTY STRINGS ON OFF AUTO)
