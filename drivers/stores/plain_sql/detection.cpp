@@ -63,7 +63,7 @@ private:
         if (!result.failure) return std::move(result.replies.at(0).rows);
         const Failure& failure = *result.failure;
         if (failure.vendor_code == h2_unknown_function) return {};
-        // SQL Server reports its errors in class S0.
+        // A server that does not understand the query is unsupported. SQL Server has its own SQLSTATE prefix for that.
         if (failure.sqlstate.starts_with("42") || failure.sqlstate.starts_with("S0")) refuse_server(failure.message);
         connection_.discard();
         fail(Error(ErrorKind::unavailable, "the database did not report its version", failure.message)
