@@ -62,6 +62,8 @@ class PasswordFile(SecretTest):
                              (SOURCE | {"password_file": "empty"}, "is empty"),
                              (SOURCE | {"tls": True, "tls_ca_file": "missing.pem"}, "missing.pem"),
                              (SOURCE | {"tls": True}, "tls-ca-file"),
+                             ({"driver": "elasticsearch", "url": f"https://127.0.0.1:{free_port()}",
+                               "tls_ca_file": "absent.pem"}, "absent.pem"),
                              ({"driver": "sqlite", "path": "missing.db"}, "missing.db")]:
             with self.subTest(text):
                 self.configure(top={"datasources": {"primary": source}})

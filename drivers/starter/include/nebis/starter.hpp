@@ -8,9 +8,9 @@
 
 namespace nebis {
 
-/// Returns the drivers that Nebis was built with: the stores "memory", "mysql", "postgres", "redis" and "sqlite", and
-/// the locks "etcd", "local", "redis" and "zookeeper". Add your own extensions and drivers, then pass the result to
-/// `Engine::open(file, drivers)`.
+/// Returns the drivers that Nebis was built with: the stores "elasticsearch", "memory", "mongodb", "mysql", "postgres",
+/// "redis" and "sqlite", and the locks "etcd", "local", "redis" and "zookeeper". Add your own extensions and drivers,
+/// then pass the result to `Engine::open(file, drivers)`.
 Drivers standard_drivers();
 
 /// The lock service that a configuration file names, for programs that connect to it themselves.
