@@ -8,6 +8,7 @@ import signal
 import sqlite3
 import subprocess
 import tempfile
+import time
 from contextlib import closing
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
@@ -96,6 +97,9 @@ class CommonFlags(CommandTest):
         (self.folder / "request.http").write_text("POST /orders HTTP/1.1\nIdempotency-Key: k1\n\n")
         (self.folder / "to.yaml").write_text((self.folder / "nebis.yaml").read_text().replace("records.db", "to.db"))
         record = json.loads(self.nebis("records", "show", "k1", "--json").stdout)["id"]
+        with closing(sqlite3.connect(self.folder / "records.db")) as database:
+            updated, = database.execute("SELECT max(update_time) FROM idempotent_record").fetchone()
+        eventually(lambda: time.time() > updated / 1000 + 1.1, "the record to be old enough for `nebis reseal`")
         original = self.folder
         for renamed, source in [({}, []), ({"nebis.yaml": "gateway.yaml"}, ["--config", "gateway.yaml"]),
                                 ({"nebis.yaml": "unused"}, ["--data", "records.db"]),
