@@ -169,7 +169,7 @@ nebis_status nebis_open(const nebis_options* options, nebis_engine** engine) {
     return nebis_open_with_hosts(options, nullptr, engine);
 }
 
-nebis_status nebis_open_with_hosts(const nebis_options* options, const nebis_host* const* hosts,
+nebis_status nebis_open_with_hosts(const nebis_options* options, const nebis_host_section* const* hosts,
                                    nebis_engine** engine) {
     if (!options || !engine) return misuse("nebis_open: an argument is null");
     *engine = nullptr;

@@ -110,7 +110,7 @@ struct Foreign final : Base, runtime::ForeignException {
 
 }  // namespace
 
-nebis_status read_input(const char* function, const nebis_host* given, nebis_host& known) {
+nebis_status read_input(const char* function, const nebis_host_section* given, nebis_host_section& known) {
     if (const nebis_status status = copy_sized(function, "host", sizeof known, given, known)) return status;
     if (!known.section || (known.sql == nullptr) == (known.redis == nullptr))
         return misuse(std::string(function) + ": a host needs `section`, and either `sql` or `redis`");

@@ -18,7 +18,7 @@ nebis_status read_input(const char* function, const nebis_request* given, nebis_
 nebis_status read_input(const char* function, const nebis_claim_result* given, nebis_claim_result& known);
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known);
 nebis_status read_input(const char* function, const nebis_dead_letters* given, nebis_dead_letters& known);
-nebis_status read_input(const char* function, const nebis_host* given, nebis_host& known);
+nebis_status read_input(const char* function, const nebis_host_section* given, nebis_host_section& known);
 
 std::vector<Header> headers_of(const nebis_header* headers, std::size_t count);
 Request request_of(const nebis_operation& operation, const nebis_request& from);

@@ -10,7 +10,7 @@ class CHosts : public testing::Test {
 protected:
     static CHosts& of(void* context) { return *static_cast<CHosts*>(context); }
 
-    nebis_status open_with(std::vector<const nebis_host*> hosts) {
+    nebis_status open_with(std::vector<const nebis_host_section*> hosts) {
         const char* const sets[] = {"datasources.primary.driver=host-sql", "limits.start-timeout-millis=60s", nullptr};
         const nebis_options options{sizeof options, nullptr, nullptr, sets, NEBIS_IGNORE_ENVIRONMENT | NEBIS_QUEUE_LOG};
         hosts.push_back(nullptr);
@@ -30,8 +30,8 @@ protected:
                        },
                        [](void*, void*, const nebis_statement* const*, std::size_t, std::int64_t, nebis_sql_reply*) {},
                        [](void* context, void*, int discard) { of(context).discarded += discard; }};
-    nebis_host host{sizeof host, "datasources.primary", this, [](void* context) { ++of(context).released; }, &sql,
-                    nullptr};
+    nebis_host_section host{
+        sizeof host, "datasources.primary", this, [](void* context) { ++of(context).released; }, &sql, nullptr};
 };
 
 TEST_F(CHosts, an_invalid_host_is_not_taken_over) {

@@ -56,7 +56,7 @@ nebis::Drivers java_drivers(const char* section, const char* kind, const std::st
         checked(env->GetStaticMethodID(type, "create", "(Ljava/lang/String;Ljava/lang/String;)Lio/nebis/jni/Host;"));
     jobject object = checked(env->CallStaticObjectMethod(type, create, env->NewStringUTF(server.c_str()),
                                                          env->NewStringUTF(address.c_str())));
-    const nebis_host host = nebis::jni::host_of(section, kind, new nebis::jni::Upcall(env, object));
+    const nebis_host_section host = nebis::jni::host_of(section, kind, new nebis::jni::Upcall(env, object));
     env->PopLocalFrame(nullptr);
     nebis::Drivers drivers;
     nebis::c::add_host_drivers(drivers, {std::make_shared<nebis::c::Host>(host)});

@@ -14,10 +14,10 @@
 
 namespace nebis::c {
 
-nebis_status adopt_hosts(const nebis_host* const* given, Hosts& hosts) {
-    std::map<std::string_view, nebis_host> by_section;
+nebis_status adopt_hosts(const nebis_host_section* const* given, Hosts& hosts) {
+    std::map<std::string_view, nebis_host_section> by_section;
     for (; given != nullptr && *given != nullptr; ++given) {
-        nebis_host known{};
+        nebis_host_section known{};
         if (const nebis_status status = read_input("nebis_open_with_hosts", *given, known)) return status;
         if (!by_section.emplace(known.section, known).second)
             return misuse("nebis_open_with_hosts: two hosts have the section '" + std::string(known.section) + "'");

@@ -13,7 +13,7 @@ namespace nebis::c {
 /// The program's connections for one section. Whatever calls them shares this object, whose destructor releases them.
 class Host {
 public:
-    explicit Host(const nebis_host& given) : section_(given.section), given_(given) {}
+    explicit Host(const nebis_host_section& given) : section_(given.section), given_(given) {}
     ~Host() {
         if (given_.release) given_.release(given_.context);
     }
@@ -27,13 +27,13 @@ public:
 
 private:
     std::string section_;
-    nebis_host given_;
+    nebis_host_section given_;
 };
 
 using Hosts = std::vector<std::shared_ptr<Host>>;
 
 /// Takes over all hosts of the list, or none if one of them is invalid.
-nebis_status adopt_hosts(const nebis_host* const* given, Hosts& hosts);
+nebis_status adopt_hosts(const nebis_host_section* const* given, Hosts& hosts);
 /// Null if the program passed none for this section.
 std::shared_ptr<Host> find_host(const Hosts& hosts, std::string_view section);
 /// Registers the drivers that use the hosts.

@@ -10,9 +10,9 @@
 
 namespace nebis::jni {
 
-nebis_host host_of(const char* section, std::string_view kind, Upcall* upcall) noexcept {
+nebis_host_section host_of(const char* section, std::string_view kind, Upcall* upcall) noexcept {
     const auto release = [](void* context) { delete static_cast<Upcall*>(context); };
-    nebis_host host{sizeof host, section, upcall, release, nullptr, nullptr};
+    nebis_host_section host{sizeof host, section, upcall, release, nullptr, nullptr};
     if (kind == "sql") host.sql = &sql_functions;
     if (kind == "redis") host.redis = &redis_functions;
     return host;
@@ -28,8 +28,8 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_open(JNIEnv* env, jclass, jbyteArray pa
                                     static_cast<std::uint32_t>(in.number())};
         const auto count = static_cast<std::size_t>(env->GetArrayLength(objects));
         std::vector<std::unique_ptr<Upcall>> upcalls(count);
-        std::vector<nebis_host> hosts(count);
-        std::vector<const nebis_host*> list(count + 1);
+        std::vector<nebis_host_section> hosts(count);
+        std::vector<const nebis_host_section*> list(count + 1);
         for (std::size_t i = 0; i < count; ++i) {
             jobject object = env->GetObjectArrayElement(objects, static_cast<jsize>(i));
             upcalls[i] = std::make_unique<Upcall>(env, object);

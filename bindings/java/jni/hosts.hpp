@@ -12,6 +12,6 @@ namespace nebis::jni {
 extern const nebis_host_sql sql_functions;
 
 /// Describes an io.nebis.jni.Host of this kind. Its `release` deletes `upcall`.
-nebis_host host_of(const char* section, std::string_view kind, Upcall* upcall) noexcept;
+nebis_host_section host_of(const char* section, std::string_view kind, Upcall* upcall) noexcept;
 
 }  // namespace nebis::jni

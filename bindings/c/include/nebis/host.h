@@ -47,7 +47,7 @@ void nebis_sql_done(nebis_sql_reply* reply, int64_t changed);
 void nebis_sql_fail(nebis_sql_reply* reply, const char* sqlstate, int vendor_code, const char* message, int sent);
 
 /// Your connections for one section of the configuration. Set `sql` or `redis`, and keep it valid until `release`.
-typedef struct nebis_host {
+typedef struct nebis_host_section {
     size_t size;
     const char* section;  ///< "datasources.primary", "lock" or "locks.NAME"
     void* context;        ///< the first argument of each callback
@@ -56,11 +56,12 @@ typedef struct nebis_host {
     void (*release)(void* context);
     const nebis_host_sql* sql;
     const struct nebis_host_redis* redis;
-} nebis_host;
+} nebis_host_section;
 
 /// Like `nebis_open`. The list `hosts` ends with a null pointer and may be null. The hosts are also released if this
 /// function fails, unless it returns NEBIS_MISUSE.
-nebis_status nebis_open_with_hosts(const nebis_options* options, const nebis_host* const* hosts, nebis_engine** engine);
+nebis_status nebis_open_with_hosts(const nebis_options* options, const nebis_host_section* const* hosts,
+                                   nebis_engine** engine);
 
 /// Nonzero if this library has its own store or lock driver of that name, such as "postgres".
 int nebis_has_driver(const char* name);
