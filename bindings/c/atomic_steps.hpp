@@ -26,7 +26,7 @@ public:
 
     /// What the program must run after the last function.
     const std::optional<SqlStatement>& statement() const noexcept { return statement_; }
-    bool claim_needs_timeout() const noexcept { return claims_ && claims_->needs_timeout(); }
+    int claim_timeout_seconds() const noexcept { return claims_ ? claims_->timeout_seconds() : 0; }
     /// True if the transaction must be rolled back because of a failed claim.
     bool aborted() const noexcept { return aborted_; }
 

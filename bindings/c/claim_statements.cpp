@@ -25,14 +25,16 @@ bool is_among(const auto& values, const auto& value) { return std::ranges::find(
 Result<ClaimStatements> ClaimStatements::make(std::string_view dialect, const std::string& table) {
     if (dialect == "mariadb") return ClaimStatements(Dialect::mariadb, table);
     if (dialect == "mysql") return ClaimStatements(Dialect::mysql, table);
+    if (dialect == "tidb") return ClaimStatements(Dialect::tidb, table);
     if (dialect == "postgres") return ClaimStatements(Dialect::postgres, table);
     if (dialect == "h2") return ClaimStatements(Dialect::h2, table);
     return Error(ErrorKind::misconfigured, "`claim: inside` needs the SQL dialect of your transactions", {},
-                 "register with sql-dialect=mariadb, mysql, postgres or h2 and call nebis_claim, or set claim: before");
+                 "register with sql-dialect=mariadb, mysql, tidb, postgres or h2 and call nebis_claim, or set "
+                 "claim: before");
 }
 
 ClaimStatements::ClaimStatements(Dialect dialect, const std::string& table) : dialect_(dialect), table_(table) {
-    const bool is_mysql = dialect == Dialect::mariadb || dialect == Dialect::mysql;
+    const bool is_mysql = dialect == Dialect::mariadb || dialect == Dialect::mysql || dialect == Dialect::tidb;
     const char quote = dialect == Dialect::postgres ? '"' : '`';
     const std::string quoted = quote + table + quote;
     // A statement that waits in InnoDB's queue also blocks the inserts of neighbouring keys.
@@ -108,6 +110,13 @@ void ClaimStatements::add_row_id(SqlStatement& update, std::int64_t row_id) {
     if (row_id <= 0) return;
     update.text += " AND id = ?";
     update.parameters.push_back({.kind = SqlStatement::Parameter::Kind::integer, .integer = row_id});
+}
+
+// TiDB removes the expired lock of a dead transaction only after a statement has waited for it for one second, which is
+// TiKV's `wait-for-lock-timeout`. If every claim were cancelled sooner, that lock would block the key.
+int ClaimStatements::timeout_seconds() const noexcept {
+    if (dialect_ == Dialect::tidb) return 2;
+    return dialect_ == Dialect::mysql ? 1 : 0;
 }
 
 ClaimStatements::Failure ClaimStatements::classify(const char* sqlstate, int vendor_code) const noexcept {

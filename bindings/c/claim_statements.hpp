@@ -30,13 +30,13 @@ public:
     /// Adds the primary key to an UPDATE. Through the key's index, MariaDB would also lock the gap before the key, and
     /// so block the claims of other keys until the transaction ends.
     static void add_row_id(SqlStatement& update, std::int64_t row_id);
-    /// True if SQL cannot limit the statement's wait for a lock, so that the client must.
-    bool needs_timeout() const noexcept { return dialect_ == Dialect::mysql; }
+    /// When the client must cancel the statement, because SQL cannot limit its wait for a lock. 0: never.
+    int timeout_seconds() const noexcept;
     /// `sqlstate` is null for a statement that changed no row.
     Failure classify(const char* sqlstate, int vendor_code) const noexcept;
 
 private:
-    enum class Dialect : std::uint8_t { mariadb, mysql, postgres, h2 };
+    enum class Dialect : std::uint8_t { mariadb, mysql, tidb, postgres, h2 };
 
     ClaimStatements(Dialect dialect, const std::string& table);
 

@@ -57,8 +57,8 @@ const nebis_statement* show_statement(nebis_call& call) {
     call.parameters.reserve(statement->parameters.size());
     for (const SqlStatement::Parameter& one : statement->parameters)
         call.parameters.push_back({static_cast<nebis_parameter_type>(one.kind), one.integer, bytes_of(one.bytes)});
-    const bool timed = call.stage == nebis_call::Stage::runs_claim && call.atomic->claim_needs_timeout();
-    call.statement = {bytes_of(statement->text), call.parameters.data(), call.parameters.size(), timed ? 1 : 0};
+    const int timeout = call.stage == nebis_call::Stage::runs_claim ? call.atomic->claim_timeout_seconds() : 0;
+    call.statement = {bytes_of(statement->text), call.parameters.data(), call.parameters.size(), timeout};
     return &call.statement;
 }
 

@@ -65,7 +65,8 @@ class Tidb(Server):
     def command(self) -> list[str]:
         pathlib.Path(self.dir, "first.sql").write_text(Mariadb.FIRST)
         pathlib.Path(self.dir, "tidb.toml").write_text(
-            f'enable-telemetry = false\nsplit-table = false\ntmp-storage-path = "{self.dir}/spill"\n')
+            f'enable-telemetry = false\nsplit-table = false\ntmp-storage-path = "{self.dir}/spill"\n'
+            "[performance]\nmax-txn-ttl = 15000\n")  # an open transaction's locks expire after about 30 seconds
         return [program(), "-config", "tidb.toml", "-host", HOST, "-P", str(self.port), "-report-status=false",
                 "-L", "error", "-store", "unistore", "-path", f"{self.dir}/data", "-temp-dir", f"{self.dir}/temp",
                 "-socket", f"{self.dir}/tidb.sock", "-initialize-sql-file", "first.sql"]

@@ -116,7 +116,7 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 ///
 /// - "own-key=<description>": the key is `nebis_request.key`. The store records the description as the key rule.
 /// - "own-transaction=true": `hooked` mode, in which the program begins and ends the global transaction itself.
-/// - "sql-dialect=mariadb", "mysql" (also for TiDB), "postgres" or "h2": the program calls `nebis_claim`, so that
+/// - "sql-dialect=mariadb", "mysql", "tidb", "postgres" or "h2": the program calls `nebis_claim`, so that
 ///   "claim=inside" is allowed. Choose "mysql" for a MariaDB with innodb_rollback_on_timeout.
 /// - "request-forms=true": every instance sets `nebis_request.received` and names callers as this one does. If the
 ///   store does not know the operation yet, requests then never look for records under their earlier keys.

@@ -52,6 +52,7 @@ abstract class InsideCases {
 
     ConfigurableApplicationContext context;
     Transfers transfers;
+    Transfers second;
     /** Sees only what is committed. */
     JdbcTemplate jdbc;
     /** Joins the first instance's transactions. */
@@ -63,7 +64,6 @@ abstract class InsideCases {
     private final List<String> connections;
     private final List<ConfigurableApplicationContext> instances = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private Transfers second;
     private FaultyDataSource dataSource;
 
     /** {@code connections} has the value of {@code nebis.connections} for each instance. */
@@ -426,7 +426,7 @@ abstract class InsideCases {
     }
 
     /** Makes the call on another thread, outside the current transaction. */
-    private String elsewhere(Callable<String> call) throws Exception {
+    String elsewhere(Callable<String> call) throws Exception {
         try {
             return threads.submit(() -> whenAvailable(call)).get(2 * PATIENCE.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException failure) {

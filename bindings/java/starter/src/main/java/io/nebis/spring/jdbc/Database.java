@@ -35,6 +35,7 @@ final class Database {
     private final int defaultIsolation;
     private final Set<String> enabledVariables = new HashSet<>();
     private final boolean mariadb;
+    private final boolean tidb;
     /** Whether all tables with {@code claim: inside} have the AUTO_INCREMENT column {@code id}. */
     private volatile boolean generatesIds;
 
@@ -43,6 +44,7 @@ final class Database {
         this.dataSource = dataSource;
         product = about.getDatabaseProductName();
         mariadb = about.getDatabaseProductVersion().contains("MariaDB");
+        tidb = about.getDatabaseProductVersion().contains("TiDB");
         generatesIds = mariadb;
         defaultIsolation = connection.getTransactionIsolation();
         // MySQL's driver adds the client's host to the user name.
@@ -110,6 +112,9 @@ final class Database {
     String dialect() {
         if (!isMysql()) {
             return isPostgres() ? "postgres" : "h2";
+        }
+        if (tidb) {
+            return "tidb";
         }
         // Druid and Seata parse each statement, and do not know MariaDB's own syntax.
         boolean parsed = Pools.layers(dataSource).flatMap(Wrappers::types).map(Class::getName)
