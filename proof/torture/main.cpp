@@ -21,15 +21,19 @@ struct Options {
     int cycles = 0;
     std::string claim = "both";
     std::string upgrade_from;  ///< the nebis-torture-service of an earlier release
+    int previous_scheme = 3;   ///< the newest request hash scheme that it reads
     TrialOptions trial;
 };
 
-/// What the two instances run in each round: up, back, and up again as docs/operate/upgrade.md recommends.
-std::vector<std::array<Release, 2>> upgrade_stages(const std::string& program) {
-    if (program.empty()) return {};
-    const Release old{program}, careful{{}, {"--set", "request-hash-scheme=2"}}, plain;
-    return {{old, old}, {careful, old},     {careful, careful}, {old, careful},
-            {old, old}, {careful, careful}, {plain, careful},   {plain, plain}};
+/// What the two instances run in each round: an upgrade, a rollback, a second upgrade and the switch to the new
+/// defaults, as docs/operate/upgrade.md recommends.
+std::vector<std::array<Release, 2>> upgrade_stages(const Options& options) {
+    if (options.upgrade_from.empty()) return {};
+    const Release old{options.upgrade_from};
+    const Release careful{{}, {"--set", "request-hash-scheme=" + std::to_string(options.previous_scheme)}};
+    const Release plain, current{{}, {"--set", "defaults=0.3"}};
+    return {{old, old},         {careful, old},   {careful, careful}, {old, careful},   {old, old},
+            {careful, careful}, {plain, careful}, {plain, plain},     {current, plain}, {current, current}};
 }
 
 class Torture {
@@ -115,7 +119,7 @@ private:
     About about() const noexcept { return options_.trial.chaos.about; }
 
     const Options options_;
-    const std::vector<std::array<Release, 2>> stages_ = upgrade_stages(options_.upgrade_from);
+    const std::vector<std::array<Release, 2>> stages_ = upgrade_stages(options_);
     Trial trial_;
     int rounds_ = 0;
 };
@@ -195,6 +199,9 @@ int main(int argc, char** argv) {
                    "start with this nebis-torture-service of an earlier release; upgrade, roll back and upgrade again")
         ->check(CLI::ExistingFile)
         ->excludes("--cycles", "--short");
+    app.add_option("--previous-scheme", options.previous_scheme, "the newest request hash scheme of that release")
+        ->needs("--upgrade-from")
+        ->capture_default_str();
     app.add_flag("--straw-man", straw_man, "torture the article's algorithm, to prove that this torture bites");
     app.add_flag(
         "--unprotected", trial.convict,
@@ -213,8 +220,8 @@ int main(int argc, char** argv) {
     if (trial.convict) trial.chaos.services.more = {"--set", "enforcement=off"};
     if (short_run) options.cycles = 30;
     if (!options.upgrade_from.empty())
-        options.cycles = static_cast<int>(nebis::torture::upgrade_stages(options.upgrade_from).size()) *
-                         nebis::torture::cycles_per_round;
+        options.cycles =
+            static_cast<int>(nebis::torture::upgrade_stages(options).size()) * nebis::torture::cycles_per_round;
     if (options.cycles == 0) options.cycles = trial.store == "sqlite" && !gateway ? 500 : 200;
     if (trial.chaos.seed == 0) trial.chaos.seed = std::random_device{}();
     try {
