@@ -2,7 +2,8 @@ set(NEBIS_TIER 1)
 
 nebis_program(compat_user SOURCES 0.1.0/user.cpp LINK Nebis::starter Nebis::http)
 nebis_program(compat_user_0_2 SOURCES 0.2.0/user.cpp LINK Nebis::starter)
-foreach(program IN ITEMS compat_user compat_user_0_2)
+nebis_program(compat_user_0_3 SOURCES 0.3.0/user.cpp LINK Nebis::starter)
+foreach(program IN ITEMS compat_user compat_user_0_2 compat_user_0_3)
     # The source is frozen, so a new warning in it cannot be fixed.
     target_compile_options(${program} PRIVATE -w)
 endforeach()
@@ -10,7 +11,7 @@ endforeach()
 function(nebis_compat_test release part)
     nebis_script_test(compat.${release}.${part}
         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" $<TARGET_FILE_DIR:nebis> ${release} ${part}
-        NEEDS compat_user compat_user_0_2 nebis_c
+        NEEDS compat_user compat_user_0_2 compat_user_0_3 nebis_c
         LABELS integration TIMEOUT 180 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 endfunction()
 
@@ -21,13 +22,16 @@ if(NEBIS_BUILD_APPS)
     if(TARGET nebis_gateway AND TARGET nebis_c)
         foreach(part IN ITEMS sqlite postgres mariadb)
             nebis_compat_test(0.2.0 ${part})
+            nebis_compat_test(0.3.0 ${part})
         endforeach()
     endif()
 endif()
 
 if(TARGET nebis_c AND NOT NEBIS_SANITIZE)
-    nebis_script_test(compat.0.2.0.c COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run-c" $<TARGET_FILE_DIR:nebis_c> 0.2.0
-                      NEEDS nebis_c LABELS integration)
+    foreach(release IN ITEMS 0.2.0 0.3.0)
+        nebis_script_test(compat.${release}.c COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run-c" $<TARGET_FILE_DIR:nebis_c> ${release}
+                          NEEDS nebis_c LABELS integration)
+    endforeach()
 endif()
 
 add_subdirectory(upgrade)
