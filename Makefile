@@ -113,7 +113,7 @@ install-spring:  ## Install the Spring Boot and Spring Cloud starters into the l
 package:  ## Build Debian packages, a tarball and the Spring jars into build/packages/ (ARGS=tarball: only that)
 	@tools/deps package
 	cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr >/dev/null
-	cmake --build build/install -j$(JOBS)
+	cmake --build build/install -j$(JOBS) $(if $(filter-out jar,$(or $(ARGS),all)),,--target nebis_jni)
 	rm -rf build/packages
 	tools/package build/install $(ARGS)
 
