@@ -41,8 +41,7 @@ Result<void> check_sqlite_file(const Configuration& configuration, const std::st
 Result<void> check_driver_files(const Configuration& configuration, const std::string& section,
                                 const config::DataSource& source) {
     if (source.driver == "sqlite") return check_sqlite_file(configuration, section, source);
-    // The Elasticsearch driver refuses TLS files that it would not use.
-    const bool uses_tls = driver_value(source, "tls") == "true" || source.driver == "elasticsearch" ||
+    const bool uses_tls = driver_value(source, "tls") == "true" ||
                           driver_value(source, "sslmode").starts_with("verify") ||
                           driver_value(source, "ssl-mode").starts_with("verify");
     for (const auto& [key, file] : source.values) {

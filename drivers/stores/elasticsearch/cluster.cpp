@@ -7,6 +7,7 @@
 
 #include <boost/json/parse.hpp>
 
+#include <fstream>
 #include <new>
 
 namespace nebis::elasticsearch {
@@ -35,6 +36,9 @@ Result<void> check_options(const Options& options, bool tls) {
         return invalid_setting("`api-key` cannot be used", "set it to the key's `encoded` value, and set no user");
     if (!tls && !(options.tls.ca_file.empty() && options.tls.cert_file.empty() && options.tls.server_name.empty()))
         return invalid_setting("TLS settings have no effect", "start `url` with https://, or set `tls: true`");
+    for (const std::string* file : {&options.tls.ca_file, &options.tls.cert_file, &options.tls.key_file})
+        if (!file->empty() && !std::ifstream(*file))
+            return invalid_setting("TLS file " + *file + " cannot be read", "check its path and permissions");
     return {};
 }
 
