@@ -53,6 +53,8 @@ protected:
         expect_clean();
         return owner;
     }
+    /// A visible PROCESSING record is not enough: the reply to that commit may still be on its way to the owner.
+    bool handler_started() const { return std::ifstream(services.papers().starts).peek() != EOF; }
     bool packs() const {
         std::ifstream log(folder / "instance0.log");
         return std::string(std::istreambuf_iterator<char>(log), {}).find("packing slowly") != std::string::npos;
@@ -61,8 +63,8 @@ protected:
 
 TEST_P(CutOff, faults_42_43_it_pays_once_and_whoever_takes_over_finds_that_payment) {
     // Paid when the database is out of reach, and before its lease is over.
-    const auto owner = taken_over({.key = "payment", .order = false, .bank_mode = "late:600"},
-                                  [&] { return evidence->count(RecordStatus::processing) == 1; });
+    const auto owner =
+        taken_over({.key = "payment", .order = false, .bank_mode = "late:600"}, [&] { return handler_started(); });
     EXPECT_EQ(owner.said, Said::success) << "it has paid, and says so";
 }
 
