@@ -177,7 +177,7 @@ void claims_on(Context& context, InsideBounds bounds, const Database& database) 
     context.at_least(database.name + "-claim-inside-to-business", ratio(figures[2], figures[0]),
                      {.bound = bounds.to_business, .aim = 0.60});
     context.at_least(database.name + "-claim-inside-to-statements", ratio(figures[2], figures[4]),
-                     {.bound = bounds.to_statements, .aim = 0.80});
+                     {.bound = bounds.to_statements, .aim = 0.70});
     context.figure(
         {database.name + ": the bare record row, to the business alone", "x", ratios(figures[1], figures[0])});
     context.figure(

@@ -26,6 +26,9 @@ using Kind = AtomicReport::Kind;
 /// The time that a rollback gets when the attempt's deadline has passed.
 constexpr std::chrono::seconds rollback_grace{2};
 
+/// The server's error for an integer overflow; see `write_free_check`.
+constexpr std::string_view key_not_free = "mysql-1690";
+
 /// One attempt in one XA transaction, in which the server refuses every commit by the body (see `Transaction`).
 class Attempt final : driver::AtomicTransaction {
 public:
@@ -110,21 +113,28 @@ private:
         write_key_lock(script.open("SET ").sql(while_holding).sql(",@had="), table_, wanted.trace_id, longest_wait());
         script.close();
         transaction_->write_start(script);
-        // Each statement has a cost, so a single one reads the clock and checks whether the key is free.
-        script.open("SELECT @ms:=").sql(server_micros).sql(" DIV 1000,@v:=");
-        write_new_version(script, table_, server_micros);
-        script.sql(",@free:=(@had");
-        if (wanted.not_after != 0) script.sql(" AND ").sql(server_micros).sql(" DIV 1000<=").number(wanted.not_after);
-        script.sql(" AND NOT EXISTS (SELECT 1 FROM ").sql(quoted_).sql(" WHERE trace_id=").bytes(wanted.trace_id);
-        const auto clock = script.sql("))").close();
-        write_insert_if_free(script, quoted_, wanted);
+        const auto clock = write_free_check(script);
+        write_values(script.open("INSERT INTO ").sql(quoted_).sql(new_columns).sql(" VALUES ("), wanted);
+        script.sql(")").close();
         transaction_->write_body(script, left());
         auto answers = connection_->run(script, bounded());
+        if (!answers && answers.error().code() == key_not_free) return Insertion{Insertion::Kind::skipped};
         if (!answers) return blocked_or_failed(std::move(answers).error());
         const Answer& checked = (*answers)[clock];
-        if (checked.number(0, 2) == 0) return Insertion{Insertion::Kind::skipped};
         return Insertion{Insertion::Kind::inserted, static_cast<std::uint64_t>(checked.number(0, 1)),
                          checked.number(0, 0)};
+    }
+
+    /// Selects the clock and the new version. If the key is not free, an integer overflows, and the error
+    /// `key_not_free` ends the script but not the transaction. That is cheaper than a conditional INSERT.
+    std::size_t write_free_check(Script& script) const {
+        const BeginRequest& wanted = claim_.begin;
+        script.open("SELECT @ms:=").sql(server_micros).sql(" DIV 1000 a,@v:=");
+        write_new_version(script, table_, server_micros);
+        script.sql(" b,~0+((@had");
+        if (wanted.not_after != 0) script.sql(" AND ").sql(server_micros).sql(" DIV 1000<=").number(wanted.not_after);
+        script.sql(" AND NOT EXISTS (SELECT 1 FROM ").sql(quoted_).sql(" WHERE trace_id=").bytes(wanted.trace_id);
+        return script.sql(")) IS NOT TRUE) c").close();
     }
 
     /// The insert is blocked if it timed out on a lock, or hit a row that was committed after the check.
@@ -139,6 +149,7 @@ private:
 
     Result<Lookup> lock_existing() override {
         Script script;
+        write_writable_check(script);
         const auto row = select_row(script).sql(" FOR UPDATE SKIP LOCKED").close();
         write_clock(script);
         const auto clock = script.statement("SELECT @ms,@us");
@@ -189,14 +200,12 @@ private:
 
     Result<bool> finish_and_commit(const FinishRequest& request) override {
         Script script;
-        transaction_->write_after_body(script);
-        std::optional<std::size_t> update;
         CommitLocks locks;
-        if (!claim_.unprotected) {
-            update = write_finish(script, quoted_, request);
-            locks.add(std::span(&request, 1));
-        }
-        transaction_->write_end(script, locks);
+        if (!claim_.unprotected) locks.add(std::span(&request, 1));
+        transaction_->write_after_body(script, locks);
+        std::optional<std::size_t> update;
+        if (!claim_.unprotected) update = write_finish(script, quoted_, request);
+        transaction_->write_end(script);
         const auto written = connection_->run(script, bounded());
         if (auto fault = transaction_->fault_in(written, script, bounded())) return *std::move(fault);
         if (update && (*written)[*update].affected() == 0) return false;
@@ -269,9 +278,9 @@ private:
         request.response = nullptr;
         request.outcome_ref = incomplete_rollback_mark;
         Script script;
-        transaction_->write_ours(script);
+        transaction_->write_ours(script, true, CommitLocks().add(std::span(&request, 1)));
         write_finish(script, quoted_, request);
-        transaction_->write_end(script, CommitLocks().add(std::span(&request, 1)));
+        transaction_->write_end(script);
         if (connection_->run(script, bounded())) (void)transaction_->commit(bounded());
     }
 

@@ -36,6 +36,16 @@ void write_key_locks(Script& script, const std::string& table, std::span<const B
     script.sql(" INTO @free").close();
 }
 
+/// A statement that inserts the row only if @free is true.
+void write_insert_if_free(Script& script, const std::string& quoted, const BeginRequest& request) {
+    // On MariaDB, INSERT … SELECT takes the table's AUTO_INCREMENT lock, so a wait for one key would block all inserts.
+    // MySQL does not by default, but has no IF outside procedures. Each server executes only its own comments.
+    script.open("/*M! IF @free THEN */INSERT INTO ").sql(quoted).sql(new_columns);
+    script.sql("/*M! VALUES (*//*!80000 SELECT */");
+    write_values(script, request);
+    script.sql("/*M! );END IF *//*!80000 FROM DUAL WHERE @free */").close();
+}
+
 }  // namespace
 
 // ---- new keys

@@ -33,6 +33,10 @@ void CommitLocks::write_commit(Script& script) const {
     mysql::write_commit(script);
 }
 
+void CommitLocks::write_assignment(Script& script) const {
+    if (!taking_.empty()) script.sql(",@committing=CONCAT(0").sql(taking_).sql(")");
+}
+
 std::string_view durable_columns() {
     static const std::string columns = [] {
         const std::string name = "CONCAT('nebis!',LEFT(SHA2(CONCAT_WS('',status,owner,trace_id),256)," +

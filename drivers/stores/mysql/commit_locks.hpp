@@ -20,8 +20,8 @@ public:
     CommitLocks& add(std::span<const FinishRequest> finishes);
     /// Ends a script: takes the locks, commits, and releases all named locks of the session.
     void write_commit(Script& script) const;
-    /// The GET_LOCK expressions, each preceded by a comma, for a caller that commits and releases the locks itself.
-    std::string_view taking() const noexcept { return taking_; }
+    /// Adds an assignment that takes the locks to a SET statement. The caller commits and releases the locks.
+    void write_assignment(Script& script) const;
 
 private:
     void add(RecordStatus status, const Owner& owner, std::string_view trace_id);

@@ -66,15 +66,6 @@ void write_values(Script& script, const BeginRequest& one) {
     script.sql(",@ms,@ms,").text(one.instance).sql(",").bytes(one.request_snapshot);
 }
 
-void write_insert_if_free(Script& script, const std::string& quoted, const BeginRequest& request) {
-    // On MariaDB, INSERT … SELECT takes the table's AUTO_INCREMENT lock, so a wait for one key would block all inserts.
-    // MySQL does not by default, but has no IF outside procedures. Each server executes only its own comments.
-    script.open("/*M! IF @free THEN */INSERT INTO ").sql(quoted).sql(new_columns);
-    script.sql("/*M! VALUES (*//*!80000 SELECT */");
-    write_values(script, request);
-    script.sql("/*M! );END IF *//*!80000 FROM DUAL WHERE @free */").close();
-}
-
 void open_look(Script& script, std::span<const BeginRequest> in, std::span<const std::size_t> which) {
     script.open("SELECT ").sql(durable_columns().substr(0, durable_columns().find(",request_body")));
     for (const std::string_view body : {"request_body", "response_body"}) {

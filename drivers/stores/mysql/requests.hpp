@@ -42,8 +42,6 @@ void write_key_lock(Script& script, const std::string& table, std::string_view t
 void write_new_version(Script& script, const std::string& table, std::string_view micros = "@us");
 /// The values of a new row; @ms is the server's clock, @v its version.
 void write_values(Script& script, const BeginRequest& request);
-/// A statement that inserts that row only if @free is true.
-void write_insert_if_free(Script& script, const std::string& quoted, const BeginRequest& request);
 /// `SELECT … FROM ` for the rows that begins have found. The bodies are selected only if the request hash matches, so
 /// that a mismatch learns nothing about them, not even their size from the response time.
 void open_look(Script& script, std::span<const BeginRequest> in, std::span<const std::size_t> which);

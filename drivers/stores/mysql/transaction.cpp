@@ -51,7 +51,7 @@ void Transaction::write_named(Script& script, std::string_view verb, std::string
     script.open(verb).sql(name_).sql(rest).close();
 }
 
-void Transaction::write_ours(Script& script, bool for_writing) const {
+void Transaction::write_ours(Script& script, bool for_writing, const CommitLocks& locks) const {
     if (!connection_.lent_for_rows_only())
         for (const std::string& reset : connection_.resets()) script.statement(reset);
     script.open(
@@ -59,6 +59,7 @@ void Transaction::write_ours(Script& script, bool for_writing) const {
         "/*!80000 ,max_execution_time=0*//*M!,max_statement_time=");
     script.seconds(options_.statement_timeout).sql("*/,@ms=").sql(server_micros).sql(" DIV 1000");
     if (for_writing) script.sql(",").sql(only_if_writable);
+    locks.write_assignment(script);
     script.close();
 }
 
@@ -75,9 +76,9 @@ void Transaction::write_body(Script& script, milliseconds left) const {
     script.open("SAVEPOINT ").sql(savepoint_).close();
 }
 
-void Transaction::write_after_body(Script& script) const {
+void Transaction::write_after_body(Script& script, const CommitLocks& locks) const {
     script.open("RELEASE SAVEPOINT ").sql(savepoint_).close();
-    write_ours(script);
+    write_ours(script, true, locks);
 }
 
 void Transaction::write_question(Script& script) {
@@ -93,10 +94,19 @@ bool Transaction::body_tried_to_end_it(const Answers& answers) const {
     return false;
 }
 
-void Transaction::write_end(Script& script, const CommitLocks& locks) {
+void Transaction::write_end(Script& script) {
     write_question(script);
-    script.open("SELECT '").sql(savepoint_).sql("'").sql(locks.taking()).close();
+    if (question_) script.open("SELECT '").sql(savepoint_).sql("'").close();  // the marker for `answers_match`
     write_named(script, "XA END ");
+}
+
+// If the body left an answer unread, that answer is read instead of the script's. A statement on rows has a single
+// result, so the count reveals it. Any other may have as many results as the script, which the marker reveals.
+bool Transaction::answers_match(const Answers& answers, const Script& script) const {
+    if (answers.size() != script.statements()) return false;
+    if (!question_) return true;
+    const Answer& marker = answers[*question_ + 1];
+    return marker.size() == 1 && marker.bytes(0, 0) == savepoint_;
 }
 
 std::optional<Error> Transaction::fault_in(const Result<Answers>& answers, const Script& script, Deadline deadline) {
@@ -106,10 +116,7 @@ std::optional<Error> Transaction::fault_in(const Result<Answers>& answers, const
         state_ = State::idle;
         return why_it_ended(deadline);
     }
-    // If the body left an answer unread, it precedes this script's answers. The marker from `write_end` detects that.
-    constexpr std::size_t proof = 2;  // the marker's position, counted from the end
-    if (answers->size() != script.statements() || (*answers)[answers->size() - proof].size() != 1 ||
-        (*answers)[answers->size() - proof].bytes(0, 0) != savepoint_) {
+    if (!answers_match(*answers, script)) {
         connection_.spend();
         return driver::body_left_it_unusable();
     }

@@ -18,16 +18,16 @@ public:
 
     /// Restores the session settings for Nebis's own statements, which a body may have changed, and sets @ms to the
     /// server's clock. Every transaction must end with these settings, because the next one starts with them.
-    /// `for_writing` makes the script fail on a server that has become read-only.
-    void write_ours(Script& script, bool for_writing = true) const;
+    /// `for_writing` makes the script fail on a server that has become read-only. Also takes `locks`.
+    void write_ours(Script& script, bool for_writing = true, const CommitLocks& locks = {}) const;
     void write_start(Script& script) const;
     /// Applies the body's settings and sets its savepoint. `left` is the time until the attempt's deadline.
     void write_body(Script& script, std::chrono::milliseconds left) const;
 
-    /// Releases the body's savepoint and restores Nebis's settings.
-    void write_after_body(Script& script) const;
-    /// Takes `locks`, adds the checks that `fault_in` reads, and sends XA END. It must come last in the script.
-    void write_end(Script& script, const CommitLocks& locks = {});
+    /// Releases the body's savepoint, restores Nebis's settings and takes `locks`.
+    void write_after_body(Script& script, const CommitLocks& locks) const;
+    /// Adds the checks that `fault_in` reads, and sends XA END. It must come last in the script.
+    void write_end(Script& script);
 
     /// Checks the answers to a script with `write_after_body` and `write_end`. An error means: do not commit.
     std::optional<Error> fault_in(const Result<Answers>& answers, const Script& script, Deadline deadline);
@@ -59,6 +59,7 @@ private:
     void write_named(Script& script, std::string_view verb, std::string_view rest = {}) const;
     /// Adds the query that shows whether the body tried to end the transaction, unless it only read and wrote rows.
     void write_question(Script& script);
+    bool answers_match(const Answers& answers, const Script& script) const;
     bool body_tried_to_end_it(const Answers& answers) const;
 
     Connection& connection_;
