@@ -29,7 +29,8 @@ void write_statuses(Script& script, const FinishRequest& one) {
         script.sql(" AND FALSE");
         return;
     }
-    script.sql(" AND status IN (");
+    // "+0" keeps the optimizer from estimating the cost of each index that begins with the status.
+    script.sql(" AND status+0 IN (");
     listed(script, from, [&](RecordStatus status) { script.number(static_cast<int>(status)); });
     script.sql(")");
 }
