@@ -216,7 +216,7 @@ bench: deps  ## Run the SQLite, memory and HTTP benchmarks
 	$(call BUILD,release) --target nebis-bench
 	build/release/bin/nebis-bench --json build/bench.json $(ARGS)
 
-bench-engines: deps  ## Run the Redis, PostgreSQL and MariaDB benchmarks
+bench-engines: deps  ## Run the benchmarks on database servers
 	$(call BUILD,release) --target nebis-bench-engines
 	build/release/bin/nebis-bench-engines --json build/bench-engines.json $(ARGS)
 
