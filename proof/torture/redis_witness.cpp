@@ -150,14 +150,17 @@ private:
                 forget_all();
                 continue;
             }
-            if (command.size() < 2 || !command[1].starts_with("idempotent:row:")) continue;
+            const auto is_row = [&](std::size_t at) { return command[at].starts_with("idempotent:row:"); };
             const auto row = [&](std::size_t at) -> Row& {
                 before.emplace(command[at], rows_[command[at]]);
                 return rows_[command[at]];
             };
+            if (is(command, "MSET")) {
+                for (std::size_t at = 1; at < command.size(); at += 2)
+                    if (is_row(at)) row(at) = command[at + 1];
+            }
+            if (command.size() < 2 || !is_row(1)) continue;
             if (is(command, "SET")) row(1) = command[2];
-            if (is(command, "MSET"))
-                for (std::size_t at = 1; at < command.size(); at += 2) row(at) = command[at + 1];
             if (is(command, "SETRANGE")) row(1).replace(std::stoul(command[2]), command[3].size(), command[3]);
             if (is(command, "DEL") || is(command, "UNLINK")) row(1).clear();
         }
