@@ -324,6 +324,8 @@ private:
     /// The longest time between the two in which no fault was at work.
     Micros longest_calm(Micros from, Micros until) const {
         auto faults = run_.faults;
+        // Recovery skips a locked row. A BEGIN that was delayed in the network can lock it after its lease.
+        faults.insert(faults.end(), key_.locked.begin(), key_.locked.end());
         for (const Fault& silence : run_.store_silent)
             faults.push_back({silence.from, silence.until + run_.believed_away});
         std::sort(faults.begin(), faults.end(), [](const Fault& a, const Fault& b) { return a.from < b.from; });

@@ -97,6 +97,18 @@ TEST(Checker, I10_I11_what_is_noted_gives_no_lease) {
     EXPECT_THAT(found, IsEmpty()) << told(found);
 }
 
+TEST(Checker, I10_recovery_is_not_late_while_the_row_is_locked) {
+    auto history = good_payment();  // its lease ends at 1000
+    history.rows[1].at += 900;      // it is recovered at 2000
+    auto run = rest();
+    run.recovered_within = 200;
+    run.faults = {{at(20), at(30)}};
+    history.locked = {{at(1'100), at(1'500)}};
+    EXPECT_THAT(judge(history, run), breaks(10)) << "it was free for 500 ms";
+    history.locked = {{at(1'100), at(1'900)}};
+    EXPECT_THAT(judge(history, run), testing::Not(breaks(10)));
+}
+
 TEST(Checker, I11_a_transaction_that_holds_the_row_outlasts_its_lease) {
     auto history = good_payment();  // its lease ends at 1000, it is recovered at 1100
     auto run = rest();
