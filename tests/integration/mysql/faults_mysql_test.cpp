@@ -207,7 +207,8 @@ TEST(MysqlFaults, a_request_snapshot_larger_than_the_servers_packet_is_left_out)
     const std::string body(server().is_mysql() ? 40 << 20 : 20 << 20, 'x');
     auto large = begin_of("b");
     large.request_snapshot = body;
-    const auto out = table.begin({begin_of("a"), large, begin_of("c")});
+    // Encoding this much takes many seconds under a sanitizer.
+    const auto out = table.begin({begin_of("a"), large, begin_of("c")}, test::in(std::chrono::minutes(3)));
     EXPECT_TRUE(acquired(out[0]));
     ASSERT_TRUE(acquired(out[1]));
     EXPECT_EQ(table.find("b")->record->request_body, "");
