@@ -30,7 +30,8 @@ Call::Next Call::wait(const Action& action) {
         };
         if (for_change) {
             ctx_.metrics().waiting.add();
-            triggers.set_watch(ctx_.shard->changes->add(ctx_.execution.trace_id, awaited_version_, wake));
+            triggers.set_watch(
+                ctx_.shard->changes->add(ctx_.execution.trace_id, awaited_version_, ctx_.settings().budget, wake));
         }
         if (!blocks) {
             base::TimerQueue& timers = ctx_.engine->timers;

@@ -3,6 +3,7 @@
 
 #include "base/this_thread.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>
@@ -13,8 +14,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-/// Bounds one wait for a change, and so how late the thread notices that no duplicate waits.
-constexpr auto max_change_wait = milliseconds(250);
+/// Bounds each wait, and so how late the thread notices that it must stop or that no duplicate waits.
+constexpr auto max_wait = milliseconds(250);
 /// A busy store changes constantly. The records are read at most this often.
 constexpr auto min_check_interval = milliseconds(2);
 /// The pause before subscribing to the gate again. Meanwhile the store is watched.
@@ -23,7 +24,9 @@ constexpr auto resubscribe_pause = milliseconds(1'000);
 constexpr auto pause_after_error = milliseconds(10);
 /// The subscription is closed when no duplicate has waited for this long.
 constexpr auto max_idle_subscription = milliseconds(1'000);
-constexpr auto find_wait = milliseconds(1'000);
+/// A read gets the longest budget of the waiting duplicates, and at least this. A read that times out counts towards
+/// the circuit breaker, which must stay closed while a slow store still serves requests.
+constexpr auto min_find_wait = milliseconds(1'000);
 
 /// One batch of finds. Shared with the workers, which may reply late.
 struct Finds final : JobSink {
@@ -50,11 +53,12 @@ bool still_waits(const FindOutcome& found, std::uint64_t version) {
 
 }  // namespace
 
-RemoteWaiters::Ticket RemoteWaiters::add(std::string_view trace_id, std::uint64_t version, Wake wake) {
+RemoteWaiters::Ticket RemoteWaiters::add(std::string_view trace_id, std::uint64_t version, milliseconds budget,
+                                         Wake wake) {
     const std::lock_guard lock(mutex_);
     Ticket ticket{std::string(trace_id), ++number_};
     if (!stopping_ && !thread_.joinable()) thread_ = std::thread([this] { loop(); });
-    waiters_.emplace(ticket.trace_id, std::pair{ticket.number, Entry{version, std::move(wake)}});
+    waiters_.emplace(ticket.trace_id, std::pair{ticket.number, Entry{version, budget, std::move(wake)}});
     if (waiters_.size() == 1) changed_.notify_one();
     return ticket;
 }
@@ -87,7 +91,7 @@ void RemoteWaiters::loop() {
         const auto started = steady_clock::now();
         bool changed = false;
         try {
-            changed = wait_for_change(started + max_change_wait);
+            changed = wait_for_change(started + max_wait);
             if (changed) check_records();
         } catch (const std::exception&) {  // the duplicates still poll
             std::this_thread::sleep_for(pause_after_error);
@@ -120,10 +124,12 @@ bool RemoteWaiters::wait_for_change(Deadline until) {
 
 void RemoteWaiters::check_records() {
     auto finds = std::make_shared<Finds>();
+    milliseconds find_wait = min_find_wait;
     {
         const std::lock_guard lock(mutex_);
         for (auto at = waiters_.begin(); at != waiters_.end(); at = waiters_.upper_bound(at->first))
             finds->keys.push_back(at->first);
+        for (const auto& [key, waiter] : waiters_) find_wait = std::max(find_wait, waiter.second.budget);
     }
     // The jobs and `finds` own each other. This breaks the cycle.
     const struct BreakCycle {
@@ -153,7 +159,8 @@ void RemoteWaiters::check_records() {
     std::vector<Wake> wakes;
     {
         std::unique_lock wait(finds->mutex);
-        finds->done.wait_until(wait, deadline + milliseconds(100), [&] { return finds->open == 0; });
+        while (finds->open > 0 && steady_clock::now() < deadline && !is_stopping())
+            finds->done.wait_for(wait, max_wait);
         const std::lock_guard lock(mutex_);
         for (std::size_t i = 0; i < finds->keys.size(); ++i) {
             if (!finds->answered[i]) continue;
@@ -171,6 +178,11 @@ void RemoteWaiters::check_records() {
         }
     }
     for (const Wake& wake : wakes) wake();
+}
+
+bool RemoteWaiters::is_stopping() {
+    const std::lock_guard lock(mutex_);
+    return stopping_;
 }
 
 void RemoteWaiters::stop() { base::stop_thread(thread_, mutex_, changed_, stopping_); }

@@ -4,6 +4,7 @@
 #include "nebis/gate.hpp"
 #include "runtime/backend/store_client.hpp"
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -33,8 +34,9 @@ public:
         : store_(std::move(store)), gate_(std::move(gate)) {}
     ~RemoteWaiters() { stop(); }
 
-    /// `wake` is called at most once, from the watching thread; it must not block.
-    Ticket add(std::string_view trace_id, std::uint64_t version, Wake wake);
+    /// `budget` is that of the duplicate's operation. `wake` is called at most once, from the watching thread; it must
+    /// not block.
+    Ticket add(std::string_view trace_id, std::uint64_t version, std::chrono::milliseconds budget, Wake wake);
     /// Returns false if `wake` has been called or is being called.
     bool remove(const Ticket& ticket);
     void stop();
@@ -42,6 +44,7 @@ public:
 private:
     struct Entry {
         std::uint64_t version = 0;  ///< of the awaited attempt; 0 if not known
+        std::chrono::milliseconds budget{};
         Wake wake;
     };
     using Waiters = std::multimap<std::string, std::pair<std::uint64_t, Entry>, std::less<>>;
@@ -49,6 +52,7 @@ private:
     void loop();
     bool wait_for_change(Deadline until);
     void check_records();
+    bool is_stopping();
 
     const std::shared_ptr<StoreClient> store_;
     // These three are used only by `thread_`.
