@@ -75,7 +75,6 @@ protocol::Event Call::work_interrupted(const std::exception& fault) {
 /// No wake-up could be registered, so the call sleeps on the current thread. After its answer it does so only a few
 /// times, because the thread has other work. It then leaves the record to its lease, as a crash would.
 Call::Next Call::wait_interrupted() {
-    if (!waiter_.close(waiter_.current()) && !blocking()) return std::nullopt;  // another thread continues
     disarm_wait();
     if (machine_.answered() && ++fallback_sleeps_ > max_fallback_sleeps) {
         NEBIS_COVER("left a record to its lease");

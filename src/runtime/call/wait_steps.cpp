@@ -19,7 +19,7 @@ Call::Next Call::wait(const Action& action) {
     if (for_change) end_turn();
     const Waiter::Ticket ticket = waiter_.open();
     const bool blocks = blocking();
-    {
+    try {
         Waiter::Triggers triggers(waiter_);
         // `blocks` is captured because a blocking call continues, and may change, as soon as its ticket is closed.
         auto wake = [weak = weak_from_this(), ticket, blocks] {
@@ -42,6 +42,10 @@ Call::Next Call::wait(const Action& action) {
             if (bool gone = false; for_change && !caller_gone_.compare_exchange_strong(gone, false))
                 timers.at(Clock::now(), [self = shared_from_this(), ticket] { self->end_wait(ticket); });
         }
+    } catch (const std::exception&) {
+        // A registered trigger may have fired. Its thread then drives the call, and this one must not touch it.
+        if (!waiter_.close(ticket) && !blocks) return std::nullopt;
+        throw;
     }
     if (!blocks) return std::nullopt;
     while (waiter_.is_open(ticket) && Clock::now() < until) waiter_.sleep(ticket, until);
