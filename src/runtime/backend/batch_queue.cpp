@@ -473,11 +473,11 @@ void BatchQueue::submit(JobPtr job) {
     state.push(std::move(job));
     state.wake_worker(state_);
     if (!first) return;
-    state.next_sweep = deadline;
-    lock.unlock();
-    if (state.arm(deadline)) return;
-    lock.lock();
-    state.next_sweep = Deadline::max();
+    // Under the mutex: later jobs rely on `next_sweep`, so they must not see it before the timer exists.
+    if (state.arm(deadline)) {
+        state.next_sweep = deadline;
+        return;
+    }
     lock.unlock();
     state.give_up(first);
 }

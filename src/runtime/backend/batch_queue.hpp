@@ -49,8 +49,8 @@ public:
         unsigned urgent = max_kinds;  ///< this group overtakes the others (renewals)
         unsigned always_taken = 0;    ///< a bit for each kind that a full queue still accepts
         std::string what = "store";   ///< for messages
-        std::function<void(Deadline)> arm =
-            {};  ///< schedules a call of `sweep`; may be called again with an earlier time
+        /// Schedules a call of `sweep`, and may be called again with an earlier time. Must not call the queue itself.
+        std::function<void(Deadline)> arm = {};
     };
 
     BatchQueue(std::shared_ptr<BatchRunner> runner, Options options);

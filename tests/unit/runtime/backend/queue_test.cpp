@@ -6,9 +6,12 @@
 #include <algorithm>
 #include <condition_variable>
 #include <functional>
+#include <future>
 #include <mutex>
+#include <new>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 /// D3: one queue, whatever arrived meanwhile is the next batch, each request keeps its own deadline.
@@ -243,6 +246,33 @@ TEST_F(Queue, a_request_in_a_stuck_driver_is_maybe_applied_at_its_deadline_and_i
     carrier->open();
     queue.stop();
     EXPECT_EQ(sink->done.size(), 1U);
+}
+
+TEST_F(Queue, a_job_keeps_its_deadline_when_the_timer_of_another_job_fails) {
+    const auto first = job("first");
+    const auto second = job("second", milliseconds(20'000));
+    std::function<void(Deadline)> arm;
+    BatchQueue queue(carrier, {.arm = [&](Deadline when) { arm(when); }});
+    std::future<void> submitted;
+    std::vector<Deadline> scheduled;
+    arm = [&](Deadline when) {
+        if (when != first->deadline()) return scheduled.push_back(when);
+        submitted = std::async(std::launch::async, [&] { submit(queue, second); });
+        // This wait may time out: the queue is free to hold the second job back until the failure is known.
+        submitted.wait_for(milliseconds(200));
+        throw std::bad_alloc();
+    };
+    carrier->close();
+    queue.submit(job("occupies the worker"));
+    ASSERT_TRUE(carrier->wait_batches(1));
+
+    submit(queue, first);
+    submitted.get();
+    EXPECT_EQ(scheduled, std::vector{second->deadline()});
+    for (const Deadline when : std::exchange(scheduled, {})) queue.sweep(when);
+    EXPECT_EQ(sink->done, (std::vector<std::string>{"first", "second"}));
+    EXPECT_EQ(sink->errors, std::vector(2, std::optional(ErrorKind::unavailable)));
+    carrier->open();
 }
 
 TEST_F(Queue, callbacks_of_a_large_batch_are_called_by_a_second_thread_as_well) {
