@@ -6,12 +6,15 @@ JOBS   ?= $(shell nproc)
 TESTS  ?= $(shell expr 2 '*' $$(nproc) + 1)
 ARGS   ?=
 T      ?= 60
+GROUP  ?=
 STORE  ?=
 GATE   ?=
 SERVERS ?= redis redis-acl redis-tls redis-sentinel redis-cluster postgres postgres-tls mariadb mariadb-tls etcd etcd-tls etcd-cluster zookeeper zookeeper-cluster
 
 # clang 14's sanitizers can't run where the kernel scatters addresses over 32 bits; where we may, turn that off.
 FIXED  := $(shell setarch -R true 2>/dev/null && echo setarch -R)
+
+GROUPS  = $(shell sed -n 's/^    "\([a-z]*\) .*/\1/p' cmake/NebisGroups.cmake)
 
 BUILD   = cmake --preset $(1) >/dev/null && cmake --build --preset $(1) -j$(JOBS)
 
@@ -44,7 +47,8 @@ example:  ## Build and run the README's C++ example
 	@tools/deps run
 	$(call BUILD_RUN,OFF) --target charge
 	rm -rf build/example && mkdir build/example
-	cd build/example && touch nebis.yaml && ../$(PRESET)-run/bin/charge
+	cp examples/tutorial/nebis.yaml build/example
+	cd build/example && ../$(PRESET)-run/bin/charge
 
 test:  ## Test the engine, the gateway and the stores, on real servers
 	@tools/deps test
@@ -53,6 +57,7 @@ test:  ## Test the engine, the gateway and the stores, on real servers
 test-all: deps  ## Run `make test`, then the integration, Spring, broker, dashboard and example tests
 	$(call TEST_TIER,1)
 	$(call TEST_TIER,2)
+	@tools/group-times build/ctest-$(PRESET)-tier2.log
 
 build: deps  ## Build everything into build/dev/ (PRESET=release: into build/release/)
 	$(call BUILD,$(PRESET))
@@ -119,8 +124,15 @@ package:  ## Build Debian packages, a tarball and the Spring jars into build/pac
 
 ##@ More tests
 
-test-rest: deps  ## Run only the tests that `make test-all` adds to `make test`
+test-rest: deps  ## Run only the tests that `make test-all` adds to `make test` (GROUP=spring: one group of them)
+ifeq ($(GROUP),)
 	$(call TEST_TIER,2)
+	@tools/group-times build/ctest-$(PRESET)-tier2.log
+else
+	$(if $(filter $(GROUP),$(GROUPS)),,$(error GROUP must be one of: $(GROUPS)))
+	$(call BUILD,$(PRESET)) --target group_$(GROUP)_tests
+	tools/run-ctest --tier 2 --group $(GROUP) $(PRESET) -j$(TESTS)
+endif
 
 test-long: deps  ## Run the long tests: torture, soak, broker chaos, mutations and builds of other projects
 	$(call TEST_TIER,3)
@@ -135,7 +147,10 @@ sanitize-quick: sanitize-quick-build  ## Run the race tests under ThreadSanitize
 	$(FIXED) tools/run-ctest tsan-race -j$(TESTS)
 	$(FIXED) tools/run-ctest asan-parser -j$(TESTS)
 
-.PHONY: sanitize-quick-build
+.PHONY: test-rest-build sanitize-quick-build
+test-rest-build: deps
+	$(call BUILD,$(PRESET)) --target tier2_tests
+
 sanitize-quick-build: deps
 	cmake --preset tsan >/dev/null && cmake --build --preset tsan-race -j$(JOBS)
 	cmake --preset asan >/dev/null && cmake --build --preset asan-parser -j$(JOBS)

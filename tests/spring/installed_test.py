@@ -6,6 +6,7 @@ Usage: tools/servers run postgres redis -- installed_test.py LIBNEBIS_JNI.SO NEB
 """
 import contextlib
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -26,7 +27,8 @@ LIBRARY = Path(sys.argv.pop(1)).resolve()
 NEBIS = Path(sys.argv.pop(1)).resolve()
 BOOT_3 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").read_text())[1]
 BOOT_4 = "4.1.0"
-VERSIONS = ("3.2.9", BOOT_3, "4.0.3", BOOT_4)
+# CI runs one version of each major release, and `make test-long` also the oldest ones.
+VERSIONS = ("3.2.9", BOOT_3, "4.0.3", BOOT_4) if os.environ.get("NEBIS_ALL_BOOT_VERSIONS") else (BOOT_3, BOOT_4)
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m"]
 PATIENCE = 180
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -128,7 +130,8 @@ class Installed(unittest.TestCase):
             self.assertEqual(len(list(self.folder.glob("nebis-native-*"))), int(version != VERSIONS[-1]))
 
     def test_records_are_in_an_embedded_h2(self):
-        with self.running(VERSIONS[0], "default") as (_, url):
+        without_redisson = next(version for version in VERSIONS if version != BOOT_3)
+        with self.running(without_redisson, "default") as (_, url):
             status, _, order = ask(f"{url}/orders", "book")
             self.assertEqual((status, ask(f"{url}/orders", "book")[2]), (200, order))
             self.assertRegex((self.folder / "log").read_text(), "uses the application's connections .* is H2")
