@@ -21,6 +21,7 @@ std::string routes_text(const std::vector<Route>& routes) {
     std::string text;
     for (const Route& route : routes) {
         std::vector<std::string> paths;
+        paths.reserve(route.paths.size());
         for (const PathPattern& path : route.paths) paths.push_back(path.text());
         text += route.name + (route.protects ? "\tprotects" : "\tforwards");
         for (const auto& list : {route.hosts, route.methods, paths}) {

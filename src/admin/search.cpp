@@ -28,6 +28,7 @@ public:
 
     std::vector<std::int64_t> tags() const {
         std::vector<std::int64_t> all;
+        all.reserve(forms_.size() + 1);
         for (const std::string& form : forms_) all.push_back(runtime::search_tag(form));
         if (!id_.empty()) all.push_back(runtime::id_tag(id_));
         return all;

@@ -2,6 +2,7 @@
 #include "config/value_checks.hpp"
 
 #include "base/host_port.hpp"
+#include "config/default_changes.hpp"
 #include "config/schedule/cron.hpp"
 #include "identify/expression/key_expression.hpp"
 
@@ -113,8 +114,7 @@ std::optional<Complaint> check_exception_type(std::string_view text) {
 }
 
 std::optional<Complaint> check_listen(std::string_view text) {
-    const auto complaint =
-        plain("is not an address and port", "write address:port, such as 127.0.0.1:8080 or [::1]:8080");
+    auto complaint = plain("is not an address and port", "write address:port, such as 127.0.0.1:8080 or [::1]:8080");
     const auto parts = base::split_host_port(text);
     if (!parts.port || parts.host.empty()) return complaint;
     if (!parts.bracketed &&
@@ -132,9 +132,9 @@ std::optional<Complaint> check_url(std::string_view text) {
 }
 
 std::optional<Complaint> check_defaults_version(std::string_view text) {
-    if (text == "0.2" || text == "0.3") return std::nullopt;
+    if (std::ranges::count(defaults_names, text) > 0) return std::nullopt;
     return Complaint{"is not a version of the defaults that this release has",
-                     R"(write "0.3" for the current defaults, or "0.2" for those of releases 0.1 and 0.2)"};
+                     R"(write "0.4" for the current defaults, or "0.3" or "0.2" for those of earlier releases)"};
 }
 
 std::optional<Complaint> check_time_zone(std::string_view text) {

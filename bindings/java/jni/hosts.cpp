@@ -7,6 +7,7 @@
 #include "redis_host.hpp"
 
 #include <memory>
+#include <tuple>
 
 namespace nebis::jni {
 
@@ -41,7 +42,7 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_open(JNIEnv* env, jclass, jbyteArray pa
         nebis_engine* engine = nullptr;
         const nebis_status status = nebis_open_with_hosts(&options, list.data(), &engine);
         if (status != NEBIS_MISUSE)
-            for (auto& upcall : upcalls) (void)upcall.release();
+            for (auto& upcall : upcalls) std::ignore = upcall.release();
         check(env, status);
         return reinterpret_cast<jlong>(engine);
     });

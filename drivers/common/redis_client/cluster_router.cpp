@@ -43,6 +43,7 @@ public:
 
     void run(std::span<const Call> calls, std::span<Result<Reply>> out, Deadline deadline) override {
         std::vector<Trip> trips;
+        trips.reserve(calls.size());
         for (std::size_t row = 0; row < calls.size(); ++row)
             trips.push_back({.row = row, .slot = slot_of(tag_of(calls[row].keys.front()))});
         for (int round = 1; !trips.empty(); ++round) {

@@ -155,6 +155,7 @@ private:
     void yes_or_no(std::span<Result<bool>> out, Deadline deadline, Make make) {
         guarded(out, [&] {
             std::vector<Call> calls;
+            calls.reserve(out.size());
             for (std::size_t i = 0; i < out.size(); ++i) calls.push_back(make(i));
             auto replies = run(calls, deadline);
             for (std::size_t i = 0; i < out.size(); ++i) {

@@ -106,6 +106,7 @@ private:
         if (count == 0) return numbers;
         try {
             std::vector<Call> calls;
+            calls.reserve(count);
             for (std::size_t i = 0; i < count; ++i) calls.push_back(make(i));
             std::vector<Result<Reply>> replies(count, Error(ErrorKind::internal, "not set"));
             line_->run(calls, replies, deadline);

@@ -129,6 +129,7 @@ Result<std::vector<Record>> Session::recover_table(const RecoverRequest& request
         return std::vector<Record>{};
     }
     std::vector<std::string_view> ids;
+    ids.reserve(rows.size());
     for (std::size_t row = 0; row < rows.size(); ++row) ids.push_back(rows.bytes(row, 0));
     Script moving;
     // Without the index hint the server would scan a small table.

@@ -56,6 +56,7 @@ public:
     }
     std::vector<Backlog::Open> all() const {
         std::vector<Backlog::Open> open;
+        open.reserve(groups_.size());
         for (const auto& [name, group] : groups_) open.push_back(group);
         return open;
     }
@@ -78,6 +79,7 @@ std::optional<Error> fault_in(std::vector<Result<Reply>>& replies, Shape has_sha
 
 Result<Backlog> count_open(Asking& asking, const Names& names, Deadline deadline) {
     std::vector<Call> calls;
+    calls.reserve(names.buckets());
     for (std::size_t bucket = 0; bucket < names.buckets(); ++bucket)
         calls.push_back(open_call(names, bucket, most_of_a_bucket(names)));
     auto open = asking.run(calls, deadline);

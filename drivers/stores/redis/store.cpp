@@ -114,6 +114,7 @@ public:
 private:
     Result<void> try_rights(std::size_t buckets, Deadline deadline) {
         std::vector<Call> calls;
+        calls.reserve(buckets);
         for (std::size_t bucket = 0; bucket < buckets; ++bucket)
             calls.push_back(records::probe_call(shared_->names, bucket));
         records::Asking asking(make_line(shared_->servers));

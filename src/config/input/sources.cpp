@@ -144,6 +144,7 @@ std::string dotted(const std::vector<std::string>& path) {
 
 std::vector<std::string_view> Slot::names() const {
     std::vector<std::string_view> out;
+    out.reserve(children.size());
     for (const auto& [name, slot] : children) out.push_back(name);
     return out;
 }

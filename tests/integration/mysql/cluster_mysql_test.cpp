@@ -108,6 +108,7 @@ TEST(MysqlCluster, a_begin_that_loses_certification_is_in_progress) {
     constexpr std::size_t keys = 400;
     const std::string name = replicated_table();
     std::vector<std::unique_ptr<Table>> sessions;
+    sessions.reserve(8);
     for (std::size_t i = 0; i < 8; ++i) sessions.push_back(std::make_unique<Table>(options_of_node(i % 2), name));
     const long before = conflicts();
     std::vector<std::atomic<int>> winners(keys);

@@ -45,6 +45,7 @@ Result<void> verify_version(Connection& connection, const std::string& table, De
         connection.query("SELECT value FROM idempotent_meta WHERE name IN ('schema','" + table + "/schema')", deadline);
     if (!versions) return std::move(versions).error();
     std::vector<std::string> all;
+    all.reserve(versions->size());
     for (std::size_t row = 0; row < versions->size(); ++row) all.emplace_back(versions->bytes(row, 0));
     return driver::check_versions(all, "mysql-schema-version");
 }

@@ -107,6 +107,7 @@ public:
             query("SELECT id,trace_id FROM " + notes_ + " ORDER BY id LIMIT " + std::to_string(limit), deadline);
         if (!found) return std::move(found).error();
         std::vector<ChangeNote> all;
+        all.reserve(found->size());
         for (std::size_t i = 0; i < found->size(); ++i)
             all.push_back({found->number(i, 0), std::string(found->bytes(i, 1))});
         return all;
@@ -238,6 +239,7 @@ private:
         auto found = query(script, deadline);
         if (!found) return std::move(found).error();
         std::vector<RowMark> all;
+        all.reserve(found->size());
         for (std::size_t i = 0; i < found->size(); ++i)
             all.push_back({std::string(found->bytes(i, 0)), static_cast<std::uint64_t>(found->number(i, 1)),
                            found->number(i, 2), found->number(i, 3), found->number(i, 4), found->number(i, 5)});
