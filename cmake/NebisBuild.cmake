@@ -5,12 +5,14 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 
+# Most of a compilation is reading headers: a batch of sources takes far less time than each alone. In another project,
+# these variables apply only to Nebis's own targets.
+option(NEBIS_BATCHES "Compile sources in batches; off: each alone" ON)
+set(CMAKE_UNITY_BUILD ${NEBIS_BATCHES})
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
+
 if(PROJECT_IS_TOP_LEVEL)
-    # Most of a compilation is reading headers: a batch of sources takes far less time than each alone.
-    option(NEBIS_BATCHES "Compile sources in batches; off: each alone" ON)
     if(NEBIS_BATCHES)
-        set(CMAKE_UNITY_BUILD ON)
-        set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
         # Clones share objects that name their sources alike.
         add_compile_options("-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=")
     endif()

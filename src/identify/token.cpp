@@ -15,8 +15,6 @@
 namespace nebis {
 namespace {
 
-using namespace identify;
-
 constexpr char format_version = 1;
 constexpr std::size_t expiry_size = 8;
 constexpr std::size_t id_size = 16;

@@ -11,8 +11,14 @@ nebis_script_test(consume.sqlite_alone
 nebis_script_test(consume.add_subdirectory
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" add_subdirectory "${Nebis_SOURCE_DIR}" "${Nebis_BINARY_DIR}"
     LABELS integration TIMEOUT 900 TIER 3)
-nebis_script_test(consume.fetch_content
-    COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/run" fetch_content "${Nebis_SOURCE_DIR}" "${Nebis_BINARY_DIR}"
-    LABELS long TIMEOUT 1800)
+set(recipes "${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py" "${Nebis_BINARY_DIR}")
+nebis_script_test(consume.recipes COMMAND ${recipes} Installed NEEDS ${installed} nebis_c LABELS integration TIMEOUT 600)
+nebis_script_test(consume.fetch_content COMMAND ${recipes} FromSource.test_fetch_content LABELS long TIMEOUT 3600 PROCESSORS 2)
+nebis_script_test(consume.subdirectory_recipe COMMAND ${recipes} FromSource.test_subdirectory
+                  LABELS long TIMEOUT 3600 PROCESSORS 2)
+if(NEBIS_BATCHES)
+    nebis_script_test(consume.compile_alone COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/compile_alone" "${Nebis_BINARY_DIR}"
+                      LABELS integration TIMEOUT 10800 SERIAL TIER 3)
+endif()
 nebis_script_test(consume.install_flags
     COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/install_flags" "${Nebis_SOURCE_DIR}" LABELS integration)

@@ -1,5 +1,4 @@
-# A stranger's project. With NEBIS_SOURCE it takes Nebis as a subdirectory, and with NEBIS_GIT_URL and NEBIS_GIT_TAG it
-# fetches Nebis. Otherwise it finds the installed one.
+# A stranger's project. With NEBIS_SOURCE it takes Nebis as a subdirectory. Otherwise it finds the installed one.
 cmake_minimum_required(VERSION 3.25)
 project(consumer LANGUAGES CXX)
 
@@ -8,10 +7,6 @@ set(COMPONENTS core sqlite http starter conformance CACHE STRING "What is asked 
 
 if(NEBIS_SOURCE)
     add_subdirectory("${NEBIS_SOURCE}" nebis EXCLUDE_FROM_ALL)
-elseif(NEBIS_GIT_URL)
-    include(FetchContent)
-    FetchContent_Declare(Nebis GIT_REPOSITORY "${NEBIS_GIT_URL}" GIT_TAG "${NEBIS_GIT_TAG}")
-    FetchContent_MakeAvailable(Nebis)
 elseif(COMPONENTS)
     find_package(Nebis 0.1 CONFIG REQUIRED COMPONENTS ${COMPONENTS})
 else()

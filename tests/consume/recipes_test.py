@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Builds the manual's programs with exactly the manual's commands.
+
+Usage: recipes_test.py BUILD_FOLDER [unittest arguments]
+
+The commands and CMake lines are read from the pages. Only their placeholders and folders are replaced. An installation
+of BUILD_FOLDER stands in for `make install`.
+"""
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BUILD = Path(sys.argv.pop(1)).resolve()
+FIND_PACKAGE = "find_package(Nebis CONFIG REQUIRED)"
+
+
+def blocks(page, language):
+    return re.findall(rf"^```{language}\n(.*?)^```$", (ROOT / page).read_text(), re.M | re.S)
+
+
+def install_recipe(method):
+    """Returns the code in the row of this method on the install page."""
+    row = re.search(rf"^\| {method} \|(.*)\|$", (ROOT / "docs/operate/install.md").read_text(), re.M)[1]
+    return re.findall(r"`([^`]+)`", row)
+
+
+class Recipe(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="nebis-recipe-")))
+        self.environment = os.environ | {"CMAKE_BUILD_PARALLEL_LEVEL": str(os.cpu_count()),
+                                         "CMAKE_PREFIX_PATH": str(ROOT / "build/deps/usr")}
+        self.project = blocks("docs/tutorial.md", "cmake")[0]
+        self.write("charge.cpp", blocks("README.md", "cpp")[0])
+        self.write("nebis.yaml", blocks("docs/tutorial.md", "yaml")[0])
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+
+    def shell(self, script):
+        run = subprocess.run(["bash", "-ec", script], cwd=self.folder, env=self.environment, text=True,
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+        self.assertEqual(run.returncode, 0, run.stdout[-8000:])
+        return run.stdout
+
+    def assert_charges_once(self, program):
+        output = self.shell(program)
+        self.assertEqual((output.count("charging"), output.count("receipt for order 7")), (1, 2), output)
+
+    def build_with(self, lines):
+        """Builds the tutorial's project, with these lines in place of find_package."""
+        self.assertIn(FIND_PACKAGE, self.project)
+        self.write("CMakeLists.txt", self.project.replace(FIND_PACKAGE, "\n".join(lines)))
+        self.shell(next(block for block in blocks("docs/tutorial.md", "sh") if block.startswith("cmake -S")))
+        self.assert_charges_once("build/charge")
+
+
+class Installed(Recipe):
+    def setUp(self):
+        super().setUp()
+        self.prefix = self.folder / "prefix"
+        self.shell(f"cmake --install '{BUILD}' --prefix '{self.prefix}'")
+
+    def test_cmake_package(self):
+        self.environment["CMAKE_PREFIX_PATH"] += f":{self.prefix}"
+        self.build_with(install_recipe("CMake package")[:1])
+
+    def test_pkg_config(self):
+        self.environment["PKG_CONFIG_PATH"] = str(next(self.prefix.rglob("pkgconfig")))
+        shutil.move(self.folder / "charge.cpp", self.folder / "main.cpp")
+        self.shell(install_recipe("pkg-config")[0])
+        self.assert_charges_once("./a.out")
+
+    def test_c_compiler(self):
+        shutil.copy(ROOT / "examples/c/main.c", self.folder)
+        command = blocks("docs/guide/c.md", "sh")[0].splitlines()[1]
+        self.shell(command.replace("/opt/nebis", str(self.prefix)))
+        self.shell(f"'{ROOT}/examples/expect' '{ROOT}/examples/c' \"$PWD/a.out\"")
+
+
+class FromSource(Recipe):
+    """These build the last commit, not the working tree."""
+
+    def test_fetch_content(self):
+        commit = self.shell(f"git -C '{ROOT}' rev-parse HEAD").strip()
+        self.build_with(line.replace("<url>", f"file://{ROOT}").replace("<commit>", commit)
+                        for line in install_recipe("FetchContent"))
+
+    def test_subdirectory(self):
+        self.shell(f"git clone --quiet '{ROOT}' nebis")
+        self.build_with(install_recipe("subdirectory"))
+
+
+if __name__ == "__main__":
+    unittest.main()
