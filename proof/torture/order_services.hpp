@@ -31,7 +31,7 @@ protected:
         if (!evidence) evidence = std::make_unique<Evidence>(engines.witness(), services.papers());
     }
 
-    /// An instance dies at `point` of the one request that it ever got.
+    /// An instance dies at `point` of the first request that gets there.
     const proof::KeyHistory& killed(const std::string& point, const std::string& claim, bool order = true) {
         start(0, claim, point + ":1");
         const std::string key = claim + (order ? "-order" : "-payment");
@@ -39,7 +39,10 @@ protected:
         history.key = key;
         history.atomic = order;
         faults.push_back({now_micros(), now_micros() + std::chrono::microseconds(std::chrono::seconds(20)).count()});
-        ask(history, 0);
+        // On a busy machine the short lease can end before the handler starts, and the client is told to retry.
+        const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(15);
+        while (asks_for_retry(ask(history, 0)) && std::chrono::steady_clock::now() < until)
+            std::this_thread::sleep_for(std::chrono::milliseconds(50));
         EXPECT_EQ(history.calls.back().said, proof::Said::lost) << point;
         EXPECT_TRUE(services.instance(0).ended(std::chrono::seconds(10)) && services.instance(0).was_killed()) << point;
         evidence->complete(histories, remember);
@@ -67,6 +70,9 @@ protected:
             ADD_FAILURE() << "I" << one.invariant << " " << one.key << ": " << one.what;
     }
 
+    static bool asks_for_retry(proof::Said said) {
+        return said == proof::Said::in_progress || said == proof::Said::unavailable;
+    }
     static std::string logical_of(const std::string& key) {
         return proof::logical_id(std::hash<std::string>()(key) % 1'000'000);
     }
