@@ -67,7 +67,7 @@ inline std::string_view word_of(const Error& error) {
     if (code == "scheme-unknown") return "unavailable";  // a retry may reach an instance of the later release
     for (const std::string_view word :
          {"key-missing", "key-invalid", "body-invalid", "body-too-large", "caller-missing", "token-unknown",
-          "token-forged", "token-foreign", "token-expired", "too-many-new-keys"})
+          "token-forged", "token-foreign", "token-expired", "too-many-new-keys", "other-credential"})
         if (code == word) return word;
     switch (error.kind()) {
         case ErrorKind::rejected_input: return "bad-request";

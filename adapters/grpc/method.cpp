@@ -2,6 +2,7 @@
 #include "base/ascii.hpp"
 #include "base/detailed_rejection.hpp"
 #include "base/handler_pool.hpp"
+#include "identify/request_forms.hpp"
 #include "message_bytes.hpp"
 #include "message_json.hpp"
 #include "method_checks.hpp"
@@ -29,7 +30,7 @@ struct MethodState {
     base::HandlerPool pool;
     std::string path = {};
     Operation operation = {};
-    bool scheme_is_pinned = !engine.setting("request-hash-scheme").empty();
+    bool scheme_is_pinned = identify::pins_scheme_before_4(engine.setting("request-hash-scheme"));
 };
 
 /// One call. gRPC owns the context and the messages until the engine has answered, which is after the handler ended.

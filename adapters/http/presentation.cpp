@@ -19,7 +19,7 @@ Presentation presentation_from(const Engine& engine, const ServerOptions& option
         if (!cors || !is_cors_header(name)) presentation.replay_headers.emplace_back(name);
     presentation.in_progress_status = std::stoi(engine.setting("http.in-progress-status"));
     presentation.mismatch_status = std::stoi(engine.setting("http.mismatch-status"));
-    if (engine.setting("defaults") == "0.3") {
+    if (engine.defaults() >= DefaultsVersion::v0_3) {
         presentation.certainty = certainty_with_retry_after;
         presentation.replays_all_headers = true;
     }

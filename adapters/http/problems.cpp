@@ -81,8 +81,9 @@ constexpr ProblemType table[] = {
      "The caller has exceeded its quota of new keys. Requests with known keys are not affected. Nothing was executed.",
      "Retry with the same key after Retry-After."},
     {"other-credential", 409, "Key used with another credential",
-     "This key was already used with a different credential, account or host name. This request was not executed, and "
-     "the first response is not shown. If that response was a redirect or an error, `original-status` is its status.",
+     "This key was already used with a different credential, account or host name, or by another sender. This "
+     "request was not executed, and the first response is not shown. If that response was a redirect or an error, "
+     "`original-status` is its status.",
      "If `original-status` shows that your first request was refused, as 403 does, use a new key. Otherwise do not "
      "send it again under a new key, and read its result through another resource."},
     {"upstream-unreachable", 502, "Service unreachable",

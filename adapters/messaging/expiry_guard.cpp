@@ -47,12 +47,13 @@ Result<bool> ExpiryGuard::blocks(const Message& message, const Request& request)
     if (enforced) return true;
 
     const std::string record_id = telemetry::key_hash(*trace_id);
-    telemetry::Event event{.level = telemetry::Level::warn,
-                           .message = "a message runs again after a rewind, because its record has expired",
-                           .operation = operation_.name(),
-                           .key_hash = record_id,
-                           .detail = message.position,
-                           .hint = "set defaults to \"0.3\" to park such messages; see docs/guide/messaging.md"};
+    telemetry::Event event{
+        .level = telemetry::Level::warn,
+        .message = "a message runs again after a rewind, because its record has expired",
+        .operation = operation_.name(),
+        .key_hash = record_id,
+        .detail = message.position,
+        .hint = "set defaults to \"0.3\" or later to park such messages; see docs/guide/messaging.md"};
     if (log_limit_.admit(event)) telemetry::log_of(engine_).log.write(event);
     return false;
 }

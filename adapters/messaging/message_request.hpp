@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "identify/request_forms.hpp"
 #include "nebis/messaging.hpp"
 
 #include <array>
@@ -35,7 +36,7 @@ private:
     Engine engine_;
     Operation operation_;
     std::string group_;
-    bool scheme_is_pinned_ = !engine_.setting("request-hash-scheme").empty();
+    bool scheme_is_pinned_ = identify::pins_scheme_before_4(engine_.setting("request-hash-scheme"));
 };
 
 }  // namespace nebis::messaging

@@ -47,6 +47,7 @@ void mongodb_store_fresh(Context& context) {
     const Engine engine = open_engine(mongodb_table(url, "idempotent_record"));
     const Operation operation = engine.operation(order_policy()).value();
     std::vector<Keys> keys;
+    keys.reserve(in_flight);
     for (std::size_t i = 0; i < in_flight; ++i) keys.emplace_back(900 + i);
     mongodb_table(url, "floor_record");
     test::mongo::Client floor(url, "floor_record");

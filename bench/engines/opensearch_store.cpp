@@ -93,6 +93,7 @@ void opensearch_store_fresh(Context& context) {
     const Engine engine = open_engine(create("idempotent_record"));
     const Operation operation = engine.operation(order_policy()).value();
     std::vector<Keys> keys;
+    keys.reserve(in_flight);
     for (std::size_t i = 0; i < in_flight; ++i) keys.emplace_back(1000 + i);
     const auto figures = context.interleave({
         {"floor: the same bulk requests, 64 in lock-step", "req/s", floor_rate},

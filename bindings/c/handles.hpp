@@ -4,6 +4,7 @@
 #include "base/handler_pool.hpp"
 #include "claim_statements.hpp"
 #include "host/hosts.hpp"
+#include "identify/request_forms.hpp"
 #include "nebis/configuration.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/http.hpp"
@@ -56,7 +57,7 @@ struct OpenEngine {
     Configuration configuration;
     Engine engine;
     std::shared_ptr<const http::Presentation> presentation;
-    bool scheme_is_pinned = !engine.setting("request-hash-scheme").empty();
+    bool scheme_is_pinned = identify::pins_scheme_before_4(engine.setting("request-hash-scheme"));
     ConsumerList consumers;
     Hosts hosts;
 };

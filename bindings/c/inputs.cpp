@@ -8,6 +8,8 @@
 #include "handles.hpp"
 #include "headers.hpp"
 #include "identify/request_forms.hpp"
+#include "identify/senders/sender.hpp"
+#include "identify/senders/spring_owner.hpp"
 #include "payload/record_details.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/foreign_exception.hpp"
@@ -68,6 +70,31 @@ nebis_status check_message(const char* function, const nebis_message* given) {
     if ((known.flags & ~flags) != 0 || known.broker > NEBIS_ROCKETMQ)
         return misuse(std::string(function) + ": request.message has an unknown flag or broker; zero the struct first");
     return NEBIS_OK;
+}
+
+nebis_status check_sender(const char* function, const nebis_sender* given) {
+    constexpr std::uint64_t flags = NEBIS_NO_RESPONSE | NEBIS_SPRING_RECORDS | NEBIS_SPRING_ACCOUNT_KEYS;
+    nebis_sender known{};
+    if (const nebis_status status = copy_sized(function, "request.sender", sizeof known, given, known)) return status;
+    if ((known.flags & ~flags) != 0 || (known.headers == nullptr && known.header_count > 0))
+        return misuse(std::string(function) +
+                      ": request.sender has an unknown flag or no headers; zero the struct first");
+    return NEBIS_OK;
+}
+
+std::shared_ptr<const identify::Sender> sender_of(const nebis_sender& from) {
+    using EntryPoint = identify::Sender::EntryPoint;
+    const bool spring = (from.flags & NEBIS_SPRING_RECORDS) != 0;
+    auto sender = std::make_shared<identify::Sender>();
+    sender->entry_point = spring ? EntryPoint::spring : EntryPoint::c_api;
+    sender->headers = headers_of(from.headers, from.header_count);
+    sender->query = view(from.query);
+    sender->address = view(from.address);
+    sender->session = view(from.session);
+    if (spring && from.principal.data != nullptr) sender->principal = view(from.principal);
+    if (spring && from.tenant.data != nullptr) sender->tenant = view(from.tenant);
+    sender->gets_no_response = (from.flags & NEBIS_NO_RESPONSE) != 0;
+    return sender;
 }
 
 bool has_http_rules(const nebis_result& result) {
@@ -142,6 +169,8 @@ nebis_status read_input(const char* function, const nebis_request* given, nebis_
                           ": a name in request.fields must be 1 to 64 letters, digits, . _ and -");
     if (known.message != nullptr)
         if (const nebis_status status = check_message(function, known.message)) return status;
+    if (known.sender != nullptr)
+        if (const nebis_status status = check_sender(function, known.sender)) return status;
     if (known.received == nullptr) return NEBIS_OK;
     nebis_request received{};
     return copy_sized(function, "request.received", first_request_size, known.received, received);
@@ -185,7 +214,16 @@ Request request_of(const nebis_operation& operation, const nebis_request& from) 
     request.principal = view(from.principal);
     request.tenant = view(from.tenant);
     request.request_id = view(from.request_id);
-    request.forms = forms_of(from, request.headers);
+    nebis_request known = from;
+    if (from.sender != nullptr) {
+        request.sender = sender_of(*from.sender);
+        if ((from.sender->flags & NEBIS_SPRING_ACCOUNT_KEYS) != 0)
+            request.tenant = identify::with_spring_accounts(std::move(request.tenant), *request.sender->headers);
+        // The program cannot know whether the accounts have changed its caller.
+        if (view(from.previous_principal) == request.principal && view(from.previous_tenant) == request.tenant)
+            known.flags &= ~std::uint64_t{NEBIS_CALLER_CHANGED};
+    }
+    request.forms = forms_of(known, request.headers);
     if (from.message != nullptr) add_message_forms(request, *from.message, operation);
     return request;
 }

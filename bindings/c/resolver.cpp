@@ -58,7 +58,8 @@ Resolution CallbackResolver::resolve_for(const Record& record, const Request& du
                                 .flags = 0,
                                 .fields = nullptr,
                                 .field_count = 0,
-                                .message = nullptr};
+                                .message = nullptr,
+                                .sender = nullptr};
     const std::string terminated_key(key);
     nebis_question question = question_about(terminated_key, duplicate.principal, duplicate.tenant);
     question.request = &request;

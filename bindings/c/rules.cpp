@@ -1,11 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions for rules that bindings would otherwise repeat. They need no engine.
+#include "config/default_changes.hpp"
 #include "errors.hpp"
 #include "headers.hpp"
 #include "inputs.hpp"
+#include "outputs.hpp"
+#include "problems.hpp"
 
 #include <algorithm>
 #include <initializer_list>
+#include <memory>
+
+namespace nebis::c {
+namespace {
+
+/// The program gets a pointer to the base.
+struct OwnedProblem : nebis_response {
+    Response response;
+    ResponseView view;
+};
+
+}  // namespace
+}  // namespace nebis::c
+
+nebis_defaults nebis_parse_defaults(nebis_bytes text) {
+    nebis_defaults found = NEBIS_DEFAULTS_INVALID;
+    nebis::c::guarded([&] {
+        if (const auto version = nebis::config::parse_defaults(nebis::c::view(text)))
+            found = static_cast<nebis_defaults>(NEBIS_DEFAULTS_0_2 + static_cast<int>(*version));
+        return NEBIS_OK;
+    });
+    return found;
+}
+
+nebis_status nebis_http_problem(const char* type, nebis_bytes detail, int64_t retry_after_millis,
+                                const nebis_response** response) {
+    if (!type || !response) return nebis::c::misuse("nebis_http_problem: an argument is null");
+    *response = nullptr;
+    if (nebis::http::problem_type(type).word != type)
+        return nebis::c::misuse("nebis_http_problem: `type` must be a word of docs/reference/problems.md");
+    return nebis::c::guarded([&] {
+        auto made = std::make_unique<nebis::c::OwnedProblem>();
+        const std::int64_t seconds = retry_after_millis <= 0 ? 0 : (retry_after_millis - 1) / 1000 + 1;
+        made->response = nebis::http::problem_response(
+            {.word = type, .detail = std::string(nebis::c::view(detail)), .retry_after = seconds}, {});
+        made->view.show(made->response);
+        static_cast<nebis_response&>(*made) = made->view.shown;
+        *response = made.release();
+        return NEBIS_OK;
+    });
+}
+
+void nebis_free_problem(const nebis_response* response) { delete static_cast<const nebis::c::OwnedProblem*>(response); }
 
 nebis_certainty nebis_http_certainty(const nebis_response* response) {
     if (!response) return NEBIS_UNKNOWN;

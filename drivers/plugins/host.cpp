@@ -71,7 +71,8 @@ Host::Host(const Settings& settings, const Request* request)
              .flags = 0,
              .fields = nullptr,
              .field_count = 0,
-             .message = nullptr};
+             .message = nullptr,
+             .sender = nullptr};
 }
 
 nebis_bytes Host::missing(std::string message) {

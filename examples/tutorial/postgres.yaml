@@ -1,6 +1,6 @@
 nebis:
   idempotent:
-    defaults: "0.3"
+    defaults: "0.4"
     datasources:
       primary:
         driver: postgres

@@ -2,7 +2,7 @@
 add_library(nebis_gateway_callers STATIC
     caller.cpp fetch.cpp fields.cpp forward_auth.cpp header_callers.cpp identity_headers.cpp jwt_caller.cpp
     jwt_keys.cpp jwt_signature.cpp jwt_token.cpp key_source.cpp resolver.cpp
-    binding.cpp dpop.cpp host_lookup.cpp webhook_providers.cpp webhook_signature.cpp
+    dpop.cpp host_lookup.cpp webhook_providers.cpp webhook_signature.cpp
 )
 nebis_position_independent_(nebis_gateway_callers)
 target_include_directories(nebis_gateway_callers PUBLIC .. PRIVATE ${NEBIS_PRIVATE_INCLUDES})

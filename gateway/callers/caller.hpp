@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/answer.hpp"
+#include "nebis/policy.hpp"
 #include "nebis/request.hpp"
 
 #include <chrono>
@@ -21,7 +22,7 @@ struct CallerSettings {
     std::string key_file, audience_claim, subject_claim, tenant_claim;
     std::vector<std::string> issuers, audiences, jwks_urls, algorithms, copy_headers;
     bool allow_http = false;
-    bool new_defaults = false;  ///< `defaults: "0.3"`
+    DefaultsVersion defaults = DefaultsVersion::v0_2;
     std::string url, ca_file;
     std::chrono::milliseconds timeout{3000};
     std::string credential_secret;  ///< `gateway.credential-secret`

@@ -19,11 +19,6 @@ bool is_field_value(std::string_view value) noexcept {
     return std::ranges::none_of(value, [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; });
 }
 
-bool is_spelling_of(std::string_view name, std::string_view other) noexcept {
-    const auto fold = [](char c) { return c == '_' || c == '.' ? '-' : base::lower(c); };
-    return std::ranges::equal(name, other, {}, fold, fold);
-}
-
 bool is_hop_or_framing(std::string_view name) noexcept {
     static constexpr std::array<std::string_view, 11> names{
         "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Proxy-Authorization", "TE",

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "identify/senders/field_roles.hpp"
 #include "nebis/request.hpp"
 
 #include <cstddef>
@@ -16,8 +17,7 @@ bool is_field_name(std::string_view name) noexcept;
 /// False if `value` contains a control character other than a tab.
 bool is_field_value(std::string_view value) noexcept;
 
-/// Ignores case and treats `_` and `.` as `-`, because many frameworks cannot tell such names apart.
-bool is_spelling_of(std::string_view name, std::string_view other) noexcept;
+using identify::is_spelling_of;
 
 /// Whether a header describes one connection or the framing of one message.
 bool is_hop_or_framing(std::string_view name) noexcept;

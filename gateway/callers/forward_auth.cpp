@@ -31,7 +31,7 @@ public:
           timeout_(settings.timeout),
           headers_(settings),
           copied_(settings.copy_headers),
-          speaks_to_client_(settings.new_defaults) {}
+          speaks_to_client_(settings.defaults >= DefaultsVersion::v0_3) {}
 
     std::optional<Result<Identity>> identify(const Request&, const Origin&) const override { return std::nullopt; }
 

@@ -35,7 +35,7 @@ public:
           algorithms_(std::move(algorithms)),
           sources_(std::move(sources)),
           clocks_(std::move(clocks)),
-          requires_proof_(settings.new_defaults) {}
+          requires_proof_(settings.defaults >= DefaultsVersion::v0_3) {}
 
     std::optional<Result<Identity>> identify(const Request& request, const Origin&) const override {
         const auto token = find_token(request);

@@ -175,6 +175,7 @@ void EngineCall::complete(const Completion& completion) {
 void EngineCall::respond(Answer answer) {
     const Outcome outcome = answer.outcome;
     client_.outcome = answer.unprotected ? "passed" : to_string(outcome);
+    if (answer.error && answer.error->code() == "other-credential") client_.outcome = "other_credential";
     if (relay_ && end_ != Relay::End::complete && (outcome == Outcome::fresh || relay_->streaming())) {
         client_.outcome = end_ == Relay::End::not_sent ? "not_sent" : answer.unprotected ? "passed" : "outcome_unknown";
         return relay_->report(end_);

@@ -38,8 +38,9 @@ bool count_body(Client& client) {
     const std::size_t all_bytes = shared.buffered_bytes += size - std::exchange(client.counted_bytes, size);
     if (all_bytes > client.setup->max_buffered_bytes) return false;
     if (memory == client.counted_memory) return true;
-    const std::size_t limit = std::min(shared.max_body_memory.load(std::memory_order_relaxed),
-                                       client.setup->new_defaults ? client.setup->max_buffered_bytes : SIZE_MAX);
+    const std::size_t limit =
+        std::min(shared.max_body_memory.load(std::memory_order_relaxed),
+                 client.setup->defaults >= DefaultsVersion::v0_3 ? client.setup->max_buffered_bytes : SIZE_MAX);
     // What does not fit is never added, so that it cannot make a smaller request fail.
     const std::size_t added = memory - client.counted_memory;
     std::size_t used = shared.body_memory.load(std::memory_order_relaxed);

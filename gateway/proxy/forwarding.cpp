@@ -65,7 +65,8 @@ void append_forwarding_fields(std::string& out, const Client& client) {
         append_field(out, "X-Forwarded-Proto", client.socket.secure() ? "https" : "http");
     if ((!client.trusted || !request.find("X-Forwarded-Host")) && !request.host.empty())
         append_field(out, "X-Forwarded-Host", request.host);
-    if (client.setup->new_defaults) out += request.version == 11 ? "Via: 1.1 nebis\r\n" : "Via: 1.0 nebis\r\n";
+    if (client.setup->defaults >= DefaultsVersion::v0_3)
+        out += request.version == 11 ? "Via: 1.1 nebis\r\n" : "Via: 1.0 nebis\r\n";
 }
 
 }  // namespace
@@ -105,7 +106,8 @@ std::string_view forwarded_client(const Client& client) {
 
 std::optional<unsigned> max_forwards(const Client& client) noexcept {
     const Head& request = client.request;
-    if (!client.setup->new_defaults || (request.method != "OPTIONS" && request.method != "TRACE")) return std::nullopt;
+    if (client.setup->defaults < DefaultsVersion::v0_3 || (request.method != "OPTIONS" && request.method != "TRACE"))
+        return std::nullopt;
     return base::parse_number<unsigned>(request.value("Max-Forwards"));
 }
 

@@ -144,7 +144,8 @@ void treat_body_as_bytes(Request& request) {
 Request repeated_request(const Client& client, const Match& match, const Identity& caller, bool as_bytes,
                          unsigned redirects) {
     Request request = request_of(client, match);
-    apply_identity(request, caller, *client.route, client.request.host);
+    const bool has_credential = apply_identity(request, caller, *client.route, client.request.host);
+    set_sender(request, *client.route, has_credential, client.peer);
     if (as_bytes) treat_body_as_bytes(request);
     set_redirects(request, redirects);
     return request;
@@ -189,7 +190,9 @@ Task<bool> protect(Client& client, const Match& match) {
     }
     const Identity& caller = *check->identity;
     client.auth_cookies = std::move(check->cookies);
-    if (!apply_identity(request, caller, route, client.request.host))
+    const bool has_credential = apply_identity(request, caller, route, client.request.host);
+    set_sender(request, route, has_credential, client.peer);
+    if (!has_credential)
         warn_once(client, *route.reported_no_credential,
                   "a protected request has no credential that the gateway recognizes as a user's",
                   "another user with the same request and key may get its response; name the caller's `header` or "

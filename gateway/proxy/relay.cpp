@@ -113,9 +113,10 @@ void Relay::start_request() {
 /// RFC 9110, 9.2.2. A protected route or a key says that this GET has effects.
 bool Relay::may_resend() const noexcept {
     const Head& request = client_.request;
-    return client_.setup->new_defaults && !resent_ && (request.method == "GET" || request.method == "HEAD") &&
-           request.framing == Framing::none && !(client_.route && client_.route->protects) &&
-           !request.find("Idempotency-Key") && interim_responses_ == 0 && link_.socket->input().empty();
+    return client_.setup->defaults >= DefaultsVersion::v0_3 && !resent_ &&
+           (request.method == "GET" || request.method == "HEAD") && request.framing == Framing::none &&
+           !(client_.route && client_.route->protects) && !request.find("Idempotency-Key") && interim_responses_ == 0 &&
+           link_.socket->input().empty();
 }
 
 /// In pieces, so that the socket never holds a second copy of a large body.
@@ -211,9 +212,9 @@ std::optional<Relay::End> Relay::download() {
         constexpr std::string_view event_stream = "text/event-stream";
         is_event_stream_ =
             base::equal_ignoring_case(response_.value("Content-Type").substr(0, event_stream.size()), event_stream);
-        is_stream_ = is_event_stream_ ||
-                     (response_.framing != Framing::length && ((!recording_ && client_.setup->new_defaults) ||
-                                                               is_stream_type(response_.value("Content-Type"))));
+        is_stream_ = is_event_stream_ || (response_.framing != Framing::length &&
+                                          ((!recording_ && client_.setup->defaults >= DefaultsVersion::v0_3) ||
+                                           is_stream_type(response_.value("Content-Type"))));
         // Only a chunked response can carry the trailers that the service announces.
         if (!recording_ || is_event_stream_ || response_.find("Trailer")) start_streaming();
         if (!streaming_ && response_.framing != Framing::length) stream_at_ = Clock::now() + stream_after;
@@ -223,8 +224,8 @@ std::optional<Relay::End> Relay::download() {
     const auto used = download_.read(service.input(), piece_);
     if (const auto* fault = std::get_if<Fault>(&used)) return fail(End::broken, invalid_response, fault->detail);
     service.consume(std::get<std::size_t>(used));
-    if (service.ended() && response_.framing == Framing::until_close && recording_ && client_.setup->new_defaults &&
-        service.may_be_truncated())
+    if (service.ended() && response_.framing == Framing::until_close && recording_ &&
+        client_.setup->defaults >= DefaultsVersion::v0_3 && service.may_be_truncated())
         return fail(End::broken, "the upstream closed TLS without close_notify, so its response may be incomplete",
                     "let it send Content-Length");
     if (service.ended() && !service.broken()) download_.end_of_stream();
@@ -293,7 +294,7 @@ Time Relay::deadline() const noexcept {
 
 /// When an unprotected exchange ends because its client has left or the gateway stops.
 Time Relay::give_up_at() const noexcept {
-    if (recording_ || !client_.setup->new_defaults) return Time::max();
+    if (recording_ || client_.setup->defaults < DefaultsVersion::v0_3) return Time::max();
     if (client_.worker.draining && is_event_stream_ && client_.request.method == "GET")
         return client_.worker.draining_since + subscription_grace;
     const Socket& socket = client_.socket;
@@ -414,7 +415,7 @@ Task<bool> Relay::tunnel() {
         const Setup& setup = *client_.setup;
         Time deadline =
             last_progress_ + (service.ended() || client.ended() ? setup.client_timeout : setup.stream_timeout);
-        if (client_.worker.draining && setup.new_defaults)
+        if (client_.worker.draining && setup.defaults >= DefaultsVersion::v0_3)
             deadline = std::min(deadline, client_.worker.draining_since + subscription_grace);
         if (now >= deadline) break;
         co_await client_.waiter.until(deadline);

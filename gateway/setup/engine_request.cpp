@@ -3,6 +3,7 @@
 
 #include "headers.hpp"
 #include "identify/request_forms.hpp"
+#include "identify/senders/sender.hpp"
 
 namespace nebis::gateway {
 
@@ -40,6 +41,16 @@ bool apply_identity(Request& request, const Identity& identity, const Route& rou
     forms->proxied = identify::RequestForms::Proxied{binding.digest, route.writes_scheme_4};
     request.forms = std::move(forms);
     return !binding.lacks_credential;
+}
+
+void set_sender(Request& request, const Route& route, bool has_credential, const std::string& peer) {
+    const bool is_named = !route.binding.header.empty() || !route.binding.cookie.empty();
+    if (!route.binds_sender || (is_named && has_credential)) return;
+    request.sender =
+        std::make_shared<identify::Sender>(identify::Sender{.entry_point = identify::Sender::EntryPoint::gateway,
+                                                            .address = peer,
+                                                            .unbound = route.binding.unbound,
+                                                            .secret = route.binding.secret});
 }
 
 void set_redirects(Request& request, unsigned count) {

@@ -57,9 +57,7 @@ std::vector<DriverKey> listener_keys() {
             "The HMAC key for the stored digests of credentials. Set it if credentials can be guessed, as passwords "
             "can. It must be the same on all instances.",
             16, 4096),
-        list_key("unbound-names", "",
-                 "Headers and cookies that may differ between the tries of a request, although they look like a "
-                 "credential, tenant or account. List `Host` if clients retry under another host name."),
+        list_key("unbound-names", "", "More names for `http.unbound-names`. A reload applies them."),
         text_key("headers.key", "Idempotency-Key",
                  "The header that carries the key to the service. Rename it if a Go proxy such as Caddy or Traefik "
                  "stands behind the gateway, because those resend requests with `Idempotency-Key`."),

@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "callers/resolver.hpp"
 #include "headers.hpp"
+#include "identify/request_forms.hpp"
 #include "nebis/admin.hpp"
 #include "net/head.hpp"
 #include "setup/section.hpp"
@@ -116,7 +117,8 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
         }
     }
     // For dtm, 409 is a final failure whatever its headers are.
-    const auto by_status = route.new_defaults && !route.dtm ? http::certainty_with_retry_after : http::certainty_of;
+    const auto by_status =
+        route.defaults >= DefaultsVersion::v0_3 && !route.dtm ? http::certainty_with_retry_after : http::certainty_of;
     return [listed, dtm = route.dtm, webhook = route.webhook, by_status](const http::Reply& reply) {
         if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
         auto found = listed.find(reply.status);
@@ -135,7 +137,7 @@ std::shared_ptr<const http::Presentation> route_presentation(const Section& sect
     http::Presentation presentation = read_presentation(configuration);
     if (presentation.documentation_url.empty()) presentation.documentation_url = draft_url;
     presentation.certainty = read_statuses(section, route);
-    presentation.replays_all_headers = route.new_defaults;
+    presentation.replays_all_headers = route.defaults >= DefaultsVersion::v0_3;
     if (route.webhook) presentation.in_progress_status = 409;  // a configured 202 would acknowledge the event
     if (configuration.text("http.cors.allowed-origins").empty())
         for (const char* name :
@@ -168,7 +170,7 @@ std::string choose_caller(const Section& gateway, const Section& section, Route&
 }
 
 void choose_binding(const Section& gateway, const std::string& caller, std::string_view type, Route& route) {
-    callers::BindingRule& rule = route.binding;
+    identify::HashBinding& rule = route.binding;
     rule.named_may_be_shared = type == "api-key";
     rule.finds_credentials = type == "credential-bound" || type == "api-key";
     if (rule.finds_credentials) {
@@ -178,8 +180,12 @@ void choose_binding(const Section& gateway, const std::string& caller, std::stri
         rule.secret = gateway.text("credential-secret");
     }
     rule.unbound = gateway.list("unbound-names");
+    const std::string general = gateway.configuration().text("http.unbound-names");
+    for (const std::string_view name : http::list_items(general)) rule.unbound.emplace_back(name);
     if (!route.key_header.empty()) rule.unbound.push_back(route.key_header);
-    route.writes_scheme_4 = !gateway.configuration().has("request-hash-scheme");
+    // dtm retries a branch from any of its servers.
+    route.binds_sender = type == "credential-bound" && route.key_header.empty() && !route.dtm;
+    route.writes_scheme_4 = !identify::pins_scheme_before_4(gateway.configuration().text("request-hash-scheme"));
 }
 
 void read_replay_settings(const Section& section, std::string_view caller_type, Route& route) {
@@ -190,7 +196,7 @@ void read_replay_settings(const Section& section, std::string_view caller_type, 
     const std::string encoding = section.text("accept-encoding");
     if (encoding == "keep")
         route.accept_encoding = AcceptEncoding::keep;
-    else if (encoding == "gzip" || (encoding.empty() && route.new_defaults && !route.webhook))
+    else if (encoding == "gzip" || (encoding.empty() && route.defaults >= DefaultsVersion::v0_3 && !route.webhook))
         route.accept_encoding = AcceptEncoding::gzip;
 }
 
@@ -266,7 +272,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     route.enabled = keys.text("enforcement") != "off";
     route.observes = keys.text("enforcement") == "observe";
     route.enforce_percent = section.number("enforce-percent");
-    route.new_defaults = keys.text("defaults") == "0.3";
+    route.defaults = section.configuration().defaults(policy).value();
     choose_binding(gateway, implicit ? "credential-bound" : section.text("caller"), caller_type, route);
     read_replay_settings(section, caller_type, route);
     route.presentation = route_presentation(section, route);
@@ -310,7 +316,7 @@ std::shared_ptr<const Caller> read_caller(const Section& gateway, const std::str
     settings.audience_claim = section.text("audience-claim");
     settings.allow_http = section.flag("allow-http");
     settings.copy_headers = section.list("copy-headers");
-    settings.new_defaults = gateway.configuration().text("defaults") == "0.3";
+    settings.defaults = gateway.defaults();
     settings.key_file = section.file("key-file");
     settings.jwks_urls = section.list("jwks-url");
     if (settings.type == "jwt" || section.has("subject-claim")) settings.subject_claim = section.text("subject-claim");

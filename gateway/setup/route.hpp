@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "callers/binding.hpp"
 #include "callers/caller.hpp"
 #include "callers/webhook.hpp"
+#include "identify/senders/hash_binding.hpp"
 #include "nebis/http.hpp"
 #include "setup/paths.hpp"
 #include "setup/upstream.hpp"
@@ -47,9 +47,10 @@ struct Route {
     bool stripe = false;
     bool dtm = false;
     const callers::WebhookProvider* webhook = nullptr;
-    callers::BindingRule binding;
+    identify::HashBinding binding;
+    bool binds_sender = false;  ///< the caller is `credential-bound`, and the key may come from the content
     bool writes_scheme_4 = true;
-    bool new_defaults = false;  ///< `defaults: "0.3"`
+    DefaultsVersion defaults = DefaultsVersion::v0_2;
     bool replays_cookies = false;
     AcceptEncoding accept_encoding = AcceptEncoding::identity;
     /// Whether the log has said that a request had no recognized credential.

@@ -27,7 +27,7 @@ public:
     std::string text(std::string_view key) const { return configuration_.text(path(key)); }
     std::vector<std::string> list(std::string_view key) const { return configuration_.list(path(key)); }
     std::string file(std::string_view key) const { return configuration_.file(path(key)); }
-    bool has_new_defaults() const { return configuration_.text("defaults") == "0.3"; }
+    DefaultsVersion defaults() const { return configuration_.defaults(); }
     bool flag(std::string_view key) const { return text(key) == "true"; }
     std::size_t number(std::string_view key) const { return base::parse_number<std::size_t>(text(key)).value_or(0); }
     std::chrono::milliseconds millis(std::string_view key) const { return std::chrono::milliseconds(number(key)); }

@@ -38,10 +38,11 @@ void read_listener(const Section& gateway, Setup& setup) {
 }
 
 void read_lifecycle(const Section& gateway, Setup& setup) {
-    setup.new_defaults = gateway.has_new_defaults();
-    setup.watches_files = gateway.has("watch-files") ? gateway.flag("watch-files") : setup.new_defaults;
+    setup.defaults = gateway.defaults();
+    setup.watches_files =
+        gateway.has("watch-files") ? gateway.flag("watch-files") : setup.defaults >= DefaultsVersion::v0_3;
     auto required = gateway.list("requires");
-    if (!gateway.has("requires")) required = {setup.new_defaults ? "upstream" : "store"};
+    if (!gateway.has("requires")) required = {setup.defaults >= DefaultsVersion::v0_3 ? "upstream" : "store"};
     setup.requires_store = std::erase(required, "store") > 0;
     setup.requires_upstream = std::erase(required, "upstream") > 0;
     if (!required.empty())
@@ -97,7 +98,7 @@ bool keeps_default_route(const Section& gateway, const Setup& setup) {
         return route.protects || route.name == "default" ||
                (route.hosts.empty() && std::ranges::any_of(route.paths, covers_all));
     };
-    return setup.routes.empty() || (gateway.configuration().text("defaults") == "0.3" && setup.default_upstream &&
+    return setup.routes.empty() || (gateway.defaults() >= DefaultsVersion::v0_3 && setup.default_upstream &&
                                     std::ranges::none_of(setup.routes, replaces_default));
 }
 

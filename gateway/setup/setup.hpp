@@ -28,7 +28,7 @@ struct Setup {
     std::size_t threads = 1;
     TlsContext tls;  ///< null: plain HTTP
     std::string access_log;
-    bool new_defaults = false;  ///< `defaults: "0.3"`
+    DefaultsVersion defaults = DefaultsVersion::v0_2;
     bool requires_store = true, requires_upstream = false, watches_files = false;
     std::optional<Engine> engine;  ///< in which the routes are registered
 

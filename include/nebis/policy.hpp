@@ -77,10 +77,12 @@ enum class CorrectedRequests : std::uint8_t {
     refuse,     ///< the corrected request is a mismatch
 };
 
-/// The release whose default behaviour applies (`defaults`). docs/operate/upgrade.md lists the differences.
+/// The release whose default behaviour applies (`defaults`). Each value includes the earlier ones, so compare with
+/// `>=`. docs/operate/upgrade.md lists the differences.
 enum class DefaultsVersion : std::uint8_t {
     v0_2,  ///< "0.2", which also applies if no version is set
-    v0_3,  ///< "0.3", recommended for new programs
+    v0_3,  ///< "0.3"
+    v0_4,  ///< "0.4", recommended for new programs
 };
 
 /// Where the idempotency key comes from. A string converts to a key expression, such as "#order.id".

@@ -12,7 +12,8 @@ namespace nebis {
 
 namespace identify {
 struct RequestForms;
-}
+struct Sender;
+}  // namespace identify
 
 /// One header or form field, with its bytes as received. Lists of them keep their order and repeats.
 struct Header {
@@ -50,6 +51,8 @@ struct Request {
     std::string binding = {};
     /// Set by the C API: the request as it was received, and as earlier releases saw it.
     std::shared_ptr<const identify::RequestForms> forms = {};
+    /// Set by the entry points for HTTP: who sent the request. It decides who may get the stored response.
+    std::shared_ptr<const identify::Sender> sender = {};
 
     /// Returns the route parameter of that name; empty if the route has none.
     std::string_view parameter(std::string_view name) const noexcept {

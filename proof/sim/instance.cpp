@@ -91,7 +91,7 @@ Configuration configuration(const Plan& plan, int number, int generation) {
             ", flood-filter-keys: " + std::to_string(plan.flood_filter) + "}, ";
     add("scheduler-interval-millis", plan.scheduler);
     add("processing-timeout-millis", plan.processing_timeout);
-    text += "defaults: \"0.2\", ";
+    text += "defaults: \"0." + std::to_string(plan.defaults) + "\", ";
     text += "scheduler-cron: \"*/5 * * * * *\", ";
     if (plan.own_rows) text += "own-rows-only: true, own-rows-millis: " + std::to_string(own_rows_millis) + ", ";
     text += "breaker: {failures: " + std::to_string(plan.breaker_failures) +

@@ -90,6 +90,7 @@ const std::vector<Row>& rows() {
         {KNOB(breaker_failures), {5, 1, 20}, false, "breaker.failures"},
         {KNOB(breaker_open), {200, 10, 1000}, false, "breaker.open-millis"},
         {KNOB(mixed_schemes), {0, 0, 1}, false, "request-hash-scheme"},
+        {KNOB(defaults), {4, 4, 3, 2}, false, "defaults"},
         {KNOB(seals), {0, 0, 1, 2, 2, 3}},
         {KNOB(census), {0, 0, 1}},
         {KNOB(odd_settings), {0, 1, 1, 1}},

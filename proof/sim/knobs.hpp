@@ -43,7 +43,8 @@ struct Plan {
                  local_cache = 0, batch_max = 0, queue_max = 0, sessions = 0, attempts_max = 0, flood_filter = 0,
                  scheduler = 0, processing_timeout = 0, own_rows = 0, breaker_failures = 0, breaker_open = 0,
                  mixed_schemes = 0, seals = 0;
-    std::int64_t census = 0;  ///< 1: the store counts its open records, and the gauges are compared with it
+    std::int64_t defaults = 0;  ///< 4 means "0.4"
+    std::int64_t census = 0;    ///< 1: the store counts its open records, and the gauges are compared with it
 
     /// Those that are drawn from the table of settings, by their place in drawn_settings() (settings.hpp).
     static constexpr std::size_t most_settings = 40;

@@ -31,7 +31,7 @@ std::vector<std::array<Release, 2>> upgrade_stages(const Options& options) {
     if (options.upgrade_from.empty()) return {};
     const Release old{options.upgrade_from};
     const Release careful{{}, {"--set", "request-hash-scheme=" + std::to_string(options.previous_scheme)}};
-    const Release plain, current{{}, {"--set", "defaults=0.3"}};
+    const Release plain, current{{}, {"--set", "defaults=0.4"}};
     return {{old, old},         {careful, old},   {careful, careful}, {old, careful},   {old, old},
             {careful, careful}, {plain, careful}, {plain, plain},     {current, plain}, {current, current}};
 }
@@ -219,6 +219,7 @@ int main(int argc, char** argv) {
     trial.chaos.services.gateway = gateway;
     if (trial.convict) trial.chaos.services.more = {"--set", "enforcement=off"};
     if (short_run) options.cycles = 30;
+    options.trial.chaos.services.newest_defaults = options.upgrade_from.empty();
     if (!options.upgrade_from.empty())
         options.cycles =
             static_cast<int>(nebis::torture::upgrade_stages(options).size()) * nebis::torture::cycles_per_round;

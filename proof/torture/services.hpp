@@ -23,7 +23,8 @@ struct ServicesOptions {
     std::chrono::milliseconds local_cache{5'000};  ///< so long instances answer from their own memory
     bool clocks = false;                           ///< each service has a wall clock of its own, see `Services::clock`
     std::vector<std::string> more = {};            ///< arguments of nebis-torture-service
-    bool gateway = false;  ///< the instances are `nebis gateway`, and the bank is their upstream
+    bool gateway = false;         ///< the instances are `nebis gateway`, and the bank is their upstream
+    bool newest_defaults = true;  ///< false during an upgrade, because an earlier release would refuse them
 };
 
 /// A build of nebis-torture-service, and the arguments that only this build gets.

@@ -112,13 +112,14 @@ public:
     /// True if the record may have had another status when the operator saw only its version.
     bool needs_seen_status() const {
         if (action.seen_status || !is_final(record().status) || record().status == RecordStatus::marked) return false;
-        if (found.view.cause || state.core.context()->settings.has_new_defaults()) return true;
+        if (found.view.cause || state.core.context()->settings.has_defaults(DefaultsVersion::v0_3)) return true;
         const auto entries = state.core.notes().client().run([&](AdminSession& session, Deadline deadline) {
             return session.audit({.record_id = found.view.id, .limit = 1'000}, deadline);
         });
-        return entries && std::ranges::any_of(*entries, [&](const AuditEntry& entry) {
-                   return entry.version == record().version && entry.action != "purge" && entry.result != "stale";
-               });
+        if (!entries) return !runtime::lacks_admin_tables(entries.error());
+        return std::ranges::any_of(*entries, [&](const AuditEntry& entry) {
+            return entry.version == record().version && entry.action != "purge" && entry.result != "stale";
+        });
     }
 
     void index() const {
@@ -241,11 +242,12 @@ Result<KeyRuleChange> Admin::accept_key_rule(const std::string& name, const Poli
     if (!settings) return std::move(settings).error();
     const std::string operation = name == own_name ? config::stored_name(*settings) : name;
 
-    if (const auto change = runtime::HidingChange::refused(core.notes(), operation);
-        change && !change->digest.empty()) {
-        const auto accepted = change->accepted(core.notes());
+    const auto hiding = runtime::HidingChange::refused(core.notes(), operation);
+    if (!hiding && !runtime::lacks_admin_tables(hiding.error())) return hiding.error();
+    if (hiding && !hiding->digest.empty()) {
+        const auto accepted = hiding->accepted(core.notes());
         if (!accepted) return accepted.error();
-        if (!*accepted) return admin::accept_hiding_change(core.notes(), *change, operation, action);
+        if (!*accepted) return admin::accept_hiding_change(core.notes(), *hiding, operation, action);
     }
 
     // The rule is stored in the operation's first table.

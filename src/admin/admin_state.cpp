@@ -77,9 +77,7 @@ Error invalid(std::string message, std::string hint) {
     return Error(ErrorKind::rejected_input, std::move(message), {}, std::move(hint)).with_code("invalid");
 }
 
-bool lacks_admin_tables(const Error& error) {
-    return error.kind() == ErrorKind::unsupported || error.kind() == ErrorKind::misconfigured;
-}
+bool lacks_admin_tables(const Error& error) { return runtime::lacks_admin_tables(error) || runtime::is_denied(error); }
 
 RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     RecordView view = runtime::view_of(std::move(record), runtime::ViewFor::operators);
@@ -142,7 +140,7 @@ Result<admin::Fleet> Admin::State::survey() {
     const std::size_t configured = names.size();
     const auto notes = core.notes().starting_with(runtime::operation_topic, {}, 1'000);
     fleet.has_notes = notes.has_value();
-    if (!notes && !admin::lacks_admin_tables(notes.error())) fleet.blocking = notes.error();
+    if (!notes && !runtime::lacks_admin_tables(notes.error())) fleet.blocking = notes.error();
     for (const Note& note : notes ? *notes : std::vector<Note>())
         fleet.operations[note.name] = runtime::OperationNote::read(note);
     for (const auto& operation : core.registry().list())

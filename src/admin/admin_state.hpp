@@ -45,7 +45,7 @@ Result<std::optional<Located>> find_live(const Fleet& fleet, const std::string& 
 Result<std::optional<Record>> find_without_bodies(const Table& table, const std::string& trace_id);
 
 Error invalid(std::string message, std::string hint = {});
-/// True if the store has no admin tables, so that trying again does not help.
+/// True if the store has no admin tables or this user may not use them, so that trying again does not help.
 bool lacks_admin_tables(const Error& error);
 
 }  // namespace nebis::admin

@@ -27,15 +27,17 @@ Result<milliseconds> ahead_of_here(Store& store, Deadline deadline) {
     return milliseconds(*there) - (asked + here()) / 2;
 }
 
-std::optional<std::size_t> count_unknown(Store& store, Deadline deadline) {
+/// Empty if the store's driver cannot count.
+Result<std::optional<std::size_t>> count_unknown(Store& store, Deadline deadline) {
     const auto session = store.open(deadline);
-    auto* const census = session ? dynamic_cast<BacklogCensus*>(session->get()) : nullptr;
-    if (!census) return std::nullopt;
+    if (!session) return session.error();
+    auto* const census = dynamic_cast<BacklogCensus*>(session->get());
+    if (!census) return std::optional<std::size_t>();
     const auto backlog = census->backlog(deadline);
-    if (!backlog) return std::nullopt;
+    if (!backlog) return backlog.error();
     std::size_t unknown = 0;
     for (const Backlog::Open& open : backlog->open) unknown += open.status == RecordStatus::unknown ? open.records : 0;
-    return unknown;
+    return std::optional(unknown);
 }
 
 Error damaged(const std::string& table, const KeyReport& key) {
@@ -53,7 +55,10 @@ Result<void> look(Store& store, Checkup& found, Deadline deadline) {
     auto ahead = ahead_of_here(store, deadline);
     if (!ahead) return std::move(ahead).error();
     found.ahead = *ahead;
-    found.unknown = count_unknown(store, deadline);
+    if (const auto unknown = count_unknown(store, deadline))
+        found.unknown = *unknown;
+    else if (unknown.error().kind() != ErrorKind::unsupported)
+        found.cautions.push_back("the unknown outcomes could not be counted: " + unknown.error().text());
     auto* const index = dynamic_cast<KeyCheck*>(&store);
     if (!index) return {};
     auto key = index->check_key(deadline);

@@ -1,12 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include <string>
+#include "nebis/policy.hpp"
 
-/// What `defaults: "0.3"` changes. The table is in default_changes.cpp.
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// The values of `defaults`, and what each one changes. The tables are in default_changes.cpp.
 namespace nebis::config {
 
-/// The table in Markdown. `nebis-settings --update docs` copies it into docs/operate/upgrade.md.
-std::string default_changes_table();
+/// In the order of `DefaultsVersion`.
+inline constexpr std::array<const char*, 3> defaults_names{"0.2", "0.3", "0.4"};
+
+/// Reads any spelling that the loader accepts, such as "v0.3.0". Empty if this release has no such version.
+std::optional<DefaultsVersion> parse_defaults(std::string_view text);
+
+/// What a version changes in the one before it, in Markdown. `nebis-settings --update docs` copies it into
+/// docs/operate/upgrade.md.
+std::string default_changes_table(DefaultsVersion version);
 
 }  // namespace nebis::config

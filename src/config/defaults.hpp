@@ -114,9 +114,9 @@ struct OperationSettings {
     Extension<TransactionHooks> transaction_hooks;
     Extension<const Redactor> redactor;
 
-    /// True if this operation has `defaults: "0.3"`. Each behaviour that depends on it has a row in
+    /// True if this operation has these `defaults` or later ones. Each behaviour that depends on it has a row in
     /// default_changes.cpp.
-    bool has_new_defaults() const noexcept { return defaults_version >= DefaultsVersion::v0_3; }
+    bool has_defaults(DefaultsVersion version) const noexcept { return defaults_version >= version; }
 };
 
 /// A store's database (`datasources.<name>`) or a lock service (`lock`, `locks.<name>`).
@@ -200,6 +200,7 @@ struct HttpSettings {
     std::string documentation_url;
     std::string replayed_header = "Idempotency-Replayed";
     std::vector<std::string> replay_headers;  ///< in addition to those that are always stored
+    std::vector<std::string> unbound_names;   ///< headers and cookies that do not tell senders apart
     InProgressStatus in_progress_status = InProgressStatus::conflict;
     MismatchStatus mismatch_status = MismatchStatus::unprocessable;
     std::size_t threads = 2;

@@ -59,6 +59,15 @@ std::vector<Row> http_rows() {
          .about = "Additional response headers to store and replay, such as `X-Signature`. Headers that are needed to "
                   "interpret the response, such as Content-Type, Content-Encoding and Location, are always stored; "
                   "docs/guide/http.md lists them. Set-Cookie is never stored."},
+        {.path = "http.unbound-names",
+         .field = [](T& t) -> Field { return &t.settings.http.unbound_names; },
+         .kind = Kind::list,
+         .max = 64,
+         .check = check_header_name,
+         .about =
+             "Headers and cookies that may differ between the tries of a request, so that they do not tell senders "
+             "apart. List `Host` if clients retry under another host name, and `X-Forwarded-For` if they retry "
+             "from another address. See docs/guide/callers.md."},
         {.path = "http.in-progress-status",
          .field = [](T& t) -> Field { return reinterpret_cast<unsigned char*>(&t.settings.http.in_progress_status); },
          .kind = Kind::choice,

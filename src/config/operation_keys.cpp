@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "config/default_changes.hpp"
 #include "config/key_table.hpp"
 #include "config/value_checks.hpp"
 
@@ -32,10 +33,11 @@ std::vector<Row> operation_rows() {
         {.path = "defaults",
          .field = [](T& t) -> Field { return choice(t.operation.defaults_version); },
          .kind = Kind::choice,
-         .choices = {"0.2", "0.3"},
+         .choices = {defaults_names.begin(), defaults_names.end()},
          .check = check_defaults_version,
-         .about = "The release whose default behaviour applies. Set `\"0.3\"` in a new configuration; "
-                  "docs/operate/upgrade.md lists what it changes. If it is not set, Nebis uses `\"0.2\"` and logs a "
+         .about = "The release whose default behaviour applies. Set `\"0.4\"` in a new configuration. Each value "
+                  "includes the earlier ones, and docs/operate/upgrade.md lists what it changes. If it is not set, "
+                  "Nebis uses `\"0.2\"` and logs a "
                   "notice at start-up. It is independent of `profile`, and any key that you set overrides it."},
         {.path = "profile",
          .field = [](T& t) -> Field { return choice(t.operation.profile); },
@@ -264,7 +266,8 @@ std::vector<Row> operation_rows() {
          .kind = Kind::millis,
          .min = 10,
          .max = 3'600'000,
-         .about = "The maximum duration of an attempt, including renewals.",
+         .about = "The maximum duration of an attempt, including renewals. If it is not set, the gateway allows one "
+                  "hour, and a C++ consumer 30 minutes.",
          .too_low = "slow but healthy handlers lose their lease",
          .too_high = "a handler that hangs blocks its key that long"},
 

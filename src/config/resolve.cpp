@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "config/cross_checks.hpp"
+#include "config/default_changes.hpp"
 #include "config/diagnostics.hpp"
 #include "config/key_table.hpp"
 #include "config/settings.hpp"
@@ -31,7 +32,7 @@ Overrides values_of(const Policy& p) {
     };
     const auto same = [](const auto& value) { return value; };
     const auto size = [](std::size_t value) { return std::to_string(value); };
-    put("defaults", p.defaults, [](DefaultsVersion v) { return word(v, std::array{"0.2", "0.3"}); });
+    put("defaults", p.defaults, [](DefaultsVersion v) { return word(v, defaults_names); });
     put("key-required", p.key_required, flag);
     put("scope", p.scope, [](Scope v) { return word(v, std::array{"caller", "tenant", "public"}); });
     put("mode", p.mode, [](Mode v) { return word(v, std::array{"execute", "atomic", "hooked", "mark"}); });
@@ -312,6 +313,7 @@ TokenKeys token_keys(const TokenSettings& token) {
 
 std::vector<payload::RingKey> seal_keys(const SealSettings& seal) {
     std::vector<payload::RingKey> keys;
+    keys.reserve(seal.keys.size());
     for (const auto& [id, secret] : seal.keys) keys.push_back({.id = id, .secret = secret.secret});
     return keys;
 }

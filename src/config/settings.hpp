@@ -107,8 +107,8 @@ struct Settings {
     std::map<std::string, Location, std::less<>> where;  ///< the location of each written value, by dotted path
     std::vector<std::string> warnings;                   ///< "file:line:column: …"
 
-    /// True if the instance has `defaults: "0.3"`. For the behaviour of one operation, ask its `OperationSettings`.
-    bool has_new_defaults() const noexcept { return defaults.has_new_defaults(); }
+    /// True if the instance has these `defaults` or later ones. For one operation, ask its `OperationSettings`.
+    bool has_defaults(DefaultsVersion version) const noexcept { return defaults.has_defaults(version); }
 };
 
 /// The token secrets as TokenService::make takes them.

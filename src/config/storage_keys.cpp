@@ -34,7 +34,8 @@ std::vector<Row> storage_rows() {
          .kind = Kind::bytes,
          .min = 1,
          .max = 64 * mebibyte,
-         .about = "The maximum request size. Larger requests are rejected (HTTP 413).",
+         .about = "The maximum request size. Larger requests are rejected (HTTP 413). If it is not set, the gateway "
+                  "allows 16 MiB, and Spring 64 MiB.",
          .too_low = "valid requests are rejected",
          .too_high = "one request may cost that much memory and hashing time"},
         {.path = "max-response-bytes",
@@ -44,7 +45,8 @@ std::vector<Row> storage_rows() {
          .max = 16 * mebibyte,
          .about =
              "The maximum size of a stored response. A larger response is returned once but not stored, and duplicates "
-             "are told that the request has completed. `0` stores only the fact that the request has completed.",
+             "are told that the request has completed. `0` stores only the fact that the request has completed. If it "
+             "is not set, the gateway stores 1 MiB.",
          .too_low = "duplicates get no replayed response",
          .too_high = "large rows slow every write of the table"},
         {.path = "max-spilled-bytes",

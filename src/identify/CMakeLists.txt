@@ -5,4 +5,6 @@ nebis_core_part(identify
             body/json_tape.cpp body/json_text.cpp body/multipart.cpp body/xml.cpp
             expression/expression_lexer.cpp expression/expression_parser.cpp expression/key_expression.cpp
             expression/key_parts.cpp expression/key_rule_lint.cpp
+            senders/field_roles.cpp senders/field_selection.cpp senders/hash_binding.cpp senders/response_binding.cpp
+            senders/spring_owner.cpp
     LINK OpenSSL::Crypto ZLIB::ZLIB EXPAT::EXPAT)

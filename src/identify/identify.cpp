@@ -488,6 +488,7 @@ std::string rule_digest(const IdentifyRules& rules) {
     for (const std::string& pointer : noise) base::append_framed(framed, pointer);
     if (rules.limits.raw_bodies) base::append_framed(framed, "raw bodies");
     std::vector<std::string> headers;
+    headers.reserve(rules.hash_headers.size() + 1);
     for (const std::string& name : rules.hash_headers) headers.push_back("hash header " + name);
     if (!rules.scope_header.empty()) headers.push_back("scope header " + rules.scope_header);
     for (std::string& header : headers) std::ranges::transform(header, header.begin(), base::lower);

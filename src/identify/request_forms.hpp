@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/number.hpp"
 #include "nebis/request.hpp"
 
 #include <array>
@@ -15,6 +16,11 @@ class NoiseFilter;
 
 /// The scheme of a request that is hashed as it was received. The rules are those of scheme 3.
 inline constexpr std::uint8_t received_scheme = 4;
+
+/// Takes the value of `request-hash-scheme`, which is empty if that is not set.
+inline bool pins_scheme_before_4(std::string_view setting) {
+    return base::parse_number<unsigned>(setting).value_or(received_scheme) < received_scheme;
+}
 
 /// What a language binding or the gateway knows about a request besides the fields of `Request`.
 struct RequestForms {
@@ -51,7 +57,7 @@ struct RequestForms {
     /// For a body that is a JSON copy of a binary message: returns that message's canonical bytes, without the noise.
     /// They are hashed in its place.
     std::function<std::string(const NoiseFilter&)> binary_body = {};
-    /// `request-hash-scheme` is set, so `envelope` and `binary_body` serve only to compare with existing records.
+    /// `request-hash-scheme` is below 4, so `envelope` and `binary_body` serve only to compare with existing records.
     bool scheme_is_pinned = false;
     /// Business fields that the program has computed itself.
     std::vector<Header> fields = {};

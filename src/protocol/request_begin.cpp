@@ -94,6 +94,7 @@ Action RequestMachine::begun(const Event& event) {
                 version_ = event.version;
                 return give_back(event.now);  // too late to start; the handler never ran
             }
+            if (event.recoverable_at != 0 && !abandoned_) return await_recovery(event);
             return in_progress(event.now, event.remaining);
         case Kind::finished:
             if (event.ours && event.row.status == RecordStatus::marked) return acquired(event.now, event.version);
@@ -219,6 +220,16 @@ Action RequestMachine::in_progress(Millis now, Millis remaining) {
     return leave(now);
 }
 
+/// A new process gives the owner of an expired lease time to come back. The request waits for that, because a script or
+/// a job would not live to see its own retry.
+Action RequestMachine::await_recovery(const Event& event) {
+    recoverable_at_ = event.recoverable_at;
+    remaining_ = recoverable_at_ - event.now;
+    wait_end_ = std::max(wait_end_, std::max(recoverable_at_, event.now) + rules_->begin_budget);
+    wait_after_leave_ = true;
+    return leave(event.now);
+}
+
 Action RequestMachine::look_again(const Event& event) {
     const RowView& row = event.row;
     if (abandoned_) return answer(Verdict::abandoned);
@@ -229,7 +240,11 @@ Action RequestMachine::look_again(const Event& event) {
     }
     if (event.now >= wait_end_) return answer(Verdict::in_progress);
     const bool busy = row.exists && row.status == RecordStatus::processing && !row.lease_over && !row.ours;
-    if (event.kind == Event::Kind::found && !busy) return enter(event.now);
+    if (event.kind == Event::Kind::found && !busy) {
+        const bool spared = row.exists && row.status == RecordStatus::processing && event.now < recoverable_at_;
+        return spared ? wait(State::waiting, recoverable_at_) : enter(event.now);
+    }
+    if (!rules_->wait_for_answer) return answer(Verdict::in_progress);  // it waited only for a recovery
     const Millis remaining = event.kind == Event::Kind::found ? row.remaining : 0;
     return wait(State::waiting, std::min(wait_end_, event.now + std::max(remaining, shortest_wait)));
 }

@@ -96,6 +96,8 @@ struct Event {
     bool over_quota = false;   ///< start: the caller may create no new key; known keys are answered
     std::uint64_t version = 0;
     Millis remaining = 0;
+    /// begun as in_progress: the lease has expired, and this new process may recover the record from this time on
+    Millis recoverable_at = 0;
     Millis waited = 0;  ///< start: the part of `wait` already spent on a leader in this process
     Millis spent = 0;   ///< handled, atomic_ended, hooked: the part of `finish_budget` already used
     RowView row{};
@@ -254,6 +256,7 @@ private:
     Action settled(const Event& event);
     Action held(const Event& event);
     Action in_progress(Millis now, Millis remaining);
+    Action await_recovery(const Event& event);
     Action look_again(const Event& event);
     Action finished_row(RecordStatus status);
     Action answer(Verdict verdict);
@@ -293,6 +296,7 @@ private:
     Millis phase_started_ = 0;
     Millis back_off_ = 0;
     Millis wait_end_ = 0;
+    Millis recoverable_at_ = 0;  ///< see `Event::recoverable_at`
     Millis remaining_ = 0;
 };
 

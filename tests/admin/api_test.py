@@ -186,7 +186,8 @@ class Read(AdminTest):
 
 class Causes(AdminTest):
     def test_each_failure_of_the_upstream_has_its_own_cause(self):
-        self.start_admin(pay={"timeout_millis": "2s"})
+        self.start_admin(pay={"timeout_millis": "2s"},
+                         upstreams={"default": {"urls": self.service.url, "late_response_millis": 100}})
         gate = self.gate()
         for number, (handler, detail) in enumerate([
                 (lambda connection, _: connection.close(), "closed the connection before it responded"),

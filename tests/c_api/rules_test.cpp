@@ -76,7 +76,7 @@ TEST(CCredentials, only_a_token_of_the_application_can_be_listed) {
 }
 
 TEST(CHttpRules, only_listed_headers_are_stored) {
-    const Program program;
+    const Program program("defaults: '0.2'");
     const Call first = begin(program.add(), "1");
     EXPECT_THAT(error_of([&] { finish(first, login(0, NEBIS_HTTP_RULES)); }), HasSubstr("200 to 599"));
     finish(first, login(201, NEBIS_HTTP_RULES));

@@ -86,7 +86,8 @@ class Binding(GatewayTest):
     def test_retry_crosses_a_change_of_scheme(self) -> None:
         ada = WEB | {"X-Token": "ada"}
         responses = {}
-        for key, top in enumerate([{"request_hash_scheme": 3}, {}, {"defaults": "0.3"}, {"request_hash_scheme": 3}]):
+        for key, top in enumerate([{"request_hash_scheme": 3}, {"defaults": "0.2"}, {"defaults": "0.3"}, {},
+                                   {"request_hash_scheme": 3}]):
             self.start(store="sqlite", top=top)
             responses[key] = self.assert_fresh(self.post(key, headers=ada))
             for earlier, first in responses.items():

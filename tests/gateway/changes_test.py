@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """A record answers only for its own service, and an edit of the configuration does not hide it."""
+import contextlib
 import json
+import sqlite3
 import subprocess
 
-from support import HERE, NEBIS, GatewayTest, eventually, free_port, main, route
+from support import HERE, NEBIS, OLDEST, GatewayTest, eventually, free_port, main, route
 
-NEW = {"defaults": "0.3"}
+NEW = {"defaults": "0.4"}
 HIDDEN = "so their retries would run again"
 SHARED = "two services may share this operation"
 
@@ -113,8 +115,22 @@ class Routes(ChangeTest):
     def test_a_start_is_refused_only_under_the_new_defaults(self):
         self.gateway.stop()
         self.refused_start(store="sqlite", top=NEW, routes={"pay": route("/orders")})
-        self.start(store="sqlite", routes={"pay": route("/orders")})
+        self.start(store="sqlite", top=OLDEST, routes={"pay": route("/orders")})
         self.assertIn(HIDDEN, self.gateway.log())
+
+    def test_a_start_is_refused_while_the_notes_cannot_be_read(self):
+        def alter_notes(change):
+            with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database:
+                database.execute(f"ALTER TABLE idempotent_note RENAME COLUMN {change}")
+        self.gateway.stop()
+        alter_notes("topic TO subject")
+        for defaults in ("0.2", "0.4"):
+            self.configure(store="sqlite", top={"defaults": defaults}, routes={"pay": bound("/orders")})
+            self.assertIn("notes about earlier configurations cannot be read",
+                          self.nebis("gateway", "--config", "nebis.yaml", code=5))
+        alter_notes("subject TO topic")
+        self.start(store="sqlite", routes={"pay": bound("/orders")})
+        self.assert_old_records_answer()
 
     def test_an_unnamed_gateway_with_another_address_is_not_assumed_to_be_the_same(self):
         self.gateway.stop()
@@ -163,6 +179,8 @@ class Unused(ChangeTest):
                    "down": {"url": f"postgres://app@127.0.0.1:{free_port()}/postgres"}}
         self.start(top={**NEW, "datasources": sources})
         self.assertFalse((self.folder / "unused.db").exists())
+        eventually(lambda: "could not check whether down/" in self.gateway.log(), "the warning")
+        self.assertNotIn("could not check whether file/", self.gateway.log())
 
 
 class Purge(ChangeTest):
@@ -175,7 +193,7 @@ class Purge(ChangeTest):
                           "--yes", *flags, code=code)
 
     def test_a_record_that_was_settled_after_the_listing_stays(self):
-        self.start(store="sqlite", top={"local_cache_millis": 0})
+        self.start(store="sqlite", top=OLDEST | {"local_cache_millis": 0})
         self.lose("k1")
         record = self.listed()
         self.nebis("records", "settle", record["id"], "--happened", "--status", "201", "--reason", "paid", "--yes")
@@ -197,7 +215,7 @@ class Purge(ChangeTest):
         self.assert_replay(self.settled("k1"), first)
 
     def test_an_unchanged_record_is_purged_by_its_version(self):
-        self.start(store="sqlite", top={"local_cache_millis": 0})
+        self.start(store="sqlite", top=OLDEST | {"local_cache_millis": 0})
         self.lose("k1")
         self.purge(self.listed(), code=0)
         self.assert_fresh(self.settled("k1"))

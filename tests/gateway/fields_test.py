@@ -61,7 +61,7 @@ class Fields(GatewayTest):
                 with self.subTest(url=url, table=table):
                     source = {"url": url, **({"require_durable_commits": False} if "mysql" in url else {})}
                     self.start_shop({"datasources": {"primary": {**source, "create_schema": True}},
-                                     "store_request": True, "table_name": table, **seal})
+                                     "store_request": True, "table_name": table, "service": table, **seal})
                     self.check_filters()
                     self.gateway.stop()
 

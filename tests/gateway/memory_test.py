@@ -8,7 +8,7 @@ from unittest import mock
 from support import NEBIS, GatewayTest, eventually, main, order, route
 
 MIB = 1 << 20
-NEW = {"defaults": "0.3"}
+NEW = {"defaults": "0.4"}
 TEXT = {"Content-Type": "text/plain"}
 
 

@@ -7,7 +7,7 @@ from pki import Certificate
 from support import HERE, NEBIS, GatewayTest, eventually, main, route
 from wire import PATIENCE
 
-NEW = {"defaults": "0.3"}
+NEW = {"defaults": "0.4"}
 
 
 class LateResponses(GatewayTest):

@@ -2,9 +2,9 @@
 """How a service says what happened, and what its replays keep."""
 import gzip
 
-from support import GatewayTest, main, route
+from support import OLDEST, GatewayTest, main, route
 
-NEW = {"defaults": "0.3"}
+NEW = {"defaults": "0.4"}
 SEAL = {"seal": {"keys": {"k1": {"secret": "0123456789abcdefghijklmnopqrstuvwxyz"}}}}
 ADA, BOB = {"Cookie": "sid=ada"}, {"Cookie": "sid=bob"}
 
@@ -26,7 +26,7 @@ class Outcomes(GatewayTest):
                 self.assertEqual(self.retry_after(status, headers), result, (status, value))
 
     def test_refusal_with_retry_after(self) -> None:
-        for top, refusal in (({}, "replayed"), (NEW, "ran")):
+        for top, refusal in ((OLDEST, "replayed"), (NEW, "ran")):
             self.start(top=top)
             for status, result in {409: refusal, 423: refusal, 202: "replayed", 500: "replayed"}.items():
                 self.assertEqual(self.retry_after(status, {"Retry-After": 1}), result, status)

@@ -9,8 +9,8 @@ ADA, BOB = {"Authorization": "Bearer ada-secret"}, {"Authorization": "Bearer bob
 
 
 class QuickStart(GatewayTest):
-    def quick(self, *more):
-        return self.launch("--listen", "127.0.0.1:0", "--upstream", self.service.url, *more)
+    def quick(self, *more, defaults="0.4"):
+        return self.launch("--defaults", defaults, "--listen", "127.0.0.1:0", "--upstream", self.service.url, *more)
 
     def test_protects_post_and_patch_with_a_key(self):
         self.quick("--data", "shop.db")
@@ -60,7 +60,8 @@ class QuickStart(GatewayTest):
         return [line for line in self.gateway.log().splitlines() if "`defaults` is not set" in line]
 
     def test_one_notice_names_the_routes_without_defaults(self):
-        self.start(routes={"orders": {"paths": ["/orders"], "caller": "public"},
+        self.start(top={"defaults": None},
+                   routes={"orders": {"paths": ["/orders"], "caller": "public"},
                            "refunds": {"paths": ["/refunds"], "caller": "public", "defaults": 0.3}})
         self.assertTrue(self.gateway.reload())
         self.assert_fresh(self.post())
@@ -69,14 +70,14 @@ class QuickStart(GatewayTest):
         self.assertNotIn("refunds", notice)
 
     def test_defaults_from_a_flag_or_a_variable(self):
-        for version in ("0.2", "0.3"):
-            self.quick("--defaults", version)
+        for version in ("0.2", "0.3", "0.4"):
+            self.quick(defaults=version)
             self.assertEqual(self.notices(), [])
         self.launch("--demo", "--listen", "127.0.0.1:0", environment={"NEBIS__IDEMPOTENT__DEFAULTS": "0.3"})
         self.assertEqual(self.notices(), [])
-        refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.4")
+        refused = self.run_program(NEBIS, "gateway", "--demo", "--test", "--defaults", "0.5")
         self.assertEqual(refused.returncode, 5)
-        self.assertIn("'0.4' is not a version of the defaults", refused.stderr)
+        self.assertIn("'0.5' is not a version of the defaults", refused.stderr)
 
     def test_other_commands_print_no_notice(self):
         self.start(store="sqlite")

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """A configuration that protects less than it seems to is refused or warned about."""
-from support import NEBIS, GatewayTest, eventually, main, route
+from support import NEBIS, OLDEST, GatewayTest, eventually, main, route
 
-NEW = {"defaults": "0.3"}
+NEW = {"defaults": "0.4"}
 UPLOADS = {"uploads": {"paths": "/upload", "protect": False}}
 
 
@@ -20,14 +20,14 @@ class RouteChecks(GatewayTest):
         self.assert_fresh(self.post(target="/upload"))
 
     def test_unprotected_requests_are_logged(self) -> None:
-        self.start(routes=UPLOADS)
+        self.start(routes=UPLOADS, top=OLDEST)
         self.post()
         eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
         self.assertIn("no route is protected", self.gateway.log())
 
     def test_patterns_of_other_routers(self) -> None:
         for path in ("/orders/[0-9]+/pay", "/orders/[id]", "/(a|b)", "/orders$", "/a/.+", "/a/:id.json", "/a/{rest+}"):
-            self.assert_check(0, "another router", routes={"pay": route([path])})
+            self.assert_check(0, "another router", routes={"pay": route([path])}, top=OLDEST)
             self.assert_check(5, "another router", routes={"pay": route([path])}, top=NEW)
         self.assert_check(0, "", routes={"pay": route(["/$batch", "/Orders(1)", "/c++", "/a:b", "/%5B"])}, top=NEW)
 

@@ -3,7 +3,7 @@
 from support import GatewayTest, eventually, main, order, route
 from wire import PATIENCE, chunk, head, request
 
-NEW = {"defaults": "0.3"}
+NEW = {"defaults": "0.4"}
 
 
 class Requests(GatewayTest):

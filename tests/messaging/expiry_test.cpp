@@ -33,7 +33,7 @@ protected:
     }
 
     test::TemporaryFolder folder_;
-    Engine engine_ = test::sqlite_engine(folder_, "defaults: '0.3'").value();
+    Engine engine_ = test::sqlite_engine(folder_, "defaults: '0.4'").value();
     Policy policy_{.operation = "points", .retention = std::chrono::milliseconds(100)};
     int runs_ = 0;
 };
@@ -98,7 +98,7 @@ TEST(HandledRanges, joining_keeps_every_offset) {
 
 TEST(MessageCrashes, runs_without_an_end_count_with_claim_inside) {
     const test::TemporaryFolder folder;
-    const Engine engine = test::sqlite_engine(folder, "defaults: '0.3'").value();
+    const Engine engine = test::sqlite_engine(folder, "defaults: '0.4'").value();
     const auto fail = [](const Message&, sqlite3*) { throw NotExecuted("not yet"); };
     const auto processor = Processor::make(engine, "group", {.operation = "points", .claim = Claim::inside},
                                            sqlite::atomic(sqlite::Database::open(engine).value(), fail))

@@ -16,7 +16,7 @@ using testing::HasSubstr;
 
 class ParkedMessages : public BrokerTest {
 protected:
-    ParkedMessages() { policy_.defaults = DefaultsVersion::v0_3; }
+    ParkedMessages() { policy_.defaults = DefaultsVersion::v0_4; }
 
     /// Runs the program `nebis`, and returns what it printed.
     std::string cli(const std::string& arguments, int expected_code = 0) const {

@@ -19,7 +19,7 @@ using messaging::Message;
 
 class ConsumerRecovery : public BrokerTest {
 protected:
-    ConsumerRecovery() { policy_.defaults = DefaultsVersion::v0_3; }
+    ConsumerRecovery() { policy_.defaults = DefaultsVersion::v0_4; }
 
     int records(RecordStatus status) const {
         const auto connection = database_.borrow(Deadline::max()).value();
@@ -105,7 +105,7 @@ TEST_F(ConsumerCrashes, crashes_count_with_claim_inside) {
 }  // namespace
 
 int run_crashing_consumer(const std::string& file, const Route& route) {
-    const Engine engine = open_engine(file, {"defaults=0.3"});
+    const Engine engine = open_engine(file, {"defaults=0.4"});
     const auto body = [](const Message& message, sqlite3*) {
         if (message.text("/order").value() == "o3") (void)std::raise(SIGKILL);
     };

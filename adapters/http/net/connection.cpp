@@ -2,6 +2,8 @@
 #include "connection.hpp"
 
 #include "headers.hpp"
+#include "identify/senders/sender.hpp"
+#include "nebis/http.hpp"
 #include "net/coroutine.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -270,9 +272,14 @@ Connection::Verdict Connection::take_head(std::size_t size) {
     request.path = std::move(facts.target.path);
     request.query = std::move(facts.target.query);
     request.content_type = std::move(facts.content_type);
-    if (options_.pseudo_headers) {
+    if (!sender_) {
         const auto peer = socket_.remote_endpoint(code);
-        request.headers.push_back({":peer", code ? std::string() : peer.address().to_string()});
+        set_client_address(request, code ? std::string() : peer.address().to_string());
+        sender_ = request.sender;
+    }
+    request.sender = sender_;
+    if (options_.pseudo_headers) {
+        request.headers.push_back({":peer", sender_->address});
         request.headers.push_back({":path", std::string(message.target())});
     }
     expects_continue_ = facts.expects_continue && !parser_->is_done();

@@ -141,7 +141,8 @@ private:
     std::optional<ChunkScanner> chunks_;  ///< Set if the body is chunked.
     std::size_t scanned_ = 0;             ///< Bytes at the front of `received_` that `chunks_` has checked.
     Incoming incoming_;
-    std::string origin_;  ///< The request's `Origin` header.
+    std::shared_ptr<const identify::Sender> sender_;  ///< Shared by the connection's requests.
+    std::string origin_;                              ///< The request's `Origin` header.
     unsigned version_ = 11;
     bool to_head_ = false;           ///< The request's method is HEAD.
     bool expects_continue_ = false;  ///< The client expects "100 Continue" before it sends the body.

@@ -2,6 +2,7 @@
 #include "message.hpp"
 
 #include "headers.hpp"
+#include "identify/senders/sender.hpp"
 #include "nebis/http.hpp"
 #include "problems.hpp"
 
@@ -152,7 +153,12 @@ Result<Request> request_from(std::string_view method, std::string_view target, u
     request.body = std::move(body);
     if (const auto* id = find_header(headers, "X-Request-Id")) request.request_id = sane_request_id(id->value);
     request.headers = std::move(headers);
+    set_client_address(request, {});
     return request;
+}
+
+void set_client_address(Request& request, std::string address) {
+    request.sender = std::make_shared<identify::Sender>(identify::Sender{.address = std::move(address)});
 }
 
 bool has_body(int status, std::string_view method) noexcept {

@@ -120,6 +120,9 @@ ExitCode show_record(const Admin& admin, const LookupFlags& flags) {
     if (const auto entries = admin.audit({.record_id = view->id, .limit = 10}); entries && !entries->empty()) {
         print_line("");
         print_audit(*entries);
+    } else if (!entries && entries.error().kind() != ErrorKind::unsupported &&
+               entries.error().code() != admin_tables_missing) {
+        std::fprintf(stderr, "note: the record's audit log could not be read: %s\n", entries.error().text().c_str());
     }
     return ExitCode::done;
 }

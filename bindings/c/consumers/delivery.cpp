@@ -25,8 +25,8 @@ nebis_delivery::~nebis_delivery() {
     if (probe_) consumer_->failures->end_probe();
 }
 
-bool nebis_delivery::has_new_defaults() const {
-    return processor_.operation().defaults() >= nebis::DefaultsVersion::v0_3;
+bool nebis_delivery::has_defaults(nebis::DefaultsVersion version) const {
+    return processor_.operation().defaults() >= version;
 }
 
 bool nebis_delivery::reruns_unknown() const {
@@ -91,7 +91,7 @@ void nebis_delivery::check_expiry() {
 void nebis_delivery::check_crashes() {
     if (processor_.operation().mode() == nebis::Mode::execute && !reruns_unknown()) return;
     if (!consumer_->may_be_redelivered(message_) || consumer_->failures->has_failed(trace_id())) return;
-    const std::uint32_t limit = has_new_defaults()
+    const std::uint32_t limit = has_defaults(nebis::DefaultsVersion::v0_3)
                                     ? messaging::max_crashed_attempts
                                     : consumer_->state.settings.retry.max_attempts + messaging::crash_allowance;
     constexpr const char* crashing =
@@ -100,7 +100,9 @@ void nebis_delivery::check_crashes() {
     if (consumer_->operation.claims &&
         crashes_.emplace(processor_.engine(), processor_.operation(), request_).crashes() + 1 >= limit)
         return park_if(true, "poison", crashing);
-    const auto record = read_record();
+    const auto found = processor_.engine().inspect(processor_.operation(), request_);
+    if (!found) return;  // the call reports the failure, and later messages are still checked
+    const std::optional<nebis::Record>& record = *found;
     if (!record) return consumer_->found_no_record(message_);
     if (is_final(record->status) || record->attempts < limit) return;
     if (record->status == nebis::RecordStatus::processing && record->lease_expire_time > record->now)
@@ -125,7 +127,7 @@ void nebis_delivery::report(nebis_handling handling, std::string_view problem, s
 }
 
 void nebis_delivery::after_failure(bool refused, std::string_view detail) {
-    const bool own_handling = has(NEBIS_OWN_ERROR_HANDLING) || !has_new_defaults();
+    const bool own_handling = has(NEBIS_OWN_ERROR_HANDLING) || !has_defaults(nebis::DefaultsVersion::v0_3);
     const auto record = read_record();
     if (record && is_terminal(record->status)) return park_if(!own_handling, "rejected", detail);
     const bool unknown = record && record->status == nebis::RecordStatus::unknown;
@@ -150,8 +152,8 @@ void nebis_delivery::after_problem(std::string_view problem, std::string_view de
     if (problem == "mismatch")
         return park_if(!has(NEBIS_OWN_ERROR_HANDLING), "mismatch",
                        "the key was used for a message with another body, type or address");
-    park_if(!has(NEBIS_OWN_ERROR_HANDLING) && has_new_defaults(), problem == "key-missing" ? "key-missing" : "invalid",
-            detail);
+    park_if(!has(NEBIS_OWN_ERROR_HANDLING) && has_defaults(nebis::DefaultsVersion::v0_3),
+            problem == "key-missing" ? "key-missing" : "invalid", detail);
 }
 
 void nebis_delivery::after_unknown(std::string_view detail) {

@@ -18,7 +18,7 @@ struct nebis_delivery {
 
 private:
     bool has(std::uint64_t consumer_flag) const { return (consumer_->flags & consumer_flag) != 0; }
-    bool has_new_defaults() const;
+    bool has_defaults(nebis::DefaultsVersion version) const;
     /// True if a message whose attempt had no end runs again without an operator.
     bool reruns_unknown() const;
     bool parks_unknown() const;

@@ -44,6 +44,7 @@ nebis_request read_request(Reader& in, nebis_request& received) {
     nebis_request request{};
     request.size = sizeof request;
     request.message = in.message();
+    request.sender = in.sender();
     for (nebis_bytes* part :
          {&request.key, &request.method, &request.path, &request.query, &request.content_type, &request.body})
         *part = in.bytes();
@@ -116,7 +117,7 @@ void resolve(void* context, const nebis_question* question, nebis_resolution* re
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
 
-JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 4; }
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 5; }
 
 JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
 
@@ -172,6 +173,26 @@ JNIEXPORT jboolean Java_io_nebis_jni_Native_httpMayReplay(JNIEnv* env, jclass, j
     return guarded(env, [&]() -> jboolean {
         Reader in(env, packed);
         return nebis_http_may_replay(in.bytes()) != 0 ? JNI_TRUE : JNI_FALSE;
+    });
+}
+
+JNIEXPORT jbyteArray Java_io_nebis_jni_Native_httpProblem(JNIEnv* env, jclass, jbyteArray packed) {
+    return guarded(env, [&]() -> jbyteArray {
+        Reader in(env, packed);
+        const char* type = in.name();
+        const nebis_bytes detail = in.bytes();
+        const nebis_response* response = nullptr;
+        if (!check(env, nebis_http_problem(type, detail, in.number(), &response))) return nullptr;
+        const std::unique_ptr<const nebis_response, void (*)(const nebis_response*)> owned(response,
+                                                                                           nebis_free_problem);
+        return Writer().response(*response).array(env);
+    });
+}
+
+JNIEXPORT jint Java_io_nebis_jni_Native_parseDefaults(JNIEnv* env, jclass, jbyteArray packed) {
+    return guarded(env, [&] {
+        Reader in(env, packed);
+        return static_cast<jint>(nebis_parse_defaults(in.bytes()));
     });
 }
 

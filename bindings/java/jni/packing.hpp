@@ -61,6 +61,19 @@ public:
         return &message_;
     }
 
+    /// Null if the request has no sender.
+    const nebis_sender* sender() {
+        if (number() == 0) return nullptr;
+        sender_.size = sizeof sender_;
+        sender_.headers = read_pairs(sender_headers_).data();
+        sender_.header_count = sender_headers_.size();
+        for (nebis_bytes* part : {&sender_.query, &sender_.address, &sender_.session}) *part = bytes();
+        for (nebis_bytes* part : {&sender_.principal, &sender_.tenant})
+            if (number() != 0) *part = bytes();
+        sender_.flags = static_cast<std::uint64_t>(number());
+        return &sender_;
+    }
+
     /// A null-terminated list. A structure has at most one.
     const char* const* names() {
         const std::int64_t count = number();
@@ -93,6 +106,8 @@ private:
     const char* no_name_ = nullptr;
     nebis_message message_{};
     std::vector<nebis_header> message_headers_;
+    nebis_sender sender_{};
+    std::vector<nebis_header> sender_headers_;
 };
 
 /// Returns null, with an OutOfMemoryError pending, if the array cannot be allocated.

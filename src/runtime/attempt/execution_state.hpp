@@ -52,6 +52,7 @@ struct ExecutionState {
     std::size_t store_limit = std::numeric_limits<std::size_t>::max();  ///< see StoreClient::response_limit
     std::string refusal_type;             ///< `atomic`: the type of the `Rejected` that the body threw
     std::vector<Header> refusal_headers;  ///< its headers, if it was a `DetailedRejection`
+    std::vector<Header> binding;          ///< stored with the response; see identify/senders/response_binding.hpp
 
     std::uint32_t lease_slot = 0;  ///< used only by the LeaseRenewer
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/attempt/stored_response.hpp"
 
+#include "identify/senders/response_binding.hpp"
 #include "payload/credentials.hpp"
 #include "payload/response_size.hpp"
 #include "payload/spill_files.hpp"
@@ -17,8 +18,10 @@ Result<Response> sealed_for(const ExecutionState* state, Response response, std:
     if (state && !response.tombstone) {
         if (!state->keeps_no_answer && !state->refusal_headers.empty()) response.headers = state->refusal_headers;
         if (!state->keeps_no_answer) add_refusal_type(response, state->refusal_type);
+        identify::add_binding(response, state->binding);
         if (!payload::fits_store(response, state->store_limit)) response = Response{response.status, {}, {}, true};
     }
+    if (state && response.tombstone) identify::add_binding(response, state->binding);
     if (!state || !state->sealing || !state->sealing->on()) return response;
     return state->sealing->seal(response, trace_id, version);
 }

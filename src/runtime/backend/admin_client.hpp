@@ -15,6 +15,17 @@ namespace nebis::runtime {
 /// The time limit of one step of an operator's command, or of the reporter.
 inline Deadline admin_deadline() { return std::chrono::steady_clock::now() + std::chrono::seconds(5); }
 
+/// True if an error means that the store has no admin tables. After any other error, nothing is known about their
+/// content.
+inline bool lacks_admin_tables(const Error& error) {
+    return error.kind() == ErrorKind::unsupported || error.code() == admin_tables_missing;
+}
+
+/// True if the store's user lacks a privilege, so that trying again does not help.
+inline bool is_denied(const Error& error) {
+    return error.code().ends_with("-permission") || error.code().ends_with("-rights") || error.code() == "redis-noperm";
+}
+
 /// A small pool of admin sessions on one record table. **Threads**: safe.
 class AdminClient {
 public:

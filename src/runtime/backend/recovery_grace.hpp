@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
@@ -15,7 +16,13 @@ class RecoveryGrace {
 public:
     using Clock = std::chrono::steady_clock;
 
-    explicit RecoveryGrace(Clock::time_point start) noexcept : healthy_since_(start) {}
+    explicit RecoveryGrace(Clock::time_point start) noexcept : start_(start) {}
+
+    /// A new process cannot know whether the store was down until just now. An owner that lives tries again within
+    /// seconds, however long its lease is, so this period has a limit.
+    Clock::time_point end_of_start(std::chrono::milliseconds lease) const noexcept {
+        return start_ + std::min<std::chrono::milliseconds>(lease, max_start_period);
+    }
 
     void failed() noexcept { troubled_ = true; }
     /// True if a call has failed and no write has succeeded since.
@@ -31,21 +38,25 @@ public:
     }
 
     bool spares(std::chrono::milliseconds lease, Clock::time_point now) const noexcept {
-        if (troubled_ || now < healthy_since_.load() + lease) return true;
+        if (troubled_ || now < end_of_start(lease) || now < healthy_since_.load() + lease) return true;
         // Two thirds of a lease remain when its renewal is due. Much shorter stalls are ignored, or a slow store would
         // suspend recovery indefinitely.
         std::size_t size = 0;
         while (size + 1 < stall_ended_.size() && stall(size + 1) <= lease / 2) ++size;
-        return now < stall_ended_[size].load() + lease;
+        const Clock::time_point ended = stall_ended_[size].load();
+        return ended != Clock::time_point() && now < ended + lease;  // the clock may have started a moment ago
     }
 
 private:
+    static constexpr std::chrono::seconds max_start_period{30};
+
     static constexpr std::chrono::milliseconds stall(std::size_t size) noexcept {
         return std::chrono::milliseconds(500 << size);
     }
 
+    const Clock::time_point start_;
     std::atomic<bool> troubled_{false};
-    std::atomic<Clock::time_point> healthy_since_;
+    std::atomic<Clock::time_point> healthy_since_{Clock::time_point::min()};  ///< the end of the last outage
     std::array<std::atomic<Clock::time_point>, 8> stall_ended_{};  ///< for each size, when the last such stall ended
 };
 

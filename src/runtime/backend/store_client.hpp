@@ -85,6 +85,10 @@ public:
     /// For one lease after start-up or an outage no record is taken over or recovered, so that owners can renew and
     /// finish first.
     bool in_grace(std::chrono::milliseconds lease, Clock::time_point now = Clock::now()) const noexcept;
+    /// When the grace period of the start-up ends.
+    Clock::time_point end_of_start(std::chrono::milliseconds lease) const noexcept {
+        return grace_.end_of_start(lease);
+    }
     /// True if a call has failed and no write has succeeded since.
     bool troubled() const noexcept { return grace_.troubled(); }
 

@@ -4,6 +4,7 @@
 #include "runtime/call/parts/request_snapshot.hpp"
 #include "runtime/call/request_log.hpp"
 #include "runtime/call/request_report.hpp"
+#include "runtime/call/senders.hpp"
 #include "runtime/context/handler_checks.hpp"
 
 #include <utility>
@@ -63,9 +64,10 @@ std::optional<Answer> answer_from_cache(EngineContext& engine, OperationState& o
     answer.fencing_token = hit.version;
     answer.attempt = hit.attempts;
     answer.request_id = identify::request_id_for(request, identity);
+    check_sender(engine, operation, request, answer);
     operation.metrics.joined.add();
     operation.metrics.answered(answer);
-    report_duplicate(engine, operation, request, identity.trace_id, answer);
+    if (!answer.error) report_duplicate(engine, operation, request, identity.trace_id, answer);
     return answer;
 }
 

@@ -189,13 +189,26 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
     // With `claim: inside` a begin only finds out what became of an ambiguous commit.
     if (!ctx_.rules().claim_inside && correction_.applies_to(*outcome)) return correct();
     if (outcome->kind == BeginOutcome::Kind::acquired) ctx_.store().begin_worked();
+    const protocol::Millis recovery = recoverable_at(*outcome);
     Event event = make_event(Event::Kind::begun, !ctx_.store().direct());
     apply_begin(event, *outcome);
+    event.recoverable_at = recovery;
+    if (recovery != 0) flight_.abandon();  // the wait is longer than the joiners would allow their leader
     // This begin either checks an ambiguous commit (`claim: inside`) or repeats a begin whose reply was lost.
     const bool applied = event.ours && (!ctx_.rules().claim_inside || event.begin == BeginOutcome::Kind::finished);
     if (event.begin != BeginOutcome::Kind::late)
         count_ambiguous_write(applied ? telemetry::Resolved::applied : telemetry::Resolved::not_applied);
     return event;
+}
+
+/// Returns 0 unless only this process's start-up kept the begin from recovering the record. `ctx_.now` must still be
+/// the time at which the begin was sent. A row that is locked but not committed has no version.
+protocol::Millis Call::recoverable_at(const BeginOutcome& outcome) const {
+    const bool expired = outcome.kind == BeginOutcome::Kind::in_progress && outcome.remaining_millis <= 0 &&
+                         outcome.version != 0 && outcome.owner != ctx_.execution.owner;
+    if (!expired || !(action_.take_over_lease || action_.lapse) || ctx_.rules().claim_inside) return 0;
+    const Clock::time_point end = ctx_.store().end_of_start(ctx_.settings().lease);
+    return ctx_.now < end ? millis_of(end) + 1 : 0;
 }
 
 /// A begin may be reported late because the store's clock was changed, or because another server replied. The reply has

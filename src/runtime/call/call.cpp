@@ -7,6 +7,7 @@
 #include "identify/trace_id.hpp"
 #include "runtime/call/request_log.hpp"
 #include "runtime/call/request_report.hpp"
+#include "runtime/call/senders.hpp"
 
 #include <utility>
 
@@ -128,6 +129,7 @@ void Call::adopt(Admission admission) {
     if (ctx_.request->body.size() > small_body_bytes) ctx_.now = Clock::now();
     ctx_.trace_hash = admission.trace_hash;
     ctx_.keyed = identity.keyed;
+    ctx_.execution.binding = binding_for(*ctx_.engine, *ctx_.operation, *ctx_.request, identity);
     hash_.set(identity.hash);
     correction_.set_key_source(identity.source);
     previous_keys_ = std::move(admission.previous_keys);
@@ -336,6 +338,7 @@ Call::Next Call::answer(const Action& action) {
     } else {
         NEBIS_COVER("answered before the record was written");
     }
+    check_sender(*ctx_.engine, *ctx_.operation, *ctx_.request, answer);  // the joiners check their own copies
     // With an in-process store the clock is not read at each step, so the overhead is not measured.
     if (ctx_.store().direct())
         ctx_.metrics().answered(answer);
@@ -348,6 +351,7 @@ Call::Next Call::answer(const Action& action) {
 
 /// Ends a call whose machine has not started.
 void Call::end_with(Answer answer) {
+    check_sender(*ctx_.engine, *ctx_.operation, *ctx_.request, answer);
     ctx_.metrics().answered(answer);
     deliver(std::move(answer));
     finish_call();

@@ -120,6 +120,7 @@ private:
     Next begin(const Action& action);
     Next begun(Result<BeginOutcome> outcome);
     Event not_begun(Error error, bool store_unavailable);
+    protocol::Millis recoverable_at(const BeginOutcome& outcome) const;
     bool retry_late_begin(const BeginOutcome& outcome);
     void apply_begin(Event& event, BeginOutcome& outcome);
     Next correct();

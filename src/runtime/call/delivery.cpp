@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/call/delivery.hpp"
 
+#include "identify/senders/response_binding.hpp"
 #include "payload/credentials.hpp"
 #include "runtime/call/parts/answer_builder.hpp"
 
@@ -24,6 +25,7 @@ void load_spilled_response(const EngineContext& engine, Answer& answer) {
 
 void prepare_response(const EngineContext& engine, Answer& answer) {
     load_spilled_response(engine, answer);
+    identify::remove_binding(answer.response);
     // They may come from a leader in this process, from a resolver, or from a record that an earlier release wrote.
     if (answer.outcome == Outcome::replayed) payload::remove_credentials(answer.response);
 }

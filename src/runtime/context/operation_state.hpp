@@ -54,7 +54,7 @@ public:
     identify::NoiseWatch noise_watch;
     std::atomic<bool> watches_credentials;  ///< until the warning about credentials without a principal is written
     /// One limit for each kind of log line, so that a flood of one kind does not hide the others.
-    telemetry::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines;
+    telemetry::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines, sender_lines;
 };
 
 }  // namespace nebis::runtime

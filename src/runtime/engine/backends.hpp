@@ -76,4 +76,8 @@ auto retry_at_startup(telemetry::Log& log, const std::string& data_source, Deadl
     }
 }
 
+inline Deadline start_deadline(const EngineContext& context) {
+    return std::chrono::steady_clock::now() + context.settings.limits.start_timeout;
+}
+
 }  // namespace nebis::runtime

@@ -39,7 +39,27 @@ Result<bool> can_answer(AdminClient& admin, const std::string& name, StoreMillis
     return false;
 }
 
+bool is_missing_table(const Error& error) { return lacks_admin_tables(error) || error.code().ends_with("-no-table"); }
+
+/// Release 0.2.0 started with any configuration that does not name its service.
+bool refuses_hiding(const config::OperationSettings& settings, bool reload) {
+    return reload || settings.has_defaults(DefaultsVersion::v0_3) || !settings.service.empty();
+}
+
 }  // namespace
+
+Result<void> check_unreadable_notes(const Error& error, const config::OperationSettings& settings, bool reload,
+                                    std::vector<std::string>& warnings) {
+    if (lacks_admin_tables(error)) return {};
+    const std::string problem =
+        "the notes about earlier configurations cannot be read, so a renamed route or a moved "
+        "table could run retries again";
+    if (is_denied(error) && !refuses_hiding(settings, reload)) {
+        warnings.push_back(problem + ": " + error.text());
+        return {};
+    }
+    return Error(error.kind(), problem + ": " + error.message(), error.detail(), error.hint()).with_code(error.code());
+}
 
 EarlierRecords::EarlierRecords(const EngineContext& context, const Backends& backends, const NoteStore& notes,
                                const Input& input)
@@ -54,17 +74,23 @@ EarlierRecords::EarlierRecords(const EngineContext& context, const Backends& bac
                 500),
             wall_clock()} {}
 
+Result<void> EarlierRecords::read_places() {
+    if (!guarded_ || here_.table_id.empty()) return {};
+    auto places = retry_at_startup(*context_.telemetry->log, here_.table.data_source, start_deadline(context_),
+                                   [&] { return PlaceNote::read(notes_, in_.settings.operation); });
+    if (!places) return check_unreadable_notes(places.error(), in_.settings, in_.reload, warnings_);
+    has_notes_ = true;
+    for (PlaceNote& place : *places) {
+        if (place.service == here_.service && place.table_id == here_.table_id)
+            known_ = std::move(place);
+        else
+            places_.push_back(std::move(place));
+    }
+    return {};
+}
+
 Result<void> EarlierRecords::check() {
-    if (guarded_ && !here_.table_id.empty())
-        if (auto places = PlaceNote::read(notes_, in_.settings.operation)) {
-            has_notes_ = true;
-            for (PlaceNote& place : *places) {
-                if (place.service == here_.service && place.table_id == here_.table_id)
-                    known_ = std::move(place);
-                else
-                    places_.push_back(std::move(place));
-            }
-        }
+    if (auto read = read_places(); !read) return read;
     if (auto followed = follow_configured_names(); !followed) return followed;
     if (auto followed = follow_moves(); !followed) return followed;
     // Without notes, nothing tells a first start from a later one, and no change could be accepted.
@@ -73,15 +99,28 @@ Result<void> EarlierRecords::check() {
     std::vector<Location> locations;
     add_other_places(locations);
     add_unannounced_places(locations);
-    add_possible_moves(locations);
-    std::erase_if(locations, [&](const Location& location) { return !has_live_records(location); });
+    if (auto added = add_possible_moves(locations); !added) return added;
+    std::vector<Location> hidden;
+    for (Location& location : locations) {
+        const auto live = has_live_records(location);
+        if (!live && is_own_table(location)) return live.error();
+        // An unused data source may be down. Only a table that an instance has announced is likely to have records.
+        if (live ? *live : !location.table_id.empty())
+            hidden.push_back(std::move(location));
+        else if (!live)
+            warnings_.push_back(
+                "could not check whether " + location.table.data_source + "/" + location.table.table +
+                " has earlier records of this operation, whose retries would run again: " + live.error().text());
+    }
     // An operation that has records here but no note ran here under an earlier release, or its records were copied.
-    if (!locations.empty() && !known_ &&
-        has_live_records({in_.settings.operation, here_.service, here_.table, here_.table_id}))
-        locations.clear();
-    for (const Location& location : locations)
+    if (!hidden.empty() && !known_) {
+        const auto ran_here = has_live_records({in_.settings.operation, here_.service, here_.table, here_.table_id});
+        if (!ran_here) return ran_here.error();
+        if (*ran_here) hidden.clear();
+    }
+    for (const Location& location : hidden)
         if (auto accepted = refuse_unless_accepted(location); !accepted) return accepted;
-    if (locations.empty() && !in_.reload) warn_of_other_services();
+    if (hidden.empty() && !in_.reload) warn_of_other_services();
     return {};
 }
 
@@ -110,7 +149,10 @@ Result<void> EarlierRecords::follow_configured_names() {
         for (const std::string& operation : operations) {
             const auto location = follow(operation, service);
             if (!location) return location.error();
-            if (!*location || !has_live_records(**location)) continue;
+            if (!*location) continue;
+            const auto live = has_live_records(**location);
+            if (!live) return live.error();
+            if (!*live) continue;
             return Error(ErrorKind::misconfigured,
                          "operation '" + settings.operation + "' cannot use the records of '" +
                              config::stored_name(operation, service) + "', which has another key rule or table",
@@ -132,9 +174,12 @@ Result<void> EarlierRecords::follow_moves() {
         if (!location) return location.error();
         if (!*location) {
             moves_.push_back(source);
-        } else if (has_live_records(**location)) {
-            if (auto accepted = refuse_unless_accepted(**location); !accepted) return accepted;
+            continue;
         }
+        const auto live = has_live_records(**location);
+        if (!live && is_own_table(**location)) return live.error();
+        if (live && !*live) continue;
+        if (auto accepted = refuse_unless_accepted(**location); !accepted) return accepted;
     }
     return {};
 }
@@ -230,22 +275,23 @@ void EarlierRecords::add_unannounced_places(std::vector<Location>& locations) co
                                  "go back to that table, or set `service` if this is another service"});
 }
 
-void EarlierRecords::add_possible_moves(std::vector<Location>& locations) const {
+Result<void> EarlierRecords::add_possible_moves(std::vector<Location>& locations) const {
     for (const std::string& operation : in_.arrival.maybe_moved_from) {
         const auto places = PlaceNote::read(notes_, operation);
+        if (!places) return places.error();
         for (const std::string& service : std::set{here_.service, std::string()}) {
             const auto is_another_service = [&](const PlaceNote& place) {
                 return place.service == service && place.table_id == here_.table_id &&
                        place.served_by != here_.served_by;
             };
-            if (followed(config::stored_name(operation, service)) ||
-                (places && std::ranges::any_of(*places, is_another_service)))
+            if (followed(config::stored_name(operation, service)) || std::ranges::any_of(*places, is_another_service))
                 continue;
             locations.push_back({operation, service, here_.table, here_.table_id, false,
                                  "set previous-names: [" + operation + "] for this route" +
                                      (service == here_.service ? "" : ", and previous-service: unnamed")});
         }
     }
+    return {};
 }
 
 void EarlierRecords::warn_of_other_services() {
@@ -264,24 +310,36 @@ void EarlierRecords::warn_of_other_services() {
                                        place.service + ", or retries of its requests run again");
 }
 
-bool EarlierRecords::has_live_records(const Location& location) const {
-    const bool own_table = location.table_id == here_.table_id && !location.unprefixed && location.table == here_.table;
+bool EarlierRecords::is_own_table(const Location& location) const {
+    return location.table_id == here_.table_id && !location.unprefixed && location.table == here_.table;
+}
+
+Result<bool> EarlierRecords::has_live_records(const Location& location) const {
+    const bool own_table = is_own_table(location);
     const auto admin = own_table ? in_.first_table.admin : backends_.inspect(location.table, location.unprefixed);
     // A table that an instance has announced and that the configuration no longer reaches may have records.
     const bool announced = !own_table && !location.table_id.empty();
-    if (!admin) return announced;
+    if (!admin || !admin->supported()) return announced;
     const std::string name = config::stored_name(location.operation, location.service);
     // Listing may read a whole table, so first ask whether the operation has ever been registered there.
-    const auto rule =
-        stored_rule(*admin, name, own_table ? admin_deadline() : std::chrono::steady_clock::now() + probe_time);
+    const Deadline deadline = own_table ? admin_deadline() : std::chrono::steady_clock::now() + probe_time;
+    const auto rule = stored_rule(*admin, name, deadline);
+    // A user who may not read an unannounced place cannot have written records there either.
+    const auto means_no_records = [&](const Error& error) {
+        return is_missing_table(error) || (!own_table && !announced && is_denied(error));
+    };
+    if (!rule && !announced && !means_no_records(rule.error())) {
+        const auto verified = admin->store().verify(deadline);  // it tells a missing file from an unreadable one
+        if (verified || !is_missing_table(verified.error())) return rule.error();
+    }
     if (!rule || !*rule) return announced;
     if (!own_table) {
         const auto id = stored_table_id(*admin, location.table.table);
         if (announced && (!id || *id != location.table_id)) return true;
         if (id && *id == here_.table_id) return false;  // another name for the same table
     }
-    const auto live = can_answer(*admin, name);
-    return live ? *live : live.error().kind() != ErrorKind::misconfigured;  // misconfigured: the table is gone
+    auto live = can_answer(*admin, name);
+    return !live && means_no_records(live.error()) ? Result<bool>(false) : live;
 }
 
 Result<void> EarlierRecords::refuse_unless_accepted(const Location& location) {
@@ -302,12 +360,15 @@ Result<void> EarlierRecords::refuse_unless_accepted(const Location& location) {
         (void)change.accept(notes_);
         return {};
     }
-    if (const auto accepted = change.accepted(notes_); accepted && *accepted) return {};
+    if (has_notes_) {
+        const auto accepted = change.accepted(notes_);
+        if (!accepted) return accepted.error();
+        if (*accepted) return {};
+    }
 
     const std::string problem = "with this configuration, " + change.description + ", so their retries would run again";
     const std::string remedy = "to keep them, " + location.remedy;
-    // Release 0.2.0 started with any configuration that does not name its service.
-    if (!in_.reload && !settings.has_new_defaults() && here_.service.empty()) {
+    if (!refuses_hiding(settings, in_.reload)) {
         warnings_.push_back(problem + "; " + remedy);
         return {};
     }

@@ -11,6 +11,11 @@
 
 namespace nebis::runtime {
 
+/// Decides what follows from a failure to read the notes about earlier configurations. Only a store without admin
+/// tables has none. A missing privilege is a warning where a hidden record would be one too; anything else is an error.
+Result<void> check_unreadable_notes(const Error& error, const config::OperationSettings& settings, bool reload,
+                                    std::vector<std::string>& warnings);
+
 /// Keeps the records that an operation's requests got under an earlier configuration from being lost from sight.
 /// Where possible they are still looked up. Otherwise the change is refused or warned about, if it hides a record that
 /// could still answer a retry. docs/operate/changes.md lists the cases.
@@ -27,7 +32,8 @@ public:
 
     EarlierRecords(const EngineContext& context, const Backends& backends, const NoteStore& notes, const Input& input);
 
-    /// Call it before the key rule is stored. **Errors**: `misconfigured`, with the code "records-hidden".
+    /// Call it before the key rule is stored. **Errors**: `misconfigured`, with the code "records-hidden"; the store's
+    /// if it cannot be read.
     Result<void> check();
     /// Records the operation's place in the store, and gives `state` its earlier names and the warnings.
     void apply(OperationState& state, std::vector<std::string>& warnings);
@@ -43,6 +49,7 @@ private:
         std::string remedy = {};  ///< how to keep the records
     };
 
+    Result<void> read_places();
     Result<void> follow_configured_names();
     Result<void> follow_moves();
     /// Returns where the records of this name are if they cannot be looked up.
@@ -51,10 +58,11 @@ private:
 
     void add_other_places(std::vector<Location>& locations) const;
     void add_unannounced_places(std::vector<Location>& locations) const;
-    void add_possible_moves(std::vector<Location>& locations) const;
+    Result<void> add_possible_moves(std::vector<Location>& locations) const;
     void warn_of_other_services();
 
-    bool has_live_records(const Location& location) const;
+    bool is_own_table(const Location& location) const;
+    Result<bool> has_live_records(const Location& location) const;
     Result<void> refuse_unless_accepted(const Location& location);
 
     const EngineContext& context_;

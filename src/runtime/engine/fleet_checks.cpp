@@ -22,7 +22,7 @@ Result<std::string> agree(const EngineContext& context, StoreClient& store, std:
         Result<std::string> stored = std::string();
     };
     auto shared = std::make_shared<Shared>(Shared{std::move(name), std::move(value), accept});
-    const Deadline deadline = std::chrono::steady_clock::now() + context.settings.limits.start_timeout;
+    const Deadline deadline = start_deadline(context);
     return retry_at_startup(*context.telemetry->log, store.data_source(), deadline, [&]() -> Result<std::string> {
         auto lost = store.with_session(deadline, [shared](StoreSession& session, Deadline until) {
             shared->stored = session.key_rule(shared->name, shared->value, shared->accept, until);

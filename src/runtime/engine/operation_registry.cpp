@@ -254,7 +254,8 @@ Result<std::string> OperationRegistry::table_id(const config::OperationSettings&
     if (id || is_outage(id.error())) return id;
     // The store need not be writable here: its key rules may be complete, or turned off.
     log_warning("configuration", settings.operation,
-                "the record table's id cannot be stored, so a lock service tells tables apart only by name: " +
+                "the record table's id cannot be stored, so a change that hides records is not detected, and a lock "
+                "service tells tables apart only by name: " +
                     id.error().text());
     return for_gate ? table : std::string();
 }

@@ -4,6 +4,7 @@
 #include "base/json_writer.hpp"
 #include "nebis/detail/routing.hpp"
 #include "runtime/engine/core.hpp"
+#include "runtime/engine/earlier_records.hpp"
 #include "runtime/reporting/json_fields.hpp"
 
 #include <algorithm>
@@ -63,9 +64,9 @@ struct RoutesNote {
 
 class RouteHistory {
 public:
-    RouteHistory(const NoteStore& notes, std::string service, const detail::Routing& routing)
+    RouteHistory(const NoteStore& notes, std::string service, const detail::Routing& routing,
+                 const Result<std::vector<Note>>& found)
         : notes_(notes), service_(std::move(service)), routing_(routing), current_{routing.routes} {
-        const auto found = notes_.starting_with(routes_topic, service_ + "|", 1'000);
         stored_ = found.has_value();
         for (const Note& note : found ? *found : std::vector<Note>()) versions_.push_back(RoutesNote::read(note));
         std::ranges::sort(versions_, std::greater(), &RoutesNote::time);
@@ -151,14 +152,28 @@ nebis::Result<std::vector<nebis::Operation>> nebis::detail::reload_routes(const 
                                                                           const Routing& routing) {
     runtime::Core& core = *engine.core();
     if (core.inherited()) return base::forked_error();
-    runtime::RouteHistory history(core.notes(), configuration.settings().defaults.service, routing);
+    telemetry::Log& log = *core.context()->telemetry->log;
+    const config::OperationSettings& general = configuration.settings().defaults;
+    const bool reload = !routing.replaced_routes.empty();
+    // A reload does not wait for the store, because the old configuration keeps running.
+    const Deadline deadline = reload ? Deadline() : runtime::start_deadline(*core.context());
+    const auto notes = runtime::retry_at_startup(log, general.data_source, deadline, [&] {
+        return core.notes().starting_with(runtime::routes_topic, general.service + "|", 1'000);
+    });
+    std::vector<std::string> warnings;
+    if (!notes && core.context()->settings.key_rule_guard && !policies.empty() &&
+        routing.routes != routing.replaced_routes)
+        if (auto checked = runtime::check_unreadable_notes(notes.error(), general, false, warnings); !checked)
+            return std::move(checked).error();
+    for (const std::string& warning : warnings)
+        log.write({.level = telemetry::Level::warn, .message = "configuration", .detail = warning});
+
+    runtime::RouteHistory history(core.notes(), general.service, routing, notes);
     std::vector<runtime::Arrival> arrivals;
     for (const Policy& policy : policies) arrivals.push_back(history.arrival(policy.operation));
-    auto states =
-        core.registry().replace(configuration.settings(), policies, arrivals, !routing.replaced_routes.empty());
+    auto states = core.registry().replace(configuration.settings(), policies, arrivals, reload);
     if (!states) return std::move(states).error();
 
-    telemetry::Log& log = *core.context()->telemetry->log;
     for (const std::string& operation : history.unprotected())
         log.write({.level = telemetry::Level::warn,
                    .message = "some requests of this route are no longer protected, so their retries run again",

@@ -256,7 +256,7 @@ class Cases:
 
     def check_rollback(self, claim):
         store = ("driver=sqlite", f"path=rollback-{claim}.db", "create-schema=true")
-        settings = ("defaults=0.3", f"claim={claim}", *(f"datasources.primary.{setting}" for setting in store))
+        settings = ("defaults=0.4", f"claim={claim}", *(f"datasources.primary.{setting}" for setting in store))
         one, other = (self.own_server(*settings)[2] for _ in range(2))
         for _ in range(2):
             self.assertEqual(self.call(method="PayAtomically", on=one, key="fault", code=13),

@@ -2,6 +2,7 @@
 #include "shop.hpp"
 
 #include <boost/beast/zlib/inflate_stream.hpp>
+#include <gmock/gmock.h>
 
 /// Which headers a replay carries, over real connections (C30, C33).
 namespace nebis::http {
@@ -128,7 +129,10 @@ TEST_F(HttpReplay, C33_B074_cookies_and_challenges_reach_the_first_caller_and_ar
     for (const auto& [name, value] : row->response->headers)
         for (const auto* part : {"session=", "csrf=", "Bearer", "nonce", "Basic"})
             EXPECT_EQ(value.find(part), std::string::npos) << name;
-    EXPECT_EQ(row->response->headers.size(), 7u) << "Location, ETag, two of Link, Content-Type, Last-Modified, Vary";
+    std::vector<std::string> names;
+    for (const auto& [name, value] : row->response->headers) names.push_back(name);
+    EXPECT_THAT(names, testing::UnorderedElementsAre("Location", "ETag", "Link", "X-Shop", "Link", "Content-Type",
+                                                     "Last-Modified", "Vary", "Nebis-Sender"));
 }
 
 /// What a client does with `Content-Encoding: gzip`.

@@ -96,10 +96,13 @@ private:
 
 /// Builds a Request from the output of any HTTP parser, and applies the rules of `Server`: one Host header, an
 /// unambiguous path and unambiguous framing. `version` is 10 or 11. A valid X-Request-Id becomes `request_id`. Set
-/// `principal` yourself.
+/// `principal` yourself. The stored response is bound to the request's sender, as docs/guide/callers.md describes.
 /// **Errors**: `rejected_input`, whose code is the problem type.
 Result<Request> request_from(std::string_view method, std::string_view target, unsigned version,
                              std::vector<Header> headers, std::string body);
+
+/// Gives a request the IP address of its client, which tells anonymous senders apart. `Server` does this itself.
+void set_client_address(Request& request, std::string address);
 
 /// Returns the problem response for an error, such as one from `request_from`.
 Response problem_for(const Error& error, const Presentation& presentation, std::string_view request_id = {});

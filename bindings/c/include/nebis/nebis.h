@@ -25,7 +25,7 @@ extern "C" {
 
 // NOLINTBEGIN(modernize-*): this header is C
 
-#define NEBIS_API_VERSION 2
+#define NEBIS_API_VERSION 3
 
 typedef struct nebis_engine nebis_engine;
 typedef struct nebis_operation nebis_operation;
@@ -125,6 +125,17 @@ nebis_status nebis_register(nebis_engine* engine, const char* name, const char* 
 /// The effective value of one of the operation's settings, such as "duplicate-handler".
 nebis_status nebis_operation_setting(nebis_operation* operation, const char* key, char** value);
 
+/// The values of the setting `defaults`. Each includes the earlier ones, so compare them with >=.
+typedef enum nebis_defaults {
+    NEBIS_DEFAULTS_INVALID = 0,
+    NEBIS_DEFAULTS_0_2 = 2,
+    NEBIS_DEFAULTS_0_3 = 3,
+    NEBIS_DEFAULTS_0_4 = 4
+} nebis_defaults;
+
+/// Reads a value of `defaults` in any spelling that the configuration accepts, such as "0.4" or "v0.4.0".
+nebis_defaults nebis_parse_defaults(nebis_bytes text);
+
 // ---- calls
 
 enum {
@@ -133,6 +144,30 @@ enum {
     NEBIS_ARGUMENTS_VARY = 2,
     NEBIS_HEADERS_ARE_NEW = 4  ///< an earlier release of your program passed no headers; its records still answer
 };
+
+enum {
+    /// Your function returns nothing, and other users or jobs may repeat its key. Only accounts are compared.
+    NEBIS_NO_RESPONSE = 1,
+    /// For the Spring starter: the records are shared with its release 0.3.0, and `session` replaces the servlet's
+    /// cookie.
+    NEBIS_SPRING_RECORDS = 2,
+    NEBIS_SPRING_ACCOUNT_KEYS = 4  ///< with the former: headers such as X-Tenant-Id have their own keys
+};
+
+/// Who sent the HTTP request that causes a call. A stored response goes only to its own sender, and a repeat from
+/// another one is refused with the problem "other-credential". See docs/guide/callers.md.
+typedef struct nebis_sender {
+    size_t size;
+    const nebis_header* headers;  ///< all of them, including Host and Cookie
+    size_t header_count;
+    nebis_bytes query;
+    nebis_bytes address;  ///< the IP address of the connection's other end
+    nebis_bytes session;  ///< the id of a session in which your application keeps something
+    /// With NEBIS_SPRING_RECORDS: the verified caller, which the request's keys may leave out. Null `data` means none.
+    nebis_bytes principal;
+    nebis_bytes tenant;
+    uint64_t flags;
+} nebis_sender;
 
 typedef struct nebis_request {
     size_t size;
@@ -163,6 +198,7 @@ typedef struct nebis_request {
     const nebis_header* fields;
     size_t field_count;
     const struct nebis_message* message;  ///< the broker's message that causes the request, or null
+    const nebis_sender* sender;           ///< set it for every HTTP request; otherwise null
 } nebis_request;
 
 /// What is stored and replayed. Credentials, such as Set-Cookie and Authorization, reach only the first caller.
@@ -217,7 +253,7 @@ typedef enum nebis_outcome {
     NEBIS_OUTCOME_DUPLICATE = 5,    ///< a repeat in `mark` mode, or with `on-finished: refuse`
     NEBIS_OUTCOME_FENCED_OFF = 6,   ///< your handler lost its lease, and its result is not recorded
     NEBIS_OUTCOME_UNAVAILABLE = 7,  ///< a store is unavailable or overloaded
-    NEBIS_OUTCOME_REFUSED = 8       ///< no valid key or token, or the caller is over its quota
+    NEBIS_OUTCOME_REFUSED = 8       ///< no valid key or token, another sender's key, or the caller is over its quota
 } nebis_outcome;
 
 typedef struct nebis_answer {
@@ -291,6 +327,12 @@ nebis_status nebis_cancel(nebis_call* call);
 nebis_certainty nebis_http_certainty(const nebis_response* response);
 /// Zero for a header that must not be replayed: a credential, or one that belongs to one connection, such as Date.
 int nebis_http_may_replay(nebis_bytes header_name);
+/// Makes the problem document for a refusal of your own. `type` is a word of docs/reference/problems.md, such as
+/// "duplicate", and an empty `detail` gives its standard text. Retry-After is sent if `retry_after_millis` is positive.
+nebis_status nebis_http_problem(const char* type, nebis_bytes detail, int64_t retry_after_millis,
+                                const nebis_response** response);
+/// Frees a response of `nebis_http_problem`.
+void nebis_free_problem(const nebis_response* response);
 
 typedef enum nebis_redelivery {
     NEBIS_REDELIVERY_WAIT = 0,  ///< Nebis cannot answer yet; deliver the message again, and count no attempt

@@ -2,6 +2,7 @@
 #include "runtime/call/parts/attempt_result.hpp"
 
 #include "base/coverage_point.hpp"
+#include "identify/senders/response_binding.hpp"
 #include "nebis/refusals.hpp"
 #include "payload/credentials.hpp"
 #include "payload/response_size.hpp"
@@ -54,8 +55,9 @@ void AttemptResult::set_committed(AtomicReport& report, CallContext::Clock::time
 void AttemptResult::check_size(Overflow overflow) {
     leave_out_credentials();
     const Response& kept = stored();
-    too_large_ = kept.tombstone || !payload::fits_setting(kept, ctx_.settings().max_response_bytes) ||
-                 !payload::fits_store(kept, ctx_.store().response_limit());
+    too_large_ = kept.tombstone || !payload::fits_setting(kept, ctx_.settings().max_response_bytes);
+    const bool bound = bind(response_) && (!replaced_ || bind(replacement_));
+    too_large_ = too_large_ || !bound || !payload::fits_store(kept, ctx_.store().response_limit());
     stored_bytes_ = too_large_ ? 0 : payload::response_bytes(kept);
     if (!too_large_) return;
     replaced_ = true;
@@ -64,7 +66,18 @@ void AttemptResult::check_size(Overflow overflow) {
         replacement_ = spill();
     else if (overflow == Overflow::written_by_runner && ctx_.execution.spilled)
         replacement_ = *ctx_.execution.spilled;
+    if (!bind(replacement_)) replacement_ = Response{response_.status, {}, {}, true};
     if (!payload::is_spilled(replacement_)) ctx_.metrics().tombstones.add();
+}
+
+/// Returns false if memory ran out. A resolver's response is not bound, because its request is not the first one.
+bool AttemptResult::bind(Response& response) const noexcept {
+    try {
+        if (handler_ran_) identify::add_binding(response, ctx_.execution.binding);
+        return true;
+    } catch (const std::bad_alloc&) {
+        return false;
+    }
 }
 
 void AttemptResult::leave_out_credentials() noexcept {

@@ -47,6 +47,7 @@ public:
 
 private:
     void leave_out_credentials() noexcept;
+    bool bind(Response& response) const noexcept;
     Response spill();
 
     CallContext& ctx_;

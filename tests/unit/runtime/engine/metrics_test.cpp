@@ -305,7 +305,7 @@ TEST(EngineMetrics, a_store_that_cannot_count_shows_no_numbers_rather_than_false
 Scrapes every_day() {
     const auto inner = memory::store();
     const auto store = std::make_shared<FaultyStore>(inner);
-    const Engine engine = engine_on(store, settings("store-request: true"));
+    const Engine engine = engine_on(store, settings("store-request: true, store-details: never"));
     const Engine other = engine_on(inner, settings("on-unknown: retry, scheduler-enabled: false"));
     const Operation order = engine.operation(policy_of("order")).value();
     const Operation elsewhere = other.operation(policy_of("order")).value();
@@ -512,7 +512,9 @@ private:
 };
 
 Scrapes failing_reports() {
-    const Engine engine = engine_on(std::make_shared<StoreWithoutReports>(), settings("canary: {enabled: true}"));
+    // With the guard, the start would need the notes.
+    const Engine engine =
+        engine_on(std::make_shared<StoreWithoutReports>(), settings("canary: {enabled: true}, key-rule-guard: false"));
     const Operation order = engine.operation(policy_of("order")).value();
     const Counting counting;
     for (int i = 0; i < 15'000; ++i)  // more than the buffer for search entries holds
@@ -528,6 +530,13 @@ Scrapes failing_reports() {
     return {scrape(engine)};
 }
 TEST(EngineMetrics, requests_are_served_while_reports_fail) { failing_reports(); }
+TEST(EarlierRecords, an_operation_is_not_served_while_its_notes_are_unavailable) {
+    const Engine engine =
+        engine_on(std::make_shared<StoreWithoutReports>(), settings("limits: {start-timeout-millis: 200}"));
+    const Error refusal = engine.operation(policy_of("order")).error();
+    EXPECT_EQ(refusal.kind(), ErrorKind::unavailable);
+    EXPECT_NE(refusal.message().find("notes about earlier configurations"), std::string::npos) << refusal.text();
+}
 
 /// Reports one error and delivers `count` messages.
 class FewMessages final : public messaging::Source {

@@ -73,6 +73,51 @@ TEST_F(RecoveryGrace, after_start_up_nothing_is_taken_over_for_one_lease) {
     EXPECT_GE(taken_over(keeper(store_), start), lease);
 }
 
+TEST_F(RecoveryGrace, the_first_call_of_a_new_process_recovers_an_expired_key) {
+    leave_abandoned(*store_, retrying(), request_);
+    leave_abandoned(*store_, policy_of("held"), request_);
+    for (const auto& [policy, outcome] :
+         {std::pair(retrying(), Outcome::fresh), std::pair(policy_of("held"), Outcome::outcome_unknown)}) {
+        const auto start = steady_clock::now();
+        const Engine engine = keeper(store_);
+        EXPECT_EQ(engine.run(engine.operation(policy).value(), request_, Counting().handler()).outcome, outcome);
+        EXPECT_GE(steady_clock::now() - start, lease);
+    }
+}
+
+TEST_F(RecoveryGrace, a_new_process_gets_the_result_of_an_owner_that_comes_back) {
+    const Engine owner = keeper(store_, {}, false);  // it cannot renew, as during an outage
+    Policy patient = retrying();
+    patient.lease = patient.lease_max = std::chrono::minutes(1);
+    const Counting second;
+    std::future<Answer> duplicate;
+    const Operation operation = owner.operation(retrying()).value();
+    const Handler first([&](const Request&, Execution&) {
+        EXPECT_TRUE(eventually([&] {
+            const Record record = *owner.inspect(operation, request_).value();
+            return record.lease_expire_time < record.now;
+        }));
+        const Engine young = keeper(store_);
+        duplicate = std::async(std::launch::async, [&, young] {
+            return young.run(young.operation(patient).value(), request_, second.handler());
+        });
+        EXPECT_TRUE(eventually([&] {
+            return young.metrics().find("nebis_waiting_duplicates{operation=\"retrying\"} 1") != std::string::npos;
+        }));
+        return Response{201, {}, "first", false};
+    });
+    EXPECT_TRUE(owner.run(operation, request_, first).recorded);
+    EXPECT_EQ(duplicate.get().response.body, "first");
+    EXPECT_EQ(*second.runs, 0);
+}
+
+TEST_F(RecoveryGrace, the_period_after_start_up_has_a_limit) {
+    const auto start = steady_clock::now();
+    const runtime::RecoveryGrace grace(start);
+    EXPECT_TRUE(grace.spares(std::chrono::hours(1), start + std::chrono::seconds(29)));
+    EXPECT_FALSE(grace.spares(std::chrono::hours(1), start + std::chrono::seconds(30)));
+}
+
 TEST_F(RecoveryGrace, after_start_up_nothing_is_recovered_for_one_lease) {
     leave_abandoned(*store_, policy_of("held"), request_);
     const auto start = steady_clock::now();

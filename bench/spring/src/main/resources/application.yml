@@ -14,7 +14,7 @@ logging:
 
 nebis:
   idempotent:
-    defaults: "0.3"
+    defaults: "0.4"
     datasources:
       primary:
         create-schema: true

@@ -19,7 +19,7 @@ spring:
 # The records are stored in spring.datasource, and the locks in spring.data.redis.
 nebis:
   idempotent:
-    defaults: "0.3"
+    defaults: "0.4"
     datasources:
       primary:
         create-schema: true

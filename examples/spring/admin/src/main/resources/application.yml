@@ -17,5 +17,5 @@ spring:
 sa-token:
   is-print: false
 
-nebis.idempotent.defaults: "0.3"
+nebis.idempotent.defaults: "0.4"
 nebis.idempotent.datasources.primary.create-schema: true

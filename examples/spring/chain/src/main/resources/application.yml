@@ -12,7 +12,7 @@ nebis:
   clients:
     services: orders, payments
   idempotent:
-    defaults: "0.3"
+    defaults: "0.4"
     service: ${spring.application.name}
     datasources:
       primary:

@@ -22,7 +22,7 @@ seata:
 # The records are stored in spring.datasource, outside the global transaction.
 nebis:
   idempotent:
-    defaults: "0.3"
+    defaults: "0.4"
     datasources:
       primary:
         create-schema: true

@@ -6,7 +6,7 @@ management:
   endpoint.health.show-details: always
 spring.sql.init.mode: always
 nebis.idempotent:
-  defaults: "0.3"
+  defaults: "0.4"
   datasources.primary.create-schema: true
 ---
 spring:

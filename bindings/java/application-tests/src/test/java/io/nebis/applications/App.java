@@ -21,7 +21,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** A running web application, and a client for it. */
 record App(ConfigurableApplicationContext context) implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(60);
-    static final String NEW_DEFAULTS = "nebis.idempotent.defaults=0.3";
+    static final String NEW_DEFAULTS = "nebis.idempotent.defaults=0.4";
     static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
     static final String MARIADB = "jdbc:mariadb://" + System.getenv("NEBIS_TEST_MARIADB") + "/app";
     static final String POSTGRES = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres";

@@ -79,7 +79,7 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
                 .initializers(starting -> ((GenericApplicationContext) starting).registerBean("dataSource",
                         DataSource.class, () -> source,
                         bean -> bean.setDestroyMethodName(AbstractBeanDefinition.INFER_METHOD)))
-                .properties("nebis.connections=application", "nebis.idempotent.defaults=0.3", "name=" + unique(),
+                .properties("nebis.connections=application", "nebis.idempotent.defaults=0.4", "name=" + unique(),
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.idempotent.scope=public",
                         "nebis.idempotent.table-name=${name}", "nebis.idempotent.service=${name}",
                         "nebis.idempotent.lock.driver=none", "nebis.idempotent.limits.start-timeout-millis=60s",

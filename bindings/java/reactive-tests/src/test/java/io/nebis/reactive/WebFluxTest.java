@@ -119,7 +119,8 @@ class WebFluxTest {
         int disconnects = Web.DISCONNECTS.get();
         try (Socket client = new Socket("127.0.0.1", App.port())) {
             client.getOutputStream().write(("POST " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: "
-                    + body.length() + "\r\nContent-Type: application/json\r\n\r\n" + body)
+                    + body.length() + "\r\nUser-Agent: Java-http-client/" + System.getProperty("java.version")
+                    + "\r\nContent-Type: application/json\r\n\r\n" + body)
                     .getBytes(StandardCharsets.UTF_8));
             slow.awaitStart();
         }

@@ -7,7 +7,7 @@ package io.nebis.jni;
  */
 final class Native {
     /** The version of this interface; the library must report the same. */
-    static final int VERSION = 4;
+    static final int VERSION = 5;
 
     private Native() { }
 
@@ -38,6 +38,10 @@ final class Native {
     static native int httpCertainty(byte[] statusAndHeaders);
 
     static native boolean httpMayReplay(byte[] headerName);
+
+    static native byte[] httpProblem(byte[] typeDetailAndDelay);
+
+    static native int parseDefaults(byte[] text);
 
     static native int redeliveryFor(byte[] problem);
 

@@ -37,6 +37,13 @@ public final class NativeRules {
         return Native.httpMayReplay(new Packer(64).text(headerName).array());
     }
 
+    /** Returns the problem document for a type of docs/reference/problems.md. */
+    public static Response problem(String type, String detail, long retryAfterMillis) {
+        NativeLibrary.load();
+        byte[] packed = new Packer(256).name(type).text(detail).number(retryAfterMillis).array();
+        return new Unpacker(Native.httpProblem(packed)).response();
+    }
+
     /** Returns what to do with a message whose answer has this problem type. */
     public static Redelivery redeliveryFor(String problem) {
         NativeLibrary.load();

@@ -39,6 +39,10 @@ final class Packer {
         return bytes(value == null ? null : utf8(value));
     }
 
+    Packer optionalText(String value) {
+        return value == null ? flag(false) : flag(true).text(value);
+    }
+
     /** Writes text that C reads up to its first zero. */
     Packer name(String value) {
         if (value != null && value.indexOf(0) >= 0) {

@@ -27,6 +27,10 @@ public final class Request {
     private String previousTenant;
     private BrokerMessage message;
     private int flags;
+    private Sender sender;
+    private String senderPrincipal;
+    private String senderTenant;
+    private int senderFlags;
 
     /** Sets the key of an operation that was registered with "own-key". */
     public Request key(String value) {
@@ -137,10 +141,29 @@ public final class Request {
         return this;
     }
 
+    /**
+     * Sets who sent the HTTP request that causes the call.
+     *
+     * @param knownPrincipal the verified user, whom the keys may leave out; may be null, like the tenant
+     * @param options the flags of {@link Sender}
+     */
+    public Request sender(Sender value, String knownPrincipal, String knownTenant, int options) {
+        sender = value;
+        senderPrincipal = knownPrincipal;
+        senderTenant = knownTenant;
+        senderFlags = options | Sender.SPRING_RECORDS;
+        return this;
+    }
+
     byte[] pack() {
         Packer out = new Packer(packedSize()).flag(message != null);
         if (message != null) {
             message.pack(out);
+        }
+        out.flag(sender != null);
+        if (sender != null) {
+            out.headers(sender.headers()).text(sender.query()).text(sender.address()).text(sender.session())
+                    .optionalText(senderPrincipal).optionalText(senderTenant).number(senderFlags);
         }
         out.text(key).text(method).text(path).text(query).text(contentType)
                 .bytes(body).headers(headers).text(principal).text(tenant).text(requestId).flag(arguments)
@@ -153,6 +176,7 @@ public final class Request {
     }
 
     private int packedSize() {
-        return 320 + (body == null ? 0 : body.length) + (received == null ? 0 : received.packedSize());
+        return (sender == null ? 320 : 1024) + (body == null ? 0 : body.length)
+                + (received == null ? 0 : received.packedSize());
     }
 }

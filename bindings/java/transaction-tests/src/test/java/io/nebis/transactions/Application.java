@@ -37,12 +37,12 @@ public class Application {
 
     static SpringApplicationBuilder on(Server server, boolean jpa, Path folder) {
         SpringApplicationBuilder builder = new SpringApplicationBuilder(Application.class).bannerMode(Banner.Mode.OFF)
-                .properties("logging.level.root=warn", "url=" + server.url(),
+                .properties("logging.level.root=warn", "nebis.idempotent.defaults=0.4", "url=" + server.url(),
                         // The JDBC and JPA tests share most cases, so these run on both kinds of connection.
                         "nebis.connections=" + (jpa ? "application" : "native"),
                         "spring.data.jpa.repositories.enabled=false",
                         "spring.autoconfigure.exclude=" + (jpa ? "" : HibernateJpaAutoConfiguration.class.getName()),
-                        "nebis.idempotent.table-name=tx_record",
+                        "nebis.idempotent.table-name=tx_record", "nebis.idempotent.service=" + folder.getFileName(),
                         "nebis.idempotent.datasources.primary.create-schema=true",
                         "nebis.idempotent.datasources.file.url=jdbc:sqlite:" + folder.resolve("records.db"),
                         "nebis.idempotent.datasources.file.create-schema=true");
@@ -66,7 +66,7 @@ public class Application {
     public static void main(String[] arguments) throws Exception {
         var context = on(Server.valueOf(arguments[0]), false, Path.of(arguments[1])).sources(Payments.class).run();
         context.getBean(Payments.class).onNextRun(() -> "receipt of the dead instance");
-        context.getBean(FaultyDataSource.class).onNextCommit(connection -> {
+        FaultyDataSource.of(context).onNextCommit(connection -> {
             connection.commit();
             Runtime.getRuntime().halt(137);
         });

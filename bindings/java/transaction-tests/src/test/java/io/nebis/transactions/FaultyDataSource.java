@@ -8,6 +8,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.sql.DataSource;
+import org.springframework.context.ApplicationContext;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** A pool whose next commit a test can replace. It counts the connections that it lends. */
@@ -23,6 +25,11 @@ final class FaultyDataSource extends DelegatingDataSource implements AutoCloseab
     FaultyDataSource(HikariDataSource pool) {
         super(pool);
         this.pool = pool;
+    }
+
+    /** The bean itself is the starter's wrapper, which watches for writes. */
+    static FaultyDataSource of(ApplicationContext context) throws SQLException {
+        return context.getBean("dataSource", DataSource.class).unwrap(FaultyDataSource.class);
     }
 
     void onNextCommit(Commit commit) {

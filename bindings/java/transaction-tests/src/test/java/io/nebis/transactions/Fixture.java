@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.spring.IdempotentException;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
@@ -45,12 +46,12 @@ abstract class Fixture {
     }
 
     @BeforeAll
-    void start(@TempDir Path temporary) {
+    void start(@TempDir Path temporary) throws SQLException {
         folder = temporary;
         context = Application.on(server, jpa, folder)
                 .sources(jpa ? new Class<?>[] {Payments.class, Invoices.class} : new Class<?>[] {Payments.class}).run();
         payments = context.getBean(Payments.class);
-        dataSource = context.getBean(FaultyDataSource.class);
+        dataSource = FaultyDataSource.of(context);
         // The pool itself is not bound to any transaction, so the tests see only what is committed.
         jdbc = new JdbcTemplate(dataSource.getTargetDataSource());
         jdbc.execute("CREATE TABLE IF NOT EXISTS tx_payments (payment_key VARCHAR(64) NOT NULL)");

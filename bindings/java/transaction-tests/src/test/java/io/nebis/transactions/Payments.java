@@ -107,7 +107,7 @@ public class Payments {
         return CompletableFuture.completedFuture(pay(key));
     }
 
-    @Idempotent(bizType = "plain", keyExpression = "#key")
+    @Idempotent(bizType = "plain", keyExpression = "#key", mode = "execute")
     public String withoutTransaction(String key) throws Exception {
         return pay(key);
     }

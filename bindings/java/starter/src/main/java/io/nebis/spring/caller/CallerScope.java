@@ -1,91 +1,64 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
+import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
+import io.nebis.jni.Sender;
 import io.nebis.spring.web.CurrentRequest;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
-import java.util.Objects;
 
 /**
- * Keeps one operation's callers apart. A known caller has its own keys. Any other caller shares them, so that a retry
- * with a refreshed token does not run again, and the stored response is bound to its credentials.
+ * Tells the engine who makes a call. A known caller has its own keys. Any other caller shares them, so that a retry
+ * with a refreshed token does not run again, and the engine binds the stored response to its sender.
  */
 public final class CallerScope {
-    /**
-     * To whom a response is bound.
-     *
-     * @param owner a digest, or null if the scope is enough
-     * @param personal the digest covers a user or a secret that the scope does not
-     */
-    public record Binding(String owner, boolean personal) {
-        /** Every caller in the scope may get the response. */
-        public static final Binding NONE = new Binding(null, false);
-    }
-
     private final Callers callers;
-    private final String operation;
     private final String scope;
     private final boolean scopedByHeader;
-    private final boolean newDefaults;
+    private final Defaults defaults;
     private final boolean keepsDeclaredCaller;
+    private final boolean returnsNothing;
 
-    /** With {@code keepsDeclaredCaller}, keys stay as in release 0.2.0, and other callers are only bound. */
-    public CallerScope(Callers callers, NativeOperation operation, boolean keepsDeclaredCaller) {
+    /**
+     * Reads the operation's scope.
+     *
+     * @param keepsDeclaredCaller keys stay as in release 0.2.0, and other callers are only bound
+     * @param returnsNothing the method is a service with a business key and without a value
+     */
+    public CallerScope(Callers callers, NativeOperation operation, boolean keepsDeclaredCaller,
+                       boolean returnsNothing) {
         this.callers = callers;
-        this.operation = operation.name();
         this.keepsDeclaredCaller = keepsDeclaredCaller;
+        this.returnsNothing = returnsNothing;
         scope = operation.setting("scope");
         scopedByHeader = !operation.setting("scope-header").isEmpty();
-        newDefaults = "0.3".equals(operation.setting("defaults"));
+        defaults = Defaults.parse(operation.setting("defaults"));
     }
 
     /**
-     * Sets the request's caller, and returns to whom its response is bound.
+     * Sets the request's caller and sender.
      *
      * @param signedToken the key may be a token, which is signed for the stable caller
      */
-    public Binding apply(Request request, boolean signedToken) {
+    public void apply(Request request, boolean signedToken) {
         boolean perCaller = "caller".equals(scope);
-        Callers.Found found = callers.find(!newDefaults || !perCaller);
+        Callers.Found found = callers.find(!defaults.includes(Defaults.V0_3) || !perCaller);
         if (!perCaller && !"tenant".equals(scope)) {
             request.principal(found.stable().principal()).tenant(found.stable().tenant());
-            return Binding.NONE;
+            return;
         }
         ReactiveCaller reactive = ReactiveCaller.current();
-        Credentials credentials = reactive.request() != null ? reactive.credentials() : CurrentRequest.credentials();
-        Caller whole = withAccounts(found.recognized(), credentials, perCaller);
-        Caller used = keepsDeclaredCaller || signedToken || scopedByHeader ? found.stable() : whole;
+        Sender sender = reactive.request() != null ? reactive.sender() : CurrentRequest.sender();
+        boolean keepsKeys = keepsDeclaredCaller || signedToken || scopedByHeader;
+        Caller used = keepsKeys ? found.stable() : found.recognized();
         request.principal(used.principal()).tenant(used.tenant());
-        if (!used.equals(found.declared())) {
+        // With a sender, the engine adds its accounts, and ignores a previous caller that is the same.
+        if (sender != null || !used.equals(found.declared())) {
             request.previousCaller(found.declared().principal(), found.declared().tenant());
         }
-        boolean known = perCaller ? whole.principal() != null || scopedByHeader : whole.tenant() != null;
-        if (credentials == null || known && used.equals(whole)) {
-            return Binding.NONE;
-        }
-        String principal = perCaller || !known ? whole.principal() : null;
-        String secrets = known || principal != null ? "" : credentials.secrets();
-        return new Binding(digest(String.join("\0", operation, principal, whole.tenant(), secrets)),
-                !secrets.isEmpty() || principal != null || !used.equals(whole));
-    }
-
-    /** A header is not verified, so it may divide a caller's keys further, but never stands for a whole tenant. */
-    private static Caller withAccounts(Caller caller, Credentials credentials, boolean perCaller) {
-        String accounts = credentials == null || !perCaller ? "" : credentials.accounts();
-        return accounts.isEmpty() ? caller
-                : new Caller(caller.principal(), Objects.toString(caller.tenant(), "") + "\n" + accounts);
-    }
-
-    private static String digest(String text) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(hash, 0, 16);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
+        if (sender != null) {
+            request.sender(sender, found.recognized().principal(), found.recognized().tenant(),
+                    (perCaller && !keepsKeys ? Sender.ACCOUNT_KEYS : 0) | (returnsNothing ? Sender.NO_RESPONSE : 0));
         }
     }
 }

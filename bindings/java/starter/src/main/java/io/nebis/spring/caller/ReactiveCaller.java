@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
+import io.nebis.jni.Sender;
 import java.util.Objects;
 import java.util.Optional;
 
 /** What a Reactor context says about a call. Any part may be null. */
-public record ReactiveCaller(Login login, Credentials credentials, ReactiveRequest request) {
+public record ReactiveCaller(Login login, Sender sender, ReactiveRequest request) {
     /** The context says nothing. */
     public static final ReactiveCaller NONE = new ReactiveCaller(null, null, null);
 

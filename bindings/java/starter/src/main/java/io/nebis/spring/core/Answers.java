@@ -2,6 +2,7 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.Answer;
+import io.nebis.jni.Defaults;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeRules;
@@ -45,7 +46,7 @@ final class Answers {
         try {
             value = valueOf(call, invocation, cause);
         } catch (IdempotentException refusal) {
-            if (method.hasNewDefaults() && refusal.getHttpResponse() != null
+            if (method.defaults().includes(Defaults.V0_3) && refusal.getHttpResponse() != null
                     && NativeRules.redeliveryFor(refusal.getProblem()) != NativeRules.Redelivery.FAIL) {
                 CurrentRequest.markUnfinished(refusal);
                 ReactiveCaller.currentRequest().ifPresent(request -> request.markUnfinished(refusal));
@@ -59,24 +60,19 @@ final class Answers {
     }
 
     /** Returns the response of a controller whose own result was not recorded, because another attempt took over. */
-    Response httpResponse(NativeCall call, Invocation invocation) {
+    Response httpResponse(NativeCall call) {
         Answer answer = call.answer();
         if (answer.outcome() != Outcome.REPLAYED || answer.notStored()) {
             return call.httpResponse();
-        }
-        try {
-            method.replayRules().checkOwner(answer.response(), invocation.built());
-        } catch (IdempotentException refusal) {
-            return refusal.getHttpResponse();
         }
         return isHttp(answer.response()) ? answer.response().with(REPLAYED)
                 : Problems.doneNotStored(null).getHttpResponse();
     }
 
     /** Returns what to send instead of a controller's own response, unless that was recorded. */
-    Optional<Response> inPlaceOf(Response sent, NativeCall call, Invocation invocation) {
+    Optional<Response> inPlaceOf(Response sent, NativeCall call) {
         if (call.answer().outcome() != Outcome.FRESH) {
-            return Optional.of(httpResponse(call, invocation));
+            return Optional.of(httpResponse(call));
         }
         return Optional.ofNullable(call.answer().recorded() ? null : call.httpResponse().header("Idempotency-Status"))
                 .map(status -> sent.with(List.of(new Header("Idempotency-Status", status))));
@@ -99,7 +95,7 @@ final class Answers {
             throw new IdempotentException(answer.problem(), answer.message(), answer.retryAfterMillis(),
                     call.httpResponse(), cause);
         }
-        boolean needsValue = !finished && kind == MethodKind.SERVICE && method.hasNewDefaults();
+        boolean needsValue = !finished && kind == MethodKind.SERVICE && method.defaults().includes(Defaults.V0_3);
         boolean mayReturn = finished || kind != MethodKind.LISTENER && !(needsValue && values.isVoid());
         if (answer.produced() && mayReturn) {
             return decode(answer, invocation);
@@ -118,10 +114,6 @@ final class Answers {
     private Object replay(NativeCall call, Invocation invocation) throws Throwable {
         Answer answer = call.answer();
         Response stored = answer.response();
-        method.replayRules().checkOwner(stored, invocation.built());
-        if (invocation.built().personal() && stored.header(BeanResolver.RESOLVED.name()) != null) {
-            throw Problems.otherCredential();
-        }
         boolean failed = answer.rejected() || ExceptionCodec.isException(stored);
         RepeatSubmitException late = failed ? null : method.replayRules().lateRepeat(stored);
         if (late != null) {

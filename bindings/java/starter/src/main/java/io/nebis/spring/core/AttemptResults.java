@@ -109,7 +109,7 @@ final class AttemptResults {
     }
 
     private Response stamp(Response response) {
-        return method.replayRules().stamp(response, invocation.built());
+        return method.replayRules().stamp(response, invocation.built().keyIsContent());
     }
 
     private static Result with(Certainty certainty, Result result) {

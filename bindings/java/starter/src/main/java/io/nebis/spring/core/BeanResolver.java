@@ -148,7 +148,7 @@ final class BeanResolver extends NativeResolver {
         }
         Result result = method.success(value);
         return result.notStored() ? result : Result.done(method.replayRules().stamp(
-                result.response().with(List.of(RESOLVED)), new RequestBuilder.Built(null, null, false, keyIsContent)));
+                result.response().with(List.of(RESOLVED)), keyIsContent));
     }
 
     private Result refused(Throwable refusal) {

@@ -175,7 +175,7 @@ final class MonoAttempt implements IdempotentContext {
         finish(() -> resultOf(value, null, () -> sent == null ? results.ofValue(value) : results.ofResponse(sent)),
                 () -> {
                     if (sent != null && sent.body() != null) {
-                        method.answers().inPlaceOf(sent, call.call(), invocation).ifPresent(exchange::respondWith);
+                        method.answers().inPlaceOf(sent, call.call()).ifPresent(exchange::respondWith);
                     }
                     return null;
                 });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Defaults;
 import io.nebis.spring.Idempotent;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
@@ -18,11 +19,13 @@ final class OperationPolicy {
             List.of("key-expression", "key-from-header", "key-from-token", "key-fields", "key-generator", "key-rule");
 
     private static final int LONGEST_NAME = 64;
+    private static final int FIRST_SCHEME_OF_0_3 = 4;
 
     private final String name;
     private final ApplicationSettings application;
     private final UnaryOperator<String> placeholders;
     private final boolean hasWindow;
+    private final Defaults defaults;
     private final Map<String, String> annotated = new LinkedHashMap<>();
 
     OperationPolicy(Idempotent annotation, Method method, Class<?> targetClass, ApplicationSettings application,
@@ -59,6 +62,7 @@ final class OperationPolicy {
             }
             put(BusinessFields.PREFIX + parts[0].strip(), parts[1].strip());
         }
+        defaults = Defaults.parse(requested("defaults"));
         hasWindow = !annotation.window().isEmpty();
         if (hasWindow) {
             putWindow(placeholders.apply(annotation.window()).strip());
@@ -117,13 +121,15 @@ final class OperationPolicy {
         return hasWindow;
     }
 
-    boolean hasNewDefaults() {
-        return "0.3".equals(requested("defaults"));
+    /** Some settings depend on it, so it is needed before the operation is registered. */
+    Defaults defaults() {
+        return defaults;
     }
 
     /** Instances of release 0.2.0 still share the records, and must be able to read them. */
     boolean writesOldFormats() {
-        return inGeneral("request-hash-scheme") != null;
+        String scheme = inGeneral("request-hash-scheme"); // the engine has checked it
+        return scheme != null && Integer.parseInt(scheme.strip()) < FIRST_SCHEME_OF_0_3;
     }
 
     boolean namesBean(String key, String value) {

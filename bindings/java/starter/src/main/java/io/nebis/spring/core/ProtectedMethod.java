@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.AsyncCall;
 import io.nebis.jni.BrokerMessage;
+import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
@@ -61,7 +62,6 @@ final class ProtectedMethod implements IdempotentMethod {
     private final boolean storesValues;
     private final boolean storesResponses;
     private final int maxResponseBytes;
-    private final boolean newDefaults;
     private final boolean watchesEffects;
     private final boolean releasesFailures;
     private final ReplayRules replayRules;
@@ -83,7 +83,6 @@ final class ProtectedMethod implements IdempotentMethod {
         kind = MethodKind.of(method, targetClass);
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
                 shared.beans()::resolveEmbeddedValue);
-        newDefaults = policy.hasNewDefaults();
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
         requests = new RequestBuilder(this, MethodKind.forKeys(method), policy, shared);
         resolverName = BeanResolver.nameOf(annotation, policy, shared);
@@ -103,7 +102,7 @@ final class ProtectedMethod implements IdempotentMethod {
             StartupChecks.checkStorable(method, targetClass, kind == MethodKind.CONTROLLER && !storesResponses);
         }
         // These settings say that the method has effects which Nebis cannot see.
-        watchesEffects = newDefaults && !"execute".equalsIgnoreCase(policy.requested("mode"))
+        watchesEffects = defaults().includes(Defaults.V0_3) && !"execute".equalsIgnoreCase(policy.requested("mode"))
                 && policy.requested("unlisted") == null && !"ask".equals(operation.setting("on-unknown"));
         releasesFailures = watchesEffects && List.of("execute", "atomic").contains(mode) && seesAllWrites(shared);
         replayRules = new ReplayRules(policy,
@@ -125,7 +124,7 @@ final class ProtectedMethod implements IdempotentMethod {
         if (resolver != null) {
             resolver.serve(this);
         }
-        listener = kind != MethodKind.LISTENER ? null : new ListenerMethod(method, targetClass, operation, newDefaults,
+        listener = kind != MethodKind.LISTENER ? null : new ListenerMethod(method, targetClass, operation, defaults(),
                 requests.usesMessageIds(), requests.hasOwnKey(), annotation.shared(), policy.hasWindow());
         if (listener != null) {
             shared.beans().getBeanProvider(Subscriptions.class).ifAvailable(all -> all.add(listener));
@@ -237,13 +236,13 @@ final class ProtectedMethod implements IdempotentMethod {
     /** The proxy is complete only after start-up. */
     AdviceChain advice(Invocation invocation) {
         if (advice == null) {
-            advice = new AdviceChain(invocation.target(), targetClass, newDefaults);
+            advice = new AdviceChain(invocation.target(), targetClass, defaults().includes(Defaults.V0_3));
         }
         return advice;
     }
 
-    boolean hasNewDefaults() {
-        return newDefaults;
+    Defaults defaults() {
+        return policy.defaults();
     }
 
     boolean hasWindow() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import java.lang.reflect.Method;
@@ -86,7 +87,7 @@ final class ProtectedMethods {
         String problem = other.targetClass().getName() + "." + other.method().getName() + "() also has the bizType '"
                 + method.name() + "', so one would get the other's value and not run; give each its own bizType, or "
                 + "set shared = true on both";
-        if (method.hasNewDefaults()) {
+        if (method.defaults().includes(Defaults.V0_3)) {
             throw new IllegalArgumentException(problem);
         }
         LOG.warn(StartupChecks.describe(method.method()) + ": " + problem);

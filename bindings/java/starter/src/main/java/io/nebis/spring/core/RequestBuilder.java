@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
 import io.nebis.spring.IdempotentException;
@@ -44,13 +45,8 @@ final class RequestBuilder {
         }
     }
 
-    /**
-     * A call as the engine gets it.
-     *
-     * @param owner the digest of the credentials to which the response is bound, or null
-     * @param personal those credentials are not empty
-     */
-    record Built(Request request, String owner, boolean personal, boolean keyIsContent) { }
+    /** A call as the engine gets it. */
+    record Built(Request request, boolean keyIsContent) { }
 
     private static final Log LOG = LogFactory.getLog(RequestBuilder.class);
     private static final byte[] NO_ARGUMENTS = {'{', '}'};
@@ -70,7 +66,6 @@ final class RequestBuilder {
     private CallerScope scope;
     private BodyUse bodyUse = BodyUse.NONE;
     private boolean bare;
-    private boolean bindsResponse;
     private boolean keyIsToken;
     /** The headers that the engine reads; null if it may read any. */
     private List<String> headerNames;
@@ -100,7 +95,7 @@ final class RequestBuilder {
         if (policy.requested("max-request-bytes") == null) {
             settings.add("max-request-bytes=64MiB"); // the application has accepted the arguments already
         }
-        if (policy.hasNewDefaults() && !policy.writesOldFormats()) {
+        if (policy.defaults().includes(Defaults.V0_3) && !policy.writesOldFormats()) {
             settings.add("request-forms=true");
         }
         if (ownKey != null) {
@@ -124,7 +119,7 @@ final class RequestBuilder {
 
     /** Returns whether a listener's key is the id of its message. A window is meant for equal content. */
     boolean usesMessageIds() {
-        return bare && policy.hasNewDefaults() && !policy.writesOldFormats() && !policy.hasWindow();
+        return bare && policy.defaults().includes(Defaults.V0_3) && !policy.writesOldFormats() && !policy.hasWindow();
     }
 
     BodyUse bodyUse() {
@@ -157,14 +152,14 @@ final class RequestBuilder {
         // Release 0.2.0 refused Mono methods, so they have no records to stay compatible with.
         boolean readsRequest = parameters.readsRequest();
         if (input != null && seesHttp() && (returnsMono || !policy.writesOldFormats()
-                && (policy.hasNewDefaults() || input.loadsArguments() || bare && readsRequest))) {
+                && (policy.defaults().includes(Defaults.V0_3) || input.loadsArguments() || bare && readsRequest))) {
             bodyUse = readsRequest ? BodyUse.STREAM : BodyUse.ARGUMENTS;
         }
         // Release 0.2.0 ran a business key once for all the users that it did not recognize.
         boolean businessKey = !bare && !keyInHeader;
-        scope = new CallerScope(shared.callers(), operation,
-                !returnsMono && (policy.writesOldFormats() || businessKey && !policy.hasNewDefaults()));
-        bindsResponse = !(businessKey && returnsNothing && kind != MethodKind.CONTROLLER);
+        boolean keepsOldKeys = policy.writesOldFormats() || businessKey && !policy.defaults().includes(Defaults.V0_3);
+        scope = new CallerScope(shared.callers(), operation, keepsOldKeys && !returnsMono,
+                businessKey && returnsNothing && kind != MethodKind.CONTROLLER);
         if (bare) {
             if (parameters.hideInput() && bodyUse == BodyUse.NONE) {
                 throw new IllegalArgumentException("it reads its input from a stream or the raw request, so its "
@@ -193,7 +188,7 @@ final class RequestBuilder {
         boolean token = keyIsToken || takesHeaderKey && shared.settings().signsTokens()
                 && header(arguments, "X-Idempotent-Token") != null;
         boolean keyIsContent = bare && !token && !(takesHeaderKey && header(arguments, "Idempotency-Key") != null);
-        CallerScope.Binding binding = scope.apply(request, token);
+        scope.apply(request, token);
         if (webFlux && !returnsMono && bare && kind == MethodKind.CONTROLLER) {
             request.headersAreNew();
         }
@@ -215,8 +210,7 @@ final class RequestBuilder {
                 request.requestId(value);
             }
         });
-        return new Built(request, bindsResponse ? binding.owner() : null, bindsResponse && binding.personal(),
-                keyIsContent);
+        return new Built(request, keyIsContent);
     }
 
     String header(Object[] arguments, String name) {
@@ -284,7 +278,7 @@ final class RequestBuilder {
     }
 
     private void refuseOrWarn(String problem) {
-        if (policy.hasNewDefaults()) {
+        if (policy.defaults().includes(Defaults.V0_3)) {
             throw new IllegalArgumentException(problem);
         }
         LOG.warn("Operation '" + policy.name() + "': " + problem);

@@ -362,7 +362,7 @@ public final class RunningAttempt implements Execution, IdempotentContext {
                 return;
             }
             exchange.respondWith(answer.outcome() == Outcome.FRESH ? sent.with(notRecordedHeaders())
-                    : method.answers().httpResponse(call, invocation));
+                    : method.answers().httpResponse(call));
         }
     }
 

@@ -25,7 +25,7 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Puts a proxy around each DataSource bean, so that {@link Effects} also sees writes outside a transaction. Only the
- * connections that a watched attempt opens are wrapped. An application without {@code defaults: "0.3"} is left alone.
+ * connections that a watched attempt opens are wrapped. An application with the defaults of 0.2 is left alone.
  */
 public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     private static final Log LOG = LogFactory.getLog(DataSourceWatcher.class);
@@ -40,7 +40,7 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     /** Creates the post-processor. */
     public DataSourceWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
         this.beans = beans;
-        needed = SingletonSupplier.of(() -> NewDefaults.areUsed(beans, environment));
+        needed = SingletonSupplier.of(() -> WatchedOperations.exist(beans, environment));
     }
 
     /** Returns whether every DataSource bean is watched. Otherwise nothing shows that a failed call wrote nothing. */
@@ -81,7 +81,7 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
         for (String name : BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class, false, false)) {
             if (!watched.contains(name) && (beans.containsSingleton(name) || !beans.containsLocalBean(name))) {
                 LOG.warn("Nebis cannot watch the DataSource '" + name + "', so a failed call keeps its key even if it "
-                        + "wrote nothing. Set defaults=0.3 as a property and use a class that is not final, or list "
+                        + "wrote nothing. Set `defaults` as a property and use a class that is not final, or list "
                         + "the business exceptions in retryable-exceptions.");
                 return false;
             }

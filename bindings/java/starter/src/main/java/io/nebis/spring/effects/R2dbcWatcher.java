@@ -22,7 +22,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Puts a proxy around each ConnectionFactory bean of an application with {@code defaults: "0.3"}. */
+/** Puts a proxy around each ConnectionFactory bean of an application with the defaults of 0.3 or later. */
 public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
     private static final Log LOG = LogFactory.getLog(R2dbcWatcher.class);
     private static final String FACTORY = "io.r2dbc.spi.ConnectionFactory";
@@ -36,7 +36,7 @@ public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
     /** Creates the post-processor. */
     public R2dbcWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
         this.beans = beans;
-        needed = SingletonSupplier.of(() -> NewDefaults.areUsed(beans, environment));
+        needed = SingletonSupplier.of(() -> WatchedOperations.exist(beans, environment));
     }
 
     /** Returns whether the application has R2DBC, whose writes a blocking method's {@link Effects} would miss. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeOperation;
 import java.lang.reflect.Method;
 
@@ -12,5 +13,5 @@ import java.lang.reflect.Method;
  * @param shared other methods use the same records
  * @param windowed its records are meant to expire soon
  */
-public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, boolean newDefaults,
+public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, Defaults defaults,
                              boolean keyedById, boolean ownKey, boolean shared, boolean windowed) { }

@@ -2,6 +2,7 @@
 package io.nebis.spring.listener;
 
 import io.nebis.jni.BrokerMessage;
+import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeConsumer;
 import io.nebis.jni.NativeOperation;
 import java.time.Duration;
@@ -34,7 +35,7 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
     private final ReadWriteLock turns = new ReentrantReadWriteLock();
     private final Object reviewing = new Object();
     private final ClassLoader loader = ClassUtils.getDefaultClassLoader();
-    private volatile boolean newDefaults;
+    private volatile Defaults defaults = Defaults.V0_2;
     private volatile long nextErrorMillis;
 
     Subscription(BrokerMessage.Broker broker, String group, String deadLetter) {
@@ -61,7 +62,7 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         Map<String, NativeConsumer> byName = new HashMap<>();
         int own = hasOwnErrorHandling() ? NativeConsumer.OWN_ERROR_HANDLING : 0;
         for (ListenerMethod method : methods) {
-            newDefaults |= method.newDefaults();
+            defaults = defaults.includes(method.defaults()) ? defaults : method.defaults();
             consumers.put(method.operation(), byName.computeIfAbsent(method.operation().name(),
                     name -> method.operation().consumer(broker, group, deadLetter, flags.apply(method) | own, this)));
         }
@@ -86,8 +87,8 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         return resent ? turns.writeLock() : turns.readLock();
     }
 
-    final boolean hasNewDefaults() {
-        return newDefaults;
+    final Defaults defaults() {
+        return defaults;
     }
 
     final String deadLetter() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeConsumer;
 import java.time.Duration;
 import java.util.List;
@@ -73,8 +74,9 @@ public final class Subscriptions implements SmartLifecycle, ApplicationListener<
     }
 
     private int flagsOf(ListenerMethod method) {
-        boolean parks = onUnknown == null ? method.newDefaults() : onUnknown == Redelivery.OnUnknown.PARK;
-        boolean pauses = Objects.requireNonNullElse(pauseOnOutage, method.newDefaults());
+        boolean byDefault = method.defaults().includes(Defaults.V0_3);
+        boolean parks = onUnknown == null ? byDefault : onUnknown == Redelivery.OnUnknown.PARK;
+        boolean pauses = Objects.requireNonNullElse(pauseOnOutage, byDefault);
         return (parks ? NativeConsumer.PARK_UNKNOWN : 0) | (pauses ? NativeConsumer.PAUSE_ON_OUTAGE : 0);
     }
 

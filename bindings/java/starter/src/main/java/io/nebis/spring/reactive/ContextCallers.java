@@ -27,8 +27,8 @@ public final class ContextCallers {
             }
             WebFluxRequest request = (WebFluxRequest) context.get(ReactiveRequest.class);
             return secured.switchIfEmpty(request.exchange().<Principal>getPrincipal().mapNotNull(ContextCallers::login))
-                    .singleOptional().zipWith(request.credentials(),
-                            (login, credentials) -> new ReactiveCaller(login.orElse(null), credentials, request));
+                    .singleOptional().zipWith(request.sender(),
+                            (login, sender) -> new ReactiveCaller(login.orElse(null), sender, request));
         });
     }
 

@@ -2,12 +2,13 @@
 package io.nebis.spring.reactive;
 
 import io.nebis.jni.Header;
+import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.caller.Credentials;
 import io.nebis.spring.caller.ReactiveRequest;
 import io.nebis.spring.effects.Causes;
 import io.nebis.spring.web.ControllerExchange;
 import java.lang.reflect.Method;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -58,16 +59,24 @@ final class WebFluxRequest implements ReactiveRequest {
         return marked != null && Causes.of(failure).anyMatch(marked::equals) ? marked : null;
     }
 
-    Mono<Credentials> credentials() {
-        Credentials credentials = new Credentials();
-        headers(null, credentials::header);
-        credentials.query(exchange.getRequest().getURI().getRawQuery());
+    Mono<Sender> sender() {
+        InetSocketAddress peer = exchange.getRequest().getRemoteAddress();
+        Sender sender = new Sender(Messages.list(exchange.getRequest().getHeaders()),
+                exchange.getRequest().getURI().getRawQuery(), addressOf(peer), null);
         if (exchange.getRequest().getCookies().isEmpty()) {
-            return Mono.just(credentials);
+            return Mono.just(sender);
         }
         return exchange.getSession().filter(this::wasSent)
-                .doOnNext(session -> credentials.session(session.getId(), session.getAttributes().keySet()))
-                .thenReturn(credentials);
+                .map(session -> sender.withSession(session.getId(), session.getAttributes().keySet()))
+                .defaultIfEmpty(sender);
+    }
+
+    /** The host string would be a name once other code has looked that up. */
+    private static String addressOf(InetSocketAddress peer) {
+        if (peer == null) {
+            return null;
+        }
+        return peer.isUnresolved() ? peer.getHostString() : peer.getAddress().getHostAddress();
     }
 
     @Override

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
+import io.nebis.jni.Header;
+import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.caller.Credentials;
 import io.nebis.spring.caller.Login;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import jakarta.servlet.http.HttpSession;
 import java.lang.reflect.Method;
 import java.security.Principal;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Enumeration;
+import java.util.List;
 import java.util.function.BiConsumer;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.context.request.RequestContextHolder;
@@ -52,8 +55,8 @@ public final class CurrentRequest {
     }
 
     /** Returns null if there is no request. */
-    public static Credentials credentials() {
-        return AVAILABLE ? Servlet.credentials() : null;
+    public static Sender sender() {
+        return AVAILABLE ? Servlet.sender() : null;
     }
 
     /** Returns null unless Spring MVC is calling this method for the request. */
@@ -112,19 +115,17 @@ public final class CurrentRequest {
             return request == null ? null : request.getRemoteUser();
         }
 
-        static Credentials credentials() {
+        static Sender sender() {
             HttpServletRequest request = request();
             if (request == null) {
                 return null;
             }
-            Credentials credentials = new Credentials();
-            headers(null, credentials::header);
-            credentials.query(request.getQueryString());
+            List<Header> headers = new ArrayList<>();
+            headers(null, (name, value) -> headers.add(new Header(name, value)));
+            Sender sender = new Sender(headers, request.getQueryString(), request.getRemoteAddr(), null);
             HttpSession session = request.getSession(false);
-            if (session != null && !session.isNew()) {
-                credentials.session(session.getId(), Collections.list(session.getAttributeNames()));
-            }
-            return credentials;
+            return session == null || session.isNew() ? sender
+                    : sender.withSession(session.getId(), Collections.list(session.getAttributeNames()));
         }
 
         static ControllerExchange exchange(Method method) {

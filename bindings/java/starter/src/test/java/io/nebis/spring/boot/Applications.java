@@ -22,6 +22,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Starts small applications with only the auto-configurations that a test names. */
 public final class Applications {
     public static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
+    public static final String NEWEST_DEFAULTS = "nebis.idempotent.defaults=0.4";
+    public static final String OLDEST_DEFAULTS = "nebis.idempotent.defaults=0.2";
+    public static final String PER_CALLER = "nebis.idempotent.scope=caller";
     public static final String CREATE_SCHEMA = "nebis.idempotent.datasources.primary.create-schema=true";
 
     private Applications() { }
@@ -34,7 +37,7 @@ public final class Applications {
     public static class Payments {
         private final AtomicInteger runs = new AtomicInteger();
 
-        @Idempotent(bizType = "payOrder", keyExpression = "#p0")
+        @Idempotent(bizType = "payOrder", keyExpression = "#p0", scope = "caller")
         public int pay(String order) {
             return runs.incrementAndGet();
         }
@@ -42,7 +45,8 @@ public final class Applications {
 
     public static SpringApplicationBuilder builder(Class<?>... sources) {
         return new SpringApplicationBuilder(sources).sources(Starter.class, Payments.class).web(WebApplicationType.NONE)
-                .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false);
+                .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
+                .properties(NEWEST_DEFAULTS);
     }
 
     public static ConfigurableApplicationContext start(String... properties) {

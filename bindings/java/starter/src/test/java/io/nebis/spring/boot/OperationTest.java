@@ -149,7 +149,7 @@ class OperationTest {
     @Test
     void shutdownWaitsForRunningMethodsAndRecordsThem(@TempDir Path folder) throws Exception {
         String[] properties = {"nebis.idempotent.datasources.primary.url=jdbc:sqlite:" + folder.resolve("records.db"),
-            Applications.CREATE_SCHEMA, "nebis.idempotent.limits.drain-timeout-millis=1m"};
+            Applications.CREATE_SCHEMA, Applications.PER_CALLER, "nebis.idempotent.limits.drain-timeout-millis=1m"};
         var context = Applications.builder(Slow.class).properties(properties).run();
         Slow slow = context.getBean(Slow.class);
         HealthIndicator health = context.getBean(HealthIndicator.class);

@@ -50,6 +50,7 @@ class BusinessFieldsTest {
     /** Returns the bytes of the record files as text. */
     private String stored(String... properties) throws IOException {
         try (var context = Contexts.of(Payments.class).properties(properties).properties(Applications.CREATE_SCHEMA,
+                Applications.PER_CALLER,
                 "nebis.idempotent.datasources.primary.url=sqlite:" + folder.resolve("records.db")).run()) {
             assertThat(context.getBean(Payments.class).pay("k1", new Payment("订单-1", "4111-2222"))).isEqualTo("paid");
             assertThat(context.getBean(Payments.class).pay("k2", null)).isEqualTo("paid");

@@ -25,11 +25,17 @@ final class Contexts {
 
     static SpringApplicationBuilder of(Class<?>... beans) {
         return new SpringApplicationBuilder(beans).sources(Starter.class).web(WebApplicationType.NONE)
-                .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false);
+                .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
+                .properties(Applications.NEWEST_DEFAULTS);
     }
 
     static SpringApplicationBuilder inMemory(Class<?>... beans) {
         return of(beans).properties(Applications.MEMORY);
+    }
+
+    /** For services whose keys come from their arguments, which must have a scope. */
+    static SpringApplicationBuilder perCaller(Class<?>... beans) {
+        return inMemory(beans).properties(Applications.PER_CALLER);
     }
 
     static void assertProblem(String problem, ThrowingCallable call) {

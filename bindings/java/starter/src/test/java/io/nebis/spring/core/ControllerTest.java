@@ -159,7 +159,7 @@ class ControllerTest {
         }
 
         @PostMapping("/refuse")
-        @Idempotent
+        @Idempotent(mode = "execute")
         public R<OrderVO> refuse(@RequestParam String how) {
             RUNS.incrementAndGet();
             throw switch (how) {
@@ -213,7 +213,8 @@ class ControllerTest {
     @BeforeAll
     static void start() {
         context = Contexts.inMemory(Web.class, Orders.class).web(WebApplicationType.SERVLET).properties("server.port=0",
-                "server.address=127.0.0.1", "forgeadmin.idempotent.operations.legacy.key-generator=bizSeqNo").run();
+                "server.address=127.0.0.1", "nebis.idempotent.http.unbound-names=X-Try",
+                "forgeadmin.idempotent.operations.legacy.key-generator=bizSeqNo").run();
     }
 
     @AfterAll

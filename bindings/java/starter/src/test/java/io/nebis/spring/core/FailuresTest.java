@@ -137,7 +137,7 @@ class FailuresTest {
 
     @BeforeAll
     static void start() {
-        context = Contexts.inMemory(Service.class, Beans.class).properties(
+        context = Contexts.perCaller(Service.class, Beans.class).properties("nebis.idempotent.mode=execute",
                 "forgeadmin.idempotent.retryable-exceptions[0]=org.springframework.dao.DataAccessException",
                 "forgeadmin.idempotent.retryable-exceptions[1]=java.util.concurrent.TimeoutException",
                 "forgeadmin.idempotent.operations.classified.exception-classifier=stateIsRetryable").run();

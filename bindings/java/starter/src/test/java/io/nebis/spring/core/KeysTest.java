@@ -136,7 +136,7 @@ class KeysTest {
 
     @BeforeAll
     static void start() {
-        context = Contexts.inMemory(Keys.class, Callers.class).properties("zone=eu",
+        context = Contexts.perCaller(Keys.class, Callers.class).properties("zone=eu",
                 "nebis.idempotent.max-request-bytes=1MiB",
                 "nebis.idempotent.operations.overridden.key-expression=#order.parent.id",
                 "nebis.idempotent.token.keys.k1.secret=" + UUID.randomUUID()).run();

@@ -81,7 +81,7 @@ class ListenerKindsTest {
         private final AtomicInteger runs = new AtomicInteger();
 
         @Override
-        @Idempotent(keyExpression = "#batch[0].keys", settings = {"defaults=0.3", "max-response-bytes=0"})
+        @Idempotent(keyExpression = "#batch[0].keys", settings = {"defaults=0.4", "max-response-bytes=0"})
         public ConsumeConcurrentlyStatus consumeMessage(List<MessageExt> batch, ConsumeConcurrentlyContext context) {
             return runs.incrementAndGet() == 2 ? ConsumeConcurrentlyStatus.CONSUME_SUCCESS
                     : ConsumeConcurrentlyStatus.RECONSUME_LATER;
@@ -105,7 +105,7 @@ class ListenerKindsTest {
 
     @Test
     void anEventThatIsPublishedAgainIsSkipped() {
-        try (var context = Contexts.inMemory(Listeners.class).run()) {
+        try (var context = Contexts.perCaller(Listeners.class).run()) {
             Paid first = new Paid(context, 7);
             context.publishEvent(first);
             await().until(() -> System.currentTimeMillis() != first.getTimestamp());
@@ -117,7 +117,7 @@ class ListenerKindsTest {
 
     @Test
     void keysComeFromMessageProperties() throws JMSException {
-        try (var context = Contexts.inMemory(Listeners.class).run()) {
+        try (var context = Contexts.perCaller(Listeners.class).run()) {
             Listeners listeners = context.getBean(Listeners.class);
             for (int delivery = 0; delivery < 3; delivery++) {
                 var jms = new ActiveMQTextMessage();

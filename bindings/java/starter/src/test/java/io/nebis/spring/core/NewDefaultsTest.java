@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.boot.Applications;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextHolder;
@@ -12,8 +14,6 @@ import org.springframework.util.ClassUtils;
 
 /** Shared names, scopes and windows. */
 class NewDefaultsTest {
-    private static final String NEW_DEFAULTS = "nebis.idempotent.defaults=0.3";
-
     static class OneName {
         @Idempotent(bizType = "order")
         public void pay(long id) { }
@@ -61,7 +61,7 @@ class NewDefaultsTest {
 
     @Test
     void aUserAndAJobCanShareARecord() {
-        try (var context = Contexts.inMemory(Shared.class).properties(NEW_DEFAULTS).run()) {
+        try (var context = Contexts.inMemory(Shared.class).run()) {
             SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken("user", "", "USER"));
             context.getBean(Shared.class).byUser(7);
             SecurityContextHolder.clearContext();
@@ -84,7 +84,10 @@ class NewDefaultsTest {
     }
 
     private static void assertOnlyNewDefaultsRefuse(Class<?> bean, String remedy) {
-        Contexts.inMemory(bean).run().close();
-        assertThatThrownBy(() -> Contexts.inMemory(bean).properties(NEW_DEFAULTS).run()).hasMessageContaining(remedy);
+        Contexts.inMemory(bean).properties(Applications.OLDEST_DEFAULTS).run().close();
+        for (String version : List.of("0.3", "0.3.0", "v0.3", "\"0.3\"", "0.4", "v0.4.0")) {
+            assertThatThrownBy(() -> Contexts.inMemory(bean).properties("nebis.idempotent.defaults=" + version).run())
+                    .as(version).hasMessageContaining(remedy);
+        }
     }
 }

@@ -46,7 +46,7 @@ class ProxiesTest {
     }
 
     public interface Client {
-        @Idempotent
+        @Idempotent(mode = "execute")
         List<Long> send(String key);
     }
 
@@ -119,7 +119,7 @@ class ProxiesTest {
 
     @Test
     void scopedGeneratedAndAsynchronousBeansAreProtected() {
-        try (var context = Contexts.inMemory(Early.class, Scoped.class, ClientFactory.class, Service.class,
+        try (var context = Contexts.perCaller(Early.class, Scoped.class, ClientFactory.class, Service.class,
                 Interceptors.class).run()) {
             Client client = context.getBean(Client.class);
             assertThat(client.send("a")).isEqualTo(client.send("a"));

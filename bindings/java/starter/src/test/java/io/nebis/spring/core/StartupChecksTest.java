@@ -192,7 +192,7 @@ class StartupChecksTest {
             Path source = Files.writeString(folder.resolve(variable + ".java"), """
                     public class %s implements java.util.function.ToIntFunction<String> {
                         private int runs;
-                        @io.nebis.spring.Idempotent(keyExpression = "#%1$s")
+                        @io.nebis.spring.Idempotent(keyExpression = "#%1$s", scope = "public")
                         public int applyAsInt(String request) { return ++runs; }
                     }""".formatted(variable));
             assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", source.toString()))

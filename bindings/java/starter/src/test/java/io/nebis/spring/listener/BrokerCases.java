@@ -39,7 +39,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** What every broker's listeners must do. The containers give up on a failed message at once, as strict ones do. */
 abstract class BrokerCases {
     static final Duration PATIENCE = Duration.ofSeconds(60);
-    static final String NEW_DEFAULTS = "nebis.idempotent.operations.consume.defaults=0.3";
+    /** With these, a message whose outcome is unknown waits in place, and failures go to the container. */
+    static final String OLD_DEFAULTS = Applications.OLDEST_DEFAULTS;
 
     /** The topic or queue, and the consumer group. */
     final String destination = "test-" + UUID.randomUUID();
@@ -190,7 +191,7 @@ abstract class BrokerCases {
     }
 
     void assertRewindDoesNotRunAgain(Executable rewind) throws Throwable {
-        String[] settings = {NEW_DEFAULTS, "nebis.idempotent.record-expire-millis=1000"};
+        String[] settings = {"nebis.idempotent.record-expire-millis=1000"};
         try (var context = start(plainApplication(), settings)) {
             send("a");
             awaitAnswers(context, "fresh", 1);
@@ -261,14 +262,14 @@ abstract class BrokerCases {
 
     @Test
     void anUnknownOutcomeIsKeptUntilItMayRun() throws Exception {
-        try (var context = start(application())) {
+        try (var context = start(application(), OLD_DEFAULTS)) {
             leaveUnknown(context, "a");
             send("a");
             awaitAnswers(context, "outcome_unknown", 2);
         }
         await().atMost(PATIENCE).until(() -> remaining() == 1);
-        ConfigurableApplicationContext retrying = start(application(), "nebis.idempotent.on-unknown=retry",
-                "nebis.idempotent.lock-expire-millis=4000");
+        ConfigurableApplicationContext retrying = start(application(), OLD_DEFAULTS,
+                "nebis.idempotent.on-unknown=retry", "nebis.idempotent.lock-expire-millis=4000");
         try (retrying) {
             awaitDone("a");
         }
@@ -277,7 +278,7 @@ abstract class BrokerCases {
 
     @Test
     void otherFailuresReachTheApplicationsErrorHandling() {
-        try (var context = start(application(), "nebis.listeners.on-unknown=error-handler")) {
+        try (var context = start(application(), OLD_DEFAULTS, "nebis.listeners.on-unknown=error-handler")) {
             leaveUnknown(context, "unknown");
             effects.nextRun.put("poison", () -> {
                 throw new NotExecutedException("cannot be handled");
@@ -290,7 +291,7 @@ abstract class BrokerCases {
 
     @Test
     void anOutagePausesTheListener() throws Exception {
-        try (var context = start(application(), NEW_DEFAULTS)) {
+        try (var context = start(application())) {
             CompletableFuture<String> state = startOutage(context);
             send("a", "b", "c", "d", "e");
             awaitDoneInAnyOrder("c", "d", "e");
@@ -317,7 +318,7 @@ abstract class BrokerCases {
 
     @Test
     void settledMessagesAreTakenUp() throws Exception {
-        try (var context = start(plainApplication(), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication())) {
             loseReplyOf("a");
             send("a");
             String first = awaitParked("outcome-unknown").get(0);
@@ -338,13 +339,13 @@ abstract class BrokerCases {
     /** A direct call stores what release 0.2.0 stored for a message: the hash of the arguments, as key and as hash. */
     @Test
     void idsAreKeysAndEarlierRecordsStillAnswer() {
-        try (var context = start(plainApplication())) {
+        try (var context = start(plainApplication(), OLD_DEFAULTS)) {
             call(context, "released");
             send("content");
             awaitDone("released", "content");
         }
         String event = "{\"specversion\":\"1.0\",\"id\":\"1\",\"source\":\"/shop\",\"type\":\"paid\"}";
-        try (var context = start(plainApplication(), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication())) {
             send("released", "content");
             for (int copy = 0; copy < 2; copy++) {
                 publish("x", "message-id", "1");
@@ -390,7 +391,7 @@ abstract class BrokerCases {
     @Test
     @Tag("long")
     void aMessageWhoseFifthAttemptHadNoEndIsParked() throws Exception {
-        try (var context = start(application())) {
+        try (var context = start(application(), OLD_DEFAULTS)) {
             for (int attempt = 1; attempt < 5; attempt++) {
                 effects.nextRun.put("a", () -> {
                     throw new NotExecutedException("try again");
@@ -401,7 +402,7 @@ abstract class BrokerCases {
         }
         send("a");
         redeliver();
-        try (var context = start(application(), NEW_DEFAULTS, "nebis.idempotent.on-unknown=retry")) {
+        try (var context = start(application(), "nebis.idempotent.on-unknown=retry")) {
             send("b");
             awaitParked("poison");
             awaitAnswers(context, "fresh", 1);

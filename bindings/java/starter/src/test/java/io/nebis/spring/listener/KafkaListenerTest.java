@@ -232,7 +232,7 @@ class KafkaListenerTest extends BrokerCases {
 
     @Test
     void onlyBadRecordsAreParked() throws Exception {
-        try (var context = start(plainApplication(), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication())) {
             assertParksOnlyBadMessages(context);
             assertThat(effects.done).startsWith("a", "b", "c");
         }
@@ -241,7 +241,7 @@ class KafkaListenerTest extends BrokerCases {
     @Test
     @Tag("long")
     void aTransactionalContainerParksOnlyBadRecords() throws Exception {
-        try (var context = start(plainApplication(), NEW_DEFAULTS,
+        try (var context = start(plainApplication(),
                 "spring.kafka.producer.transaction-id-prefix=" + destination)) {
             assertParksOnlyBadMessages(context);
         }
@@ -258,7 +258,7 @@ class KafkaListenerTest extends BrokerCases {
         publishTo(1, "a");
         publishTo(1, "b");
         publishTo(1, "b");
-        try (var context = start(plainApplication(), NEW_DEFAULTS,
+        try (var context = start(plainApplication(),
                 "nebis.idempotent.brokers.kafka.retry.max-attempts=1000")) {
             await().atMost(PATIENCE).until(() -> context.getBean(NativeEngine.class).health().contains("paused"));
             publish("other");
@@ -283,7 +283,7 @@ class KafkaListenerTest extends BrokerCases {
 
     @Test
     void aParkedRecordKeepsItsBytesAndSurvivesARestart() throws Exception {
-        String[] settings = {NEW_DEFAULTS, "spring.kafka.listener.ack-mode=manual"};
+        String[] settings = {"spring.kafka.listener.ack-mode=manual"};
         String body = "{ \"order\": 17 }";
         loseReplyOf("Paid[order=17]");
         publish(body, "id", "1", "__TypeId__", Paid.class.getName());
@@ -308,7 +308,7 @@ class KafkaListenerTest extends BrokerCases {
 
     @Test
     void anAnnotationsErrorHandlerDoesNotGetWaitingRecords() {
-        try (var context = start(with(Plain.class, Swallowing.class), NEW_DEFAULTS, "handler=swallow")) {
+        try (var context = start(with(Plain.class, Swallowing.class), "handler=swallow")) {
             startOutage(context);
             send("a", "b", "c", "d");
             awaitDone("c", "d");
@@ -319,7 +319,7 @@ class KafkaListenerTest extends BrokerCases {
     @Test
     @Tag("long")
     void aRecordFromARetryTopicIsTheSameMessage() {
-        try (var context = start(with(RetryTopics.class), NEW_DEFAULTS)) {
+        try (var context = start(with(RetryTopics.class))) {
             effects.nextRun.put("a", () -> {
                 throw new NotExecutedException("try again");
             });

@@ -275,7 +275,7 @@ class RabbitListenerTest extends BrokerCases {
 
     @Test
     void aMessageWithAnUnknownOutcomeLetsOthersPass() {
-        try (var context = start(application())) {
+        try (var context = start(application(), OLD_DEFAULTS)) {
             leaveUnknown(context, "a");
             send("a", "b");
             awaitDone("b");
@@ -293,7 +293,7 @@ class RabbitListenerTest extends BrokerCases {
     @Test
     void onlyBadMessagesAreParked() throws Exception {
         jdbcUrl = "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres?user=app";
-        try (var context = start(plainApplication(), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication())) {
             assertParksOnlyBadMessages(context);
             assertThat(channel.messageCount(destination + ".dead-letter")).isZero();
         }
@@ -308,7 +308,7 @@ class RabbitListenerTest extends BrokerCases {
         channel.queueBind(destination, destination, "");
         channel.queueBind(retry, destination, "");
         var properties = new AMQP.BasicProperties.Builder().messageId("order-17");
-        try (var context = start(plainApplication(), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication())) {
             publishTo(destination, "paid", properties, "17");
             awaitAnswers(context, "replayed", 1);
             channel.queueUnbind(retry, destination, "");
@@ -327,7 +327,7 @@ class RabbitListenerTest extends BrokerCases {
                 .build();
         Message sent = new GZipPostProcessor().postProcessMessage(new Message(new byte[] {'a'}, properties));
         loseReplyOf("a");
-        try (var context = start(plainApplication().sources(Compressed.class), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication().sources(Compressed.class))) {
             context.getBean(RabbitTemplate.class).send(destination, sent);
             awaitParked("outcome-unknown");
         }
@@ -345,7 +345,7 @@ class RabbitListenerTest extends BrokerCases {
         channel.basicPublish("", deadLetter, copy.getProps().builder().headers(headers).build(), copy.getBody());
         await().atMost(PATIENCE).until(() -> channel.messageCount(deadLetter) == 2);
         operate("records settle --did-not-happen " + headers.get("nebis-record"));
-        try (var context = start(plainApplication().sources(Compressed.class), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication().sources(Compressed.class))) {
             awaitAnswers(context, "replayed", 1);
             awaitDone("a");
         }
@@ -359,7 +359,7 @@ class RabbitListenerTest extends BrokerCases {
                 .build();
         batches.addToBatch("", destination, message);
         Message batch = batches.addToBatch("", destination, message).getMessage();
-        try (var context = start(plainApplication(), NEW_DEFAULTS)) {
+        try (var context = start(plainApplication())) {
             context.getBean(RabbitTemplate.class).send(destination, batch);
             context.getBean(RabbitTemplate.class).send(destination, batch);
             awaitAnswers(context, "replayed", 2);
@@ -372,7 +372,7 @@ class RabbitListenerTest extends BrokerCases {
     void aHeldMessageIsParkedBeforeTheDeliveryLimit() throws Exception {
         sendNearDeliveryLimit("a");
         loseReplyOf("a");
-        try (var context = start(application())) {
+        try (var context = start(application(), OLD_DEFAULTS)) {
             if (hasDeliveryLimit()) {
                 operate("records settle --did-not-happen " + awaitParked("outcome-unknown").get(0));
                 operate("parked resend --all");
@@ -389,7 +389,7 @@ class RabbitListenerTest extends BrokerCases {
     void aMessageForAProtectedServiceIsNotDropped() throws Exception {
         sendNearDeliveryLimit("a");
         channel.queueDeclare(destination + ".dead-letter", true, false, false, null);
-        try (var context = start(with(CallsService.class).sources(Service.class))) {
+        try (var context = start(with(CallsService.class).sources(Service.class), OLD_DEFAULTS)) {
             awaitAnswers(context, "outcome_unknown", hasDeliveryLimit() ? 1 : 3);
         }
         assertThat(take(destination + (hasDeliveryLimit() ? ".dead-letter" : "")).getBody()).asString().isEqualTo("a");
@@ -403,7 +403,7 @@ class RabbitListenerTest extends BrokerCases {
         effects.everyRun = message -> assertDoesNotThrow(() -> Thread.sleep(100));
         send(messages);
         evaluate("application:set_env([{rabbit, [{consumer_timeout, 1000}, {channel_tick_interval, 100}]}]).");
-        try (var context = start(plainApplication())) {
+        try (var context = start(plainApplication(), OLD_DEFAULTS)) {
             await().atMost(PATIENCE.multipliedBy(3)).until(() -> effects.done.size() >= messages.length);
             awaitDoneInAnyOrder(messages);
             awaitParked();

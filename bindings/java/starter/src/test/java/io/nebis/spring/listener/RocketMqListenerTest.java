@@ -259,7 +259,7 @@ class RocketMqListenerTest extends BrokerCases {
 
     @Test
     void anOrderlyConsumerLeavesAnUnknownOutcomeWhenItStops() throws Exception {
-        try (var context = start(with(Orderly.class))) {
+        try (var context = start(with(Orderly.class), OLD_DEFAULTS)) {
             leaveUnknown(context, "a");
             send("a", "b");
             awaitAnswers(context, "outcome_unknown", 2);

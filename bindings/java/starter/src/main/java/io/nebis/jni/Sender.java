@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * What an HTTP request says about its sender. None of it is verified. The engine decides from it who may get a stored
+ * response.
+ *
+ * @param query may be null, like the parts after it
+ * @param address that of the connection's other end
+ * @param session the id of a session in which the application keeps something
+ */
+public record Sender(List<Header> headers, String query, String address, String session) {
+    /** The method returns nothing, and other users or jobs may repeat its key. */
+    public static final int NO_RESPONSE = 1;
+    /** Headers such as X-Tenant-Id have their own keys. */
+    public static final int ACCOUNT_KEYS = 4;
+
+    static final int SPRING_RECORDS = 2;
+
+    /** Adds the request's session, unless it holds only what frameworks keep for anonymous visitors. */
+    public Sender withSession(String id, Collection<String> attributes) {
+        return attributes.stream().allMatch(name -> name.startsWith("org.springframework.")) ? this
+                : new Sender(headers, query, address, id);
+    }
+
+    /** Leaves out the values, which are secrets. */
+    @Override
+    public String toString() {
+        return "Sender";
+    }
+}

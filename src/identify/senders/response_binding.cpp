@@ -1,0 +1,272 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "identify/senders/response_binding.hpp"
+
+#include "base/ascii.hpp"
+#include "base/digest.hpp"
+#include "base/platform/process.hpp"
+#include "identify/senders/field_selection.hpp"
+#include "identify/senders/sender.hpp"
+#include "identify/senders/spring_owner.hpp"
+
+#include <algorithm>
+
+namespace nebis::identify {
+namespace {
+
+constexpr std::string_view sender_header = "Nebis-Sender";
+constexpr std::size_t sender_digest_bytes = 16;
+
+/// The letters are stored, and so is what each part covers.
+enum class SenderPart : char {
+    accounts = 'a',
+    host = 'h',
+    credentials = 'c',  ///< those whose names suggest a credential, or else every unfamiliar header and every cookie
+    unfamiliar = 'u',   ///< the same, with the unfamiliar headers in any case
+    everything = 's',   ///< all that is not known to be harmless, and the client's address
+};
+
+/// Reads what one request says about its sender.
+class SenderFields {
+public:
+    SenderFields(const Request& request, const SharingRules& rules)
+        : request_(request),
+          sender_(*request.sender),
+          rules_(rules),
+          headers_(sender_.headers ? *sender_.headers : request.headers),
+          rule_{.unbound = is_gateway() ? std::span<const std::string>(sender_.unbound) : rules.unbound} {}
+
+    std::vector<SenderPart> parts(KeyRule::Kind key_source, std::string_view key) const {
+        const bool newest =
+            rules_.defaults >= DefaultsVersion::v0_4 || sender_.entry_point == Sender::EntryPoint::c_api;
+        const bool known = is_caller_known();
+        std::vector<SenderPart> parts;
+        if ((rules_.scope == Scope::tenant && known) || (sender_.gets_no_response && !newest)) return parts;
+        if (!is_gateway()) parts.push_back(SenderPart::accounts);
+        if (sender_.gets_no_response) return parts;
+        if (newest && !is_gateway()) parts.push_back(SenderPart::host);
+        if (known) return parts;
+        if (!newest) {
+            if (key_source == KeyRule::Kind::all_parameters) parts.push_back(SenderPart::unfamiliar);
+        } else if (!is_chosen_by_client(key_source, key)) {
+            parts.push_back(SenderPart::everything);
+        } else if (!is_gateway()) {
+            parts.push_back(SenderPart::credentials);
+        }
+        return parts;
+    }
+
+    std::string digest(SenderPart part) const {
+        std::string text;
+        append_fields(text, fields(part));
+        if (part == SenderPart::host) text = host();
+        if (text.empty()) return text;
+        std::string keyed;  // the digest is cut in half, so a secret prefix serves as its key
+        base::append_framed(keyed, sender_.secret);
+        const base::Digest digest = base::sha256(keyed.append(text));
+        return base::to_hex(std::span(digest).first(sender_digest_bytes));
+    }
+
+    std::vector<BoundField> fields(SenderPart part) const {
+        switch (part) {
+            case SenderPart::accounts: return FieldSelection(rule_, headers_).fields();
+            case SenderPart::credentials:
+            case SenderPart::unfamiliar: return with_caller(suspected_fields(part == SenderPart::unfamiliar));
+            case SenderPart::everything: return with_caller(all_fields());
+            default: return {};
+        }
+    }
+
+private:
+    bool is_gateway() const { return sender_.entry_point == Sender::EntryPoint::gateway; }
+    std::string_view principal() const { return sender_.principal ? *sender_.principal : request_.principal; }
+    std::string_view tenant() const { return sender_.tenant ? *sender_.tenant : request_.tenant; }
+
+    std::string_view header(std::string_view name) const {
+        const auto found = std::ranges::find_if(
+            headers_, [&](const Header& one) { return base::equal_ignoring_case(one.name, name); });
+        return found == headers_.end() ? std::string_view() : base::trim(found->value);
+    }
+
+    bool is_caller_known() const {
+        if (is_gateway()) return false;
+        if (rules_.scope == Scope::tenant) return !tenant().empty();
+        return !principal().empty() || (!rules_.scope_header.empty() && !header(rules_.scope_header).empty());
+    }
+
+    /// An expression may copy the key from a header. A short value could equal a header by chance.
+    bool is_chosen_by_client(KeyRule::Kind source, std::string_view key) const {
+        constexpr std::size_t min_random_key_bytes = 16;
+        if (source == KeyRule::Kind::header || source == KeyRule::Kind::token) return true;
+        return key.size() >= min_random_key_bytes && std::ranges::count(headers_, key, &Header::value) > 0;
+    }
+
+    /// A load balancer inside a service calls each instance by its own name, which says nothing about a tenant.
+    std::string host() const {
+        const std::string name = FieldSelection(rule_, headers_).host();
+        const std::size_t dot = name.find('.');
+        if (dot == std::string::npos) return {};
+        const std::string machine = platform::host_name();
+        const bool is_own = base::equal_ignoring_case(name.substr(0, dot), machine.substr(0, machine.find('.')));
+        return is_own ? std::string() : name;
+    }
+
+    /// Behind proxies, the connection's address is that of the last one, and differs between tries.
+    std::string_view client_address() const {
+        std::string_view forwarded_for = header("X-Forwarded-For"), forwarded = header("Forwarded");
+        std::string_view address = base::trim(base::next_piece(forwarded_for, ','));
+        for (std::string_view first = base::next_piece(forwarded, ','); address.empty() && !first.empty();) {
+            std::string_view value = base::trim(base::next_piece(first, ';'));
+            if (base::equal_ignoring_case(base::next_piece(value, '='), "for")) address = value;
+        }
+        if (address.empty()) address = header("X-Real-IP");
+        if (address.empty()) return sender_.address;
+        const bool has_port = std::ranges::count(address, ':') == 1;
+        return address.substr(0, address.find(has_port ? ':' : ']'));
+    }
+
+    std::vector<BoundField> suspected_fields(bool keeps_unfamiliar) const {
+        FieldRule rule = rule_;
+        rule.finds_credentials = true;
+        rule.keeps_unfamiliar = keeps_unfamiliar;
+        std::vector<BoundField> fields = FieldSelection(rule, headers_).fields();
+        // A servlet container may start an empty session between two tries.
+        const bool skips_session = !keeps_unfamiliar && sender_.entry_point == Sender::EntryPoint::spring;
+        std::erase_if(fields, [&](const BoundField& field) {
+            const std::string_view name = plain_name(field);
+            if (field.is_cookie) return skips_session && is_servlet_session_cookie(name);
+            return name.starts_with('-') || is_harmless_header(name);  // the former began with ':'
+        });
+        return fields;
+    }
+
+    std::vector<BoundField> all_fields() const {
+        std::vector<BoundField> fields;
+        const auto add = [&](std::string_view name, std::string_view value, bool is_cookie = false) {
+            if (!value.empty() && !rule_.is_unbound(name))
+                fields.push_back({FieldRole::unfamiliar, is_cookie, hyphenated(name), value});
+        };
+        add("X-Forwarded-For", client_address());
+        for (const auto& [name, value] : headers_) {
+            const bool cookies = base::equal_ignoring_case(name, "Cookie");
+            if (!cookies && !base::equal_ignoring_case(name, "baggage")) {
+                if (!is_harmless_header(name) && !names_host_or_address(name)) add(name, base::trim(value));
+                continue;
+            }
+            // Tracers put their own ids into the baggage, and applications put users there.
+            for (std::string_view rest = value; !rest.empty();) {
+                const std::string_view pair = base::trim(base::next_piece(rest, cookies ? ';' : ','));
+                const std::string_view member = base::trim(pair.substr(0, pair.find('=')));
+                if (cookies ? !is_changing_cookie(member) : !member.starts_with("sentry-"))
+                    add(cookies ? member : std::string_view(name), pair, cookies);
+            }
+        }
+        sort_by_name(fields);
+        return fields;
+    }
+
+    /// Adds what is known apart from the headers.
+    std::vector<BoundField> with_caller(std::vector<BoundField> fields) const {
+        const auto add = [&](std::string name, std::string_view value) {
+            if (!value.empty()) fields.push_back({FieldRole::credential, false, std::move(name), value});
+        };
+        for (std::string_view rest = sender_.headers ? sender_.query : request_.query; !rest.empty();) {
+            const std::string_view pair = base::next_piece(rest, '&');
+            const std::string_view name = pair.substr(0, pair.find('='));
+            if (role_of(name) == FieldRole::credential && !rule_.is_unbound(name)) add(hyphenated(name), pair);
+        }
+        add("(session)", sender_.session);
+        add("(principal)", principal());
+        add("(tenant)", tenant());
+        return fields;
+    }
+
+    static std::string_view plain_name(const BoundField& field) {
+        return std::string_view(field.name).substr(1, field.name.size() - 2);
+    }
+
+    static bool names_host_or_address(std::string_view name) {
+        return std::ranges::any_of(std::initializer_list<std::string_view>{"Host", "X-Forwarded-Host",
+                                                                           "X-Forwarded-For", "Forwarded", "X-Real-IP"},
+                                   [&](std::string_view one) { return base::equal_ignoring_case(name, one); });
+    }
+
+    const Request& request_;
+    const Sender& sender_;
+    const SharingRules& rules_;
+    const std::span<const Header> headers_;
+    const FieldRule rule_;
+};
+
+const Header* stored_header(const Response& stored, std::string_view name) {
+    const auto found = std::ranges::find(stored.headers, name, &Header::name);
+    return found == stored.headers.end() ? nullptr : &*found;
+}
+
+/// Calls `visit(part, digest)` for each stored part.
+template <class Visit>
+void for_each_part(const Response& stored, const Visit& visit) {
+    const Header* const header = stored_header(stored, sender_header);
+    for (std::string_view rest = header ? std::string_view(header->value) : ""; !rest.empty();)
+        if (const std::string_view part = base::next_piece(rest, ','); part.size() >= 2)
+            visit(static_cast<SenderPart>(part.front()), part.substr(2));
+}
+
+}  // namespace
+
+std::vector<Header> binding_of(const Request& request, KeyRule::Kind key_source, std::string_view key,
+                               const SharingRules& rules) {
+    std::vector<Header> binding;
+    if (rules.scope == Scope::shared) return binding;
+    const SenderFields sender(request, rules);
+    std::string text;
+    for (const SenderPart part : sender.parts(key_source, key))
+        text.append(text.empty() ? "" : ",").append({static_cast<char>(part), '='}).append(sender.digest(part));
+    if (!text.empty()) binding.push_back({std::string(sender_header), std::move(text)});
+    if (SpringOwner owner = spring_owner_of(request, rules); !owner.digest.empty())
+        binding.push_back({std::string(spring_owner_header), std::move(owner.digest)});
+    return binding;
+}
+
+void add_binding(Response& response, std::span<const Header> binding) {
+    if (binding.empty()) return;
+    remove_binding(response);
+    response.headers.insert(response.headers.end(), binding.begin(), binding.end());
+}
+
+void remove_binding(Response& response) noexcept {
+    std::erase_if(response.headers,
+                  [](const Header& one) { return one.name == sender_header || one.name == spring_owner_header; });
+}
+
+bool may_receive(const Response& stored, const Request& request, const SharingRules& rules) {
+    if (rules.scope == Scope::shared) return true;
+    const SenderFields sender(request, rules);
+    bool same = true, covers_credentials = false;
+    for_each_part(stored, [&](SenderPart part, std::string_view digest) {
+        same = same && base::constant_time_equal(sender.digest(part), digest);
+        covers_credentials = covers_credentials || part == SenderPart::credentials || part == SenderPart::everything;
+    });
+    if (!same || covers_credentials) return same;
+    const Header* const first = stored_header(stored, spring_owner_header);
+    const bool resolved = stored_header(stored, spring_resolved_header) != nullptr;
+    if (!first && !resolved) return true;
+    const SpringOwner owner = spring_owner_of(request, rules);
+    // A resolver does not know who sent the first request.
+    if (resolved && owner.personal) return false;
+    return !first || owner.digest.empty() || base::constant_time_equal(first->value, owner.digest);
+}
+
+std::string compared_names(const Response& stored, const Request& request, const SharingRules& rules) {
+    const SenderFields sender(request, rules);
+    std::string names;
+    const auto add = [&](std::string_view name) { names.append(names.empty() ? "" : ", ").append(name); };
+    for_each_part(stored, [&](SenderPart part, std::string_view digest) {
+        if (sender.digest(part) == digest) return;
+        if (part == SenderPart::host) add("host");
+        for (const BoundField& field : sender.fields(part))
+            add(field.name.starts_with('-') ? field.name.substr(1, field.name.size() - 2) : field.name);
+    });
+    return names;
+}
+
+}  // namespace nebis::identify

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/answer.hpp"
+#include "nebis/policy.hpp"
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// Decides who may get a stored response, among the HTTP requests that have its key. docs/guide/callers.md has the
+/// rules.
+///
+/// A response is stored with the header `Nebis-Sender`, such as "a=,h=,s=5f0c…". Each part is a letter and a digest of
+/// what the first request said about its sender; nothing gives an empty digest. A repeat must have the same digest for
+/// each stored part, whatever its own settings and key source are. None of this is in the key, so a value that changes
+/// between tries refuses a request and never runs it twice.
+namespace nebis::identify {
+
+struct SharingRules {
+    std::string_view operation;
+    Scope scope = Scope::caller;
+    std::string_view scope_header = {};
+    DefaultsVersion defaults = DefaultsVersion::v0_2;
+    std::span<const std::string> unbound = {};  ///< `http.unbound-names`
+};
+
+/// Returns the headers to store with the response to a request that has a sender; none if anyone may get it.
+std::vector<Header> binding_of(const Request& request, KeyRule::Kind key_source, std::string_view key,
+                               const SharingRules& rules);
+/// Puts these headers into a response, in place of any that it has of their names.
+void add_binding(Response& response, std::span<const Header> binding);
+void remove_binding(Response& response) noexcept;
+
+/// Returns whether a request that has a sender may get this stored response.
+bool may_receive(const Response& stored, const Request& request, const SharingRules& rules);
+/// For the log: the names of the request's headers and cookies in the parts that differ. It has none of their values.
+std::string compared_names(const Response& stored, const Request& request, const SharingRules& rules);
+
+}  // namespace nebis::identify

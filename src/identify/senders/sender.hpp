@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/request.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace nebis::identify {
+
+/// What an entry point knows about the sender of an HTTP request. See response_binding.hpp.
+struct Sender {
+    enum class EntryPoint : std::uint8_t {
+        http_library,
+        gateway,  ///< its request hash binds accounts, hosts and credentials, and its caller check knows no user
+        c_api,    ///< no release had senders there, so the rules of `defaults: "0.4"` always apply
+        spring,   ///< shares its records with the starter of release 0.3.0, and knows the servlet session
+    };
+
+    EntryPoint entry_point = EntryPoint::http_library;
+    std::string address = {};  ///< of the connection's other end; empty if it is not known
+
+    /// Set if the `Request` is a function call and does not have these itself.
+    std::optional<std::vector<Header>> headers = {};
+    std::string query = {};
+    /// The verified caller, which the request's keys may leave out. Not set: that of the request.
+    std::optional<std::string> principal = {}, tenant = {};
+
+    std::string session = {};       ///< the id of a session in which the application keeps something
+    bool gets_no_response = false;  ///< the function returns nothing, so a repeat shows nothing to this sender
+
+    std::vector<std::string> unbound = {};  ///< the gateway's, which include those of `http.unbound-names`
+    std::string secret = {};                ///< `gateway.credential-secret`
+};
+
+}  // namespace nebis::identify

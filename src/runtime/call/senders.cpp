@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "runtime/call/senders.hpp"
+
+#include "base/json_writer.hpp"
+#include "identify/senders/response_binding.hpp"
+#include "runtime/call/parts/answer_builder.hpp"
+
+#include <utility>
+
+namespace nebis::runtime {
+namespace {
+
+identify::SharingRules sharing_rules(const EngineContext& engine, const OperationState& operation) {
+    const config::OperationSettings& settings = operation.settings;
+    return {.operation = settings.operation,
+            .scope = settings.scope,
+            .scope_header = settings.scope_header,
+            .defaults = settings.defaults_version,
+            .unbound = engine.settings.http.unbound_names};
+}
+
+void log_other_sender(EngineContext& engine, OperationState& operation, const Request& request, const Answer& answer) {
+    telemetry::Event event{
+        .level = telemetry::Level::warn,
+        .message = "a request was refused, because its key has a response that belongs to another sender",
+        .operation = *operation.name,
+        .hint =
+            "identify the caller: with `caller` on a gateway route, an IdempotentCallerResolver bean, or "
+            "`principal` in C++. If it was a retry, list what differs in http.unbound-names, or use the public "
+            "scope. See docs/guide/callers.md"};
+    event.request_id = answer.request_id;
+    if (!operation.sender_lines.admit(event)) return;
+    constexpr std::size_t max_detail_bytes = 500;
+    const std::string names = identify::compared_names(answer.response, request, sharing_rules(engine, operation));
+    const std::string detail =
+        names.empty() ? names : base::valid_text("one of these differs, or one is missing: " + names, max_detail_bytes);
+    event.detail = detail;
+    engine.telemetry->log->write(event);
+}
+
+}  // namespace
+
+std::vector<Header> binding_for(const EngineContext& engine, const OperationState& operation, const Request& request,
+                                const identify::Identity& identity) {
+    if (!request.sender || !identity.keyed) return {};
+    return identify::binding_of(request, identity.source, identity.key, sharing_rules(engine, operation));
+}
+
+void check_sender(EngineContext& engine, OperationState& operation, const Request& request, Answer& answer) noexcept {
+    if (!request.sender || answer.outcome != Outcome::replayed) return;
+    try {
+        if (identify::may_receive(answer.response, request, sharing_rules(engine, operation))) return;
+        log_other_sender(engine, operation, request, answer);
+        Answer refusal;
+        refusal.message =
+            "This request was already accepted from another sender, credential or account, so it was not executed. To "
+            "run both, the service must identify its callers, as with an IdempotentCallerResolver bean in Spring, or "
+            "get an Idempotency-Key from each. To share responses on purpose, it needs scope: public.";
+        refusal.error = Error(ErrorKind::rejected_input, refusal.message).with_code("other-credential");
+        refusal.handler_ran = answer.handler_ran;
+        refusal.request_id = std::move(answer.request_id);
+        answer = std::move(refusal);
+    } catch (const std::exception& fault) {
+        answer = out_of_resources_answer(engine, fault, answer.handler_ran);
+    }
+}
+
+}  // namespace nebis::runtime

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+// Runs sender_cases.py against the C++ HTTP server.
+#include "nebis/http.hpp"
+#include "nebis/memory.hpp"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cstdlib>
+#include <thread>
+
+namespace nebis::http {
+namespace {
+
+Result<std::optional<Principal>> login_of(const Request& request) {
+    const auto login = request.header("X-Login");
+    if (!login) return login.error();
+    return *login ? std::optional(Principal{**login}) : std::nullopt;
+}
+
+TEST(LibrarySenders, pass_the_common_cases) {
+    const Engine engine =
+        Engine::make({.store = memory::store(),
+                      .configuration =
+                          "nebis: {idempotent: {defaults: 0.4, duplicate-handler: wait, wait-millis: 30s, "
+                          "operations: {order4: {local-cache-millis: 0}, known4: {local-cache-millis: 0}}}}",
+                      .options = {.sets = {}, .use_environment = false}})
+            .value();
+    std::atomic<int> runs{0};
+    Server server(engine, {.listen = "127.0.0.1:0", .principal = login_of});
+    const auto run_order = [&](const Request& request) {
+        if (request.body.find("slow") != std::string::npos) std::this_thread::sleep_for(std::chrono::milliseconds(300));
+        return Reply{201, "run " + std::to_string(++runs)};
+    };
+    for (const auto& [minor, defaults] : {std::pair("3", DefaultsVersion::v0_3), std::pair("4", DefaultsVersion::v0_4)})
+        for (Policy policy : {Policy{.operation = "content"}, Policy{.operation = "public", .scope = Scope::shared},
+                              Policy{.operation = "order", .key = "#body.order"},
+                              Policy{.operation = "keyed", .key = header("Idempotency-Key")},
+                              Policy{.operation = "known", .key = header("Idempotency-Key")}}) {
+            const std::string route = std::string("/v") + minor + "/" + policy.operation;
+            policy.operation += minor;
+            policy.defaults = defaults;
+            server.post(route, policy, run_order);
+        }
+    ASSERT_TRUE(server.start());
+    const std::string command =
+        "'" NEBIS_SOURCE_DIR "/tests/bindings/sender_cases.py' " + std::to_string(server.port());
+    EXPECT_EQ(std::system(command.c_str()), 0);
+}
+
+}  // namespace
+}  // namespace nebis::http

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// The stored forms of a response's binding. tests/bindings has the cases that show its rules.
+#include "identify/senders/response_binding.hpp"
+#include "identify/senders/sender.hpp"
+#include "identify/senders/spring_owner.hpp"
+
+#include <gmock/gmock.h>
+
+namespace nebis::identify {
+namespace {
+
+using EntryPoint = Sender::EntryPoint;
+constexpr SharingRules pay_0_3{.operation = "pay", .defaults = DefaultsVersion::v0_3};
+constexpr SharingRules pay_0_4{.operation = "pay", .defaults = DefaultsVersion::v0_4};
+
+Request sent_by(Sender sender) { return {.sender = std::make_shared<Sender>(std::move(sender))}; }
+
+Request spring_request(const std::vector<Header>& headers) {
+    Request request = sent_by({.entry_point = EntryPoint::spring, .headers = headers});
+    request.tenant = with_spring_accounts({}, headers);
+    return request;
+}
+
+Response stored_for(const Request& request, KeyRule::Kind source, const SharingRules& rules) {
+    return {201, binding_of(request, source, "key", rules), "paid", false};
+}
+
+// The expected values in these two tests come from the starter of release 0.3.0.
+TEST(SpringOwner, reads_the_same_names_as_release_0_3) {
+    for (const char* name :
+         {"X-Tenant", "tenant_id", "X-Visit-Tenant-Code", "current_tenant", "X-Org-Id", "organizationid",
+          "X-Organization-Id", "X-Company-Id", "shop_id", "merchantid", "X-User-Id", "X-Account-Id", "member-id",
+          "X-Customer-Id", "X-User", "X-Forwarded-User", "Remote_User", "login-username", "X-User-Name"})
+        EXPECT_NE(spring_request({{name, "v"}}).tenant, "") << name;
+    for (const char* name : {"Authorization", "X-Token", "x_auth", "X-Authorized-By", "X-Api-Key", "apikey", "App_Key",
+                             "X-Access-Key", "user-key", "X-Secret", "X-Session", "X-Jwt", "X-Credential", "X-Ticket",
+                             "X-Login", "sid", "X-Sid", "X-Uid", "__token"})
+        EXPECT_TRUE(spring_owner_of(spring_request({{name, "v"}}), pay_0_3).personal) << name;
+    for (const char* name : {"X-Author", "x_sid", "X-Uuid", "X-Csrf-Token", "X-Token-Time", "_token", "X-Signature",
+                             "X-Tenant-Name", "X-Id", "user-info", "X-Workspace-Id", "X-Org"}) {
+        const Request request = spring_request({{name, "v"}});
+        EXPECT_EQ(request.tenant, "") << name;
+        EXPECT_FALSE(spring_owner_of(request, pay_0_3).personal) << name;
+    }
+}
+
+TEST(SpringOwner, has_the_digests_of_release_0_3) {
+    const std::vector<Header> headers{{"Authorization", "Bearer ann"},
+                                      {"X-Tenant-Id", " 7 "},
+                                      {"X-User", R"({"id":1})"},
+                                      {"Cookie", "JSESSIONID=x; connect.sid=s1; theme=dark"}};
+    Request request = sent_by(
+        {.entry_point = EntryPoint::spring, .headers = headers, .query = "page=1&access_token=t1", .session = "S1"});
+    request.tenant = with_spring_accounts({}, headers);
+    EXPECT_EQ(request.tenant, "\nx-tenant-id=7");
+    EXPECT_EQ(spring_owner_of(request, pay_0_3).digest, "ccfd8c74e2d94d099f37c9ad92482425");
+    EXPECT_EQ(spring_owner_of(spring_request({}), pay_0_3).digest, "2f9db78f899ad36183b877fcf892e407");
+    const Request outside_the_key = sent_by(
+        {.entry_point = EntryPoint::spring, .headers = std::vector<Header>(), .principal = "ann", .tenant = ""});
+    EXPECT_EQ(spring_owner_of(outside_the_key, pay_0_3).digest, "9780a532578640d929d7c94d447cc122");
+}
+
+TEST(ResponseBinding, a_record_of_release_0_3_answers_its_owner_alone) {
+    const Request ann = spring_request({{"Authorization", "Bearer ann"}, {"X-Workspace-Id", "north"}});
+    const Response stored{201, {{"Nebis-Owner", spring_owner_of(ann, pay_0_3).digest}}, "paid", false};
+    for (const SharingRules& rules : {pay_0_3, pay_0_4}) {
+        EXPECT_TRUE(may_receive(stored, ann, rules));
+        EXPECT_FALSE(may_receive(stored, spring_request({{"Authorization", "Bearer bob"}}), rules));
+        EXPECT_THAT(stored_for(ann, KeyRule::Kind::header, rules).headers, testing::Contains(stored.headers[0]))
+            << "instances of release 0.3.0 read this header";
+    }
+}
+
+TEST(ResponseBinding, the_record_decides_what_is_compared) {
+    const auto from = [](const char* address) { return sent_by({.address = address}); };
+    const Response strict = stored_for(from("192.0.2.1"), KeyRule::Kind::all_parameters, pay_0_4);
+    const Response lenient = stored_for(from("192.0.2.1"), KeyRule::Kind::all_parameters, pay_0_3);
+    for (const SharingRules& rules : {pay_0_3, pay_0_4}) {
+        EXPECT_TRUE(may_receive(strict, from("192.0.2.1"), rules));
+        EXPECT_FALSE(may_receive(strict, from("192.0.2.2"), rules));
+        EXPECT_TRUE(may_receive(lenient, from("192.0.2.2"), rules));
+    }
+    EXPECT_EQ(compared_names(strict, from("192.0.2.2"), pay_0_4), "x-forwarded-for");
+}
+
+TEST(ResponseBinding, keeps_its_stored_form) {
+    const Request request = sent_by(
+        {.address = "192.0.2.1",
+         .headers = std::vector<Header>{
+             {"Host", "north.shop.example:443"}, {"X-Workspace-Id", "north"}, {"X-Badge", "7"}, {"Cookie", "v=1"}}});
+    const auto stored = [&](KeyRule::Kind source, const SharingRules& rules) {
+        return binding_of(request, source, "key", rules).at(0).value;
+    };
+    EXPECT_EQ(stored(KeyRule::Kind::all_parameters, pay_0_3),
+              "a=92927853b6367631085a89c213631eeb,u=8df635604652282a865ac0b2dc0bcb69");
+    EXPECT_EQ(stored(KeyRule::Kind::header, pay_0_4),
+              "a=92927853b6367631085a89c213631eeb,h=200baf0a4b898592b33529e608464aee,"
+              "c=8df635604652282a865ac0b2dc0bcb69");
+    EXPECT_EQ(stored(KeyRule::Kind::expression, pay_0_4),
+              "a=92927853b6367631085a89c213631eeb,h=200baf0a4b898592b33529e608464aee,"
+              "s=6e86cf64f44ea992c9490de80906b8bc");
+}
+
+TEST(ResponseBinding, a_proxy_s_port_and_an_instance_s_name_do_not_count) {
+    const auto via = [](const char* name, const char* value, const char* host) {
+        return sent_by({.address = host, .headers = std::vector<Header>{{name, value}, {"Host", host}}});
+    };
+    const Response stored =
+        stored_for(via("X-Forwarded-For", "192.0.2.1:5000", "orders-1:8080"), KeyRule::Kind::fields, pay_0_4);
+    EXPECT_TRUE(may_receive(stored, via("X-Forwarded-For", "192.0.2.1:5001, 10.0.0.1", "orders-2"), pay_0_4));
+    EXPECT_TRUE(may_receive(stored, via("Forwarded", "proto=https;for=192.0.2.1", "10.0.0.7"), pay_0_4));
+    EXPECT_FALSE(may_receive(stored, via("X-Real-IP", "192.0.2.2", "orders-1"), pay_0_4));
+}
+
+}  // namespace
+}  // namespace nebis::identify
