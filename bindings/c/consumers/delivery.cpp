@@ -6,6 +6,7 @@
 #include "binding_processor.hpp"
 #include "consumers/messages.hpp"
 #include "errors.hpp"
+#include "handles.hpp"
 #include "identify/request_forms.hpp"
 #include "inputs.hpp"
 #include "parked/entries.hpp"
