@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/coverage_point.hpp"
+#include "nebis/testing.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
 #include "unit/runtime/faulty_store.hpp"
