@@ -102,6 +102,12 @@ AtomicSteps::Stage AtomicSteps::end(const Steps::End& end) {
     return end_with(report_of(end));
 }
 
+AtomicSteps::Stage AtomicSteps::finish(Response response, const std::exception_ptr& failure) {
+    if (failure) return end({NEBIS_ROLLED_BACK, failure});
+    steps_.transaction().handler_ended();
+    return steps_.hand_back([&](auto& transaction) { transaction.finish(std::move(response)); });
+}
+
 AtomicReport AtomicSteps::report_of(const Steps::End& end) {
     using Kind = AtomicReport::Kind;
     if (prepared_ && !prepared_->has_value()) return driver::ended(Kind::rolled_back, prepared_->error());

@@ -23,6 +23,10 @@ public:
     Stage release_claim();
     Stage prepare(Response response);
     Stage end(const Steps::End& end);
+    /// Ends a call whose transaction has not written the record.
+    Stage finish(Response response, const std::exception_ptr& failure);
+    Result<void> hold() { return steps_.transaction().hold(); }
+    bool claims_inside() const noexcept { return claims_ != nullptr; }
 
     /// What the program must run after the last function.
     const std::optional<SqlStatement>& statement() const noexcept { return statement_; }

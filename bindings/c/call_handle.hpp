@@ -23,6 +23,7 @@ struct nebis_call {
     std::optional<nebis::c::AtomicSteps> atomic;
     void* context = nullptr;
     bool own_transaction = false;
+    bool held = false;  ///< after `nebis_leave_transaction`
     bool own_coordinator = false;
     Stage stage = Stage::claiming;  ///< of a blocking call
     nebis::c::FirstCaller first_caller;

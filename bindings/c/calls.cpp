@@ -63,14 +63,30 @@ int nebis_holds_lease(const nebis_call* call) {
 nebis_status nebis_finish(nebis_call* call, const nebis_result* result) {
     if (!call || !result) return api::misuse("nebis_finish: an argument is null");
     if (call->async) return api::misuse("nebis_finish: end a non-blocking call with nebis_finish_async");
-    if (call->own_transaction) return api::misuse("nebis_finish: end this call with nebis_end_transaction");
+    if (call->own_transaction && !call->held)
+        return api::misuse("nebis_finish: end this call with nebis_end_transaction");
     if (call->stage != api::CallStage::running) return api::misuse("nebis_finish: the call has ended");
     if (call->was_forked()) return api::forked();
     return api::guarded([&] {
         nebis_result known{};
         if (const nebis_status status = api::read_input("nebis_finish", result, known)) return status;
         api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
-        return api::advance(*call, call->steps->finish(std::move(ended.response), ended.failure));
+        return api::advance(*call, call->atomic ? call->atomic->finish(std::move(ended.response), ended.failure)
+                                                : call->steps->finish(std::move(ended.response), ended.failure));
+    });
+}
+
+nebis_status nebis_leave_transaction(nebis_call* call) {
+    if (!call || !call->atomic || call->atomic->claims_inside())
+        return api::misuse("nebis_leave_transaction: register with mode=atomic and claim=before");
+    if (call->stage != api::CallStage::running)
+        return api::misuse("nebis_leave_transaction: the call is prepared or has ended");
+    if (call->was_forked()) return api::forked();
+    return api::guarded([&] {
+        if (call->held) return NEBIS_OK;
+        if (const auto held = call->atomic->hold(); !held) return api::fail(held.error());
+        call->held = true;
+        return NEBIS_OK;
     });
 }
 
@@ -158,7 +174,7 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
     if (statement) *statement = nullptr;
     if (!call || !result || (!statement && !call->own_coordinator))
         return api::misuse("nebis_prepare: an argument is null");
-    if (!call->own_transaction) return api::misuse("nebis_prepare: end this call with nebis_finish");
+    if (!call->own_transaction || call->held) return api::misuse("nebis_prepare: end this call with nebis_finish");
     if (call->stage != api::CallStage::running || call->http_failure)
         return api::misuse(
             "nebis_prepare: call it once, after nebis_begin, nebis_claim or nebis_join_transaction let you run");
@@ -179,7 +195,8 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
 
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure) {
     if (!call) return api::misuse("nebis_end_transaction: the call is null");
-    if (!call->own_transaction) return api::misuse("nebis_end_transaction: end this call with nebis_finish");
+    if (!call->own_transaction || call->held)
+        return api::misuse("nebis_end_transaction: end this call with nebis_finish");
     if (call->stage == api::CallStage::done) return NEBIS_OK;  // it ran without a record, or lost its claim
     if (call->was_forked()) return api::forked();
     return api::guarded([&] {

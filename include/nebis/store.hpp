@@ -286,7 +286,7 @@ public:
     virtual std::optional<SqlStatement> finish_statement(const FinishRequest& /*request*/) const {
         return std::nullopt;
     }
-    /// Returns a constant `outcome_ref` that protects an UNKNOWN row from `take_over_unknown`; empty if there is none.
+    /// Returns a constant `outcome_ref` that protects a row from `take_over_unknown` and `take_over_lease`, or nothing.
     virtual std::string_view hold_mark() const noexcept { return {}; }
 };
 

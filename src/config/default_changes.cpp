@@ -164,7 +164,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
     {.subject = "Spring: a failure that committed nothing",
      .level = DefaultChange::Level::operation,
      .before = "An unlisted exception blocks the key, and a returned failure is replayed.",
-     .after = "[A retry runs](../guide/spring.md#failures), even after an effect outside the database.",
+     .after = "[A retry runs](../guide/spring-undeclared.md#failures), even after an effect outside the database.",
      .to_override = "`mode: execute`"},
     {.subject = "Spring and C: an unknown outcome in the program's own transaction",
      .level = DefaultChange::Level::operation,
@@ -215,7 +215,7 @@ constexpr auto changes_of_0_3 = std::to_array<DefaultChange>({
     {.subject = "Spring: aspects without an order",
      .level = DefaultChange::Level::operation,
      .before = "Only those with a name such as `PermissionAspect` run before a replay.",
-     .after = "[All of them do](../guide/spring.md#authorization).",
+     .after = "[All of them do](../guide/spring-undeclared.md#repeats-and-refusals).",
      .to_override = "`@Order(2000)`"},
 });
 
@@ -242,6 +242,16 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
      .before = "The call returns as a duplicate.",
      .after = "It is refused.",
      .to_override = "`scope`, `http.unbound-names`"},
+    {.subject = "Spring: a method without `effects`, `mode` or `window`",
+     .level = DefaultChange::Level::operation,
+     .before = "Nebis guesses what it changed, and start-up logs a warning.",
+     .after = "The start is refused until it [declares its effects](../guide/spring.md#effects).",
+     .to_override = "`effects`"},
+    {.subject = "Spring: a method with only `mode` or `window`",
+     .level = DefaultChange::Level::operation,
+     .before = "It has the [earlier rules](../guide/spring-undeclared.md#repeats-and-refusals) for repeats and refusals.",
+     .after = "It has those of a method that declares its effects.",
+     .to_override = "the operation's `defaults`"},
 });
 
 }  // namespace

@@ -17,6 +17,9 @@
 /// each member its key, range and description. The profiles in resolve.cpp replace a few defaults.
 namespace nebis::config {
 
+/// What a method of the Spring starter changes. Only the starter acts on it.
+enum class Effects : std::uint8_t { undeclared, database, external };
+
 /// An extension point: a name to look up in `Drivers` or, if the name is empty, an object given in code. If both are
 /// empty, the built-in behaviour applies.
 template <class T>
@@ -79,6 +82,7 @@ struct OperationSettings {
     std::chrono::milliseconds local_cache{5'000};  ///< 0: no cache in the process
 
     // failures
+    Effects effects = Effects::undeclared;
     Unlisted unlisted = Unlisted::unknown;
     std::vector<std::string> retryable_exceptions;
     std::vector<std::string> final_exceptions;

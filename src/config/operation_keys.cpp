@@ -374,6 +374,13 @@ std::vector<Row> operation_rows() {
          .about = "The registered name of the ResponseProducer for `duplicate-handler: return`."},
 
         // ---- failures
+        {.path = "effects",
+         .field = [](T& t) -> Field { return choice(t.operation.effects); },
+         .kind = Kind::choice,
+         .choices = {"undeclared", "database", "external"},
+         .about = "Only for Spring: what an `@Idempotent` method changes. `database`: nothing but rows, through the "
+                  "application's data sources and on its own thread. Its result is kept if it committed a write, and "
+                  "otherwise a retry runs. `external`: anything, so it runs at most once. See docs/guide/spring.md."},
         {.path = "unlisted",
          .field = [](T& t) -> Field { return choice(t.operation.unlisted); },
          .kind = Kind::choice,

@@ -28,7 +28,7 @@ constexpr std::array sections{
     Section{"Effect and lease", "mode", ""},
     Section{"Retention", "record-expire-hours", ""},
     Section{"Duplicates", "duplicate-handler", ""},
-    Section{"Failures", "unlisted", ""},
+    Section{"Failures", "effects", ""},
     Section{"Limits, snapshots, tables", "quota.new-keys", ""},
     Section{"Stores and locks", "datasources.<name>.driver",
             "The keys in this and the following sections apply to the whole instance, not to one operation."},

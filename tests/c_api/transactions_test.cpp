@@ -183,6 +183,49 @@ TEST_P(CAtomic, an_http_status_that_is_not_final_rolls_back) {
     EXPECT_TRUE(runs(begin(pay(), "1")));
 }
 
+using CLeftTransaction = CAtomic;
+
+INSTANTIATE_TEST_SUITE_P(Stores, CLeftTransaction, testing::Values("postgres", "mariadb"),
+                         [](const auto& store) { return store.param; });
+
+TEST_P(CLeftTransaction, the_engine_stores_the_result) {
+    const Call call = begin(pay(), "1");
+    const nebis_result paid = result("paid");
+    EXPECT_EQ(nebis_finish(call.get(), &paid), NEBIS_MISUSE);
+    must(nebis_leave_transaction(call.get()));
+    EXPECT_EQ(nebis_end_transaction(call.get(), NEBIS_COMMITTED, nullptr), NEBIS_MISUSE);
+    finish(call, paid);
+    EXPECT_EQ(run("SELECT status FROM idempotent_record"), "1");
+    const Call retry = begin(pay(), "1");
+    EXPECT_EQ(text(answer(retry).response.body), "paid");
+}
+
+TEST_P(CLeftTransaction, a_failure_runs_again) {
+    const Call call = begin(pay(), "1");
+    must(nebis_leave_transaction(call.get()));
+    finish(call, result("rolled back", NEBIS_NOT_EXECUTED));
+    const Call retry = begin(pay(), "1");
+    EXPECT_TRUE(runs(retry));
+    EXPECT_EQ(run("SELECT count(*) FROM idempotent_record WHERE outcome_ref = ''"), "1");
+}
+
+TEST_P(CLeftTransaction, an_expired_lease_is_not_taken_over) {
+    Call call = begin(pay(), "1");
+    must(nebis_leave_transaction(call.get()));
+    // The row as a dead process leaves it. This process then no longer owns it.
+    run("UPDATE idempotent_record SET lease_expire_time = 1, version = version + 1");
+    call.reset();
+    const Call retry = begin(pay(), "1");
+    EXPECT_EQ(answer(retry).outcome, NEBIS_OUTCOME_UNKNOWN);
+}
+
+TEST_P(CLeftTransaction, an_attempt_that_was_taken_over_cannot_leave) {
+    const Call call = begin(pay(), "1");
+    run("UPDATE idempotent_record SET version = version + 1");
+    EXPECT_EQ(nebis_leave_transaction(call.get()), NEBIS_UNAVAILABLE);
+    must(nebis_end_transaction(call.get(), NEBIS_ROLLED_BACK, nullptr));
+}
+
 class CGlobalTransaction : public testing::Test {
 protected:
     Call prepared(const char* transaction) const {

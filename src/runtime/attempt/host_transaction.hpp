@@ -10,7 +10,8 @@
 namespace nebis::runtime {
 
 /// An `atomic` attempt whose transaction a host, such as a Java program, begins and ends in steps. No thread waits for
-/// it meanwhile. The host hands it back once, with `claim_failed` or `end`; both may block. **Threads**: one at a time.
+/// it meanwhile. The host hands it back once, with `claim_failed`, `end` or `finish`, which may block.
+/// **Threads**: one at a time.
 class HostTransaction {
 public:
     /// `claim: inside`: the write that claims the key.
@@ -38,6 +39,13 @@ public:
     /// A commit or a rollback follows.
     virtual void handler_ended() noexcept = 0;
     virtual void end(AtomicReport report) = 0;
+
+    // With `claim: before`, for effects that commit without the record:
+
+    /// Marks the record, so that a crash leaves its outcome unknown and the key does not run again. It blocks.
+    virtual Result<void> hold() = 0;
+    /// The engine stores the response itself, as in `execute` mode.
+    virtual void finish(Response response) = 0;
 };
 
 /// The runner of such attempts, for non-blocking calls. The handler's own function is not called.

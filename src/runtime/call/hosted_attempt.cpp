@@ -103,6 +103,35 @@ public:
         });
     }
 
+    Result<void> hold() override {
+        if (claim_.unprotected) return {};
+        FinishRequest request;
+        request.trace_id = claim_.trace_id;
+        request.version = claim_.version;
+        request.owner = claim_.owner;
+        request.status = RecordStatus::processing;
+        request.from_unknown = false;
+        request.retention_millis = claim_.retention_millis;
+        request.outcome_ref = claim_.store->hold_mark();
+        if (request.outcome_ref.empty())
+            return Error(ErrorKind::unsupported, "this store cannot keep an `atomic` record from being taken over");
+        const auto marked = ask<FinishOutcome>(request);
+        if (!marked) return marked.error();
+        if (!marked->applied) return Error(ErrorKind::unavailable, "the attempt no longer owns its record");
+        return {};
+    }
+
+    void finish(Response response) override {
+        call_->resume([&]() -> Next {
+            Event event = call_->handler_ended({std::move(response), nullptr});
+            if (claim_.unprotected) return event;
+            // The machine records the result of a transaction that has not written the record itself.
+            event.kind = Event::Kind::atomic_ended;
+            event.report = AtomicReport::Kind::rolled_back;
+            return event;
+        });
+    }
+
 private:
     static constexpr std::chrono::milliseconds max_pause{250};
 
@@ -154,7 +183,8 @@ private:
                                          record->attempts,    record->request_hash, record->lease_expire_time,
                                          record->expire_time, record->update_time};
             const std::string_view hold_mark = payload::without_seals(*ctx_.store().store()).hold_mark();
-            if (!hold_mark.empty() && record->outcome_ref == hold_mark) claim_.begin.take_over_unknown = false;
+            if (!hold_mark.empty() && record->outcome_ref == hold_mark)
+                claim_.begin.take_over_lease = claim_.begin.take_over_unknown = false;
             verdict_ = protocol::judge_begin(head, claim_.begin, store_now_);
             write_.existing = head;
             if (!protocol::acquires(verdict_)) {

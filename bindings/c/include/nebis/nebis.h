@@ -475,6 +475,16 @@ nebis_status nebis_inspect(nebis_operation* operation, const nebis_request* requ
 nebis_status nebis_settle(const nebis_record* record, const nebis_result* result, const char* reason);
 void nebis_free_record(const nebis_record* record);
 
+/// Sets `*repeat` to nonzero if this same request has a record that would answer it: one that is neither FAIL nor
+/// expired. It claims nothing, and blocks.
+nebis_status nebis_is_repeat(nebis_operation* operation, const nebis_request* request, int* repeat);
+/// Notes the request as its caller's latest, in any operation. Requests get the same `*series` for as long as their
+/// caller sends no other, on any instance. A stored response of an earlier series may describe a state that has been
+/// undone since, as in "disable, enable, disable". It needs the admin tables, and blocks.
+nebis_status nebis_note_request(nebis_operation* operation, const nebis_request* request, uint64_t* series);
+/// For tests: deletes all records of an operation, with their cached responses and locks. It blocks.
+nebis_status nebis_clear_records(nebis_operation* operation);
+
 /// An attempt whose outcome is unknown.
 typedef struct nebis_question {
     nebis_bytes operation;
@@ -564,6 +574,10 @@ nebis_status nebis_release_claim(nebis_call* call, const nebis_statement** state
 /// first run `*statement` in your transaction; it is null if there is no record, and valid until the call is freed.
 /// With NEBIS_HTTP_RULES, a status that is not final returns NEBIS_ROLL_BACK.
 nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const nebis_statement** statement);
+/// For "mode=atomic" with "claim=before", if this call's effects will commit without the record, for example in another
+/// database. Call it before they commit, and end the call with `nebis_finish`. As in `execute` mode, a crash then
+/// leaves the outcome unknown. If it fails, roll back and call `nebis_end_transaction`. It blocks.
+nebis_status nebis_leave_transaction(nebis_call* call);
 /// Reports how the transaction ended, and ends the call. `failure` is the reason for a rollback, or null.
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure);
 

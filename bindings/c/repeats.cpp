@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// The C functions that tell a repeat from a new request without claiming its key, and the one that clears records.
+#include "errors.hpp"
+#include "handles.hpp"
+#include "inputs.hpp"
+#include "runtime/engine/core.hpp"
+#include "runtime/maintenance/record_actions.hpp"
+#include "runtime/reporting/request_series.hpp"
+
+namespace nebis::c {
+namespace {
+
+bool answers_request(const runtime::OperationState& operation, const Record& record, const Request& request) {
+    if (record.status == RecordStatus::fail || (is_final(record.status) && record.expire_time <= record.now))
+        return false;
+    const auto hash = operation.identifier.hash(request, record.request_hash.scheme);
+    return hash && *hash == record.request_hash;
+}
+
+void clear_table(runtime::Core& core, const runtime::OperationState& operation, const runtime::Shard& table) {
+    RecordQuery query{.operation = operation.stored_name, .limit = 100};
+    for (;;) {
+        const std::vector<Record> page =
+            table.admin->run([&](AdminSession& session, Deadline until) { return session.list(query, until); }).value();
+        for (const Record& record : page)
+            runtime::purge_record(runtime::RecordTarget::of(*core.context(), operation, record.trace_id),
+                                  core.scheduler(), "a test cleared the records", std::nullopt)
+                .value();
+        if (page.size() < query.limit) return;
+        query.after = {page.back().create_time, page.back().trace_id};
+    }
+}
+
+}  // namespace
+}  // namespace nebis::c
+
+namespace api = nebis::c;
+
+nebis_status nebis_is_repeat(nebis_operation* operation, const nebis_request* request, int* repeat) {
+    if (!operation || !request || !repeat) return api::misuse("nebis_is_repeat: an argument is null");
+    *repeat = 0;
+    return api::guarded([&] {
+        nebis_request known{};
+        if (const nebis_status status = api::read_input("nebis_is_repeat", request, known)) return status;
+        const nebis::Request asked = api::request_of(*operation, known);
+        const auto record = operation->open->engine.inspect(operation->operation, asked).value();
+        *repeat = static_cast<int>(record && api::answers_request(*operation->operation.state(), *record, asked));
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_note_request(nebis_operation* operation, const nebis_request* request, uint64_t* series) {
+    if (!operation || !request || !series) return api::misuse("nebis_note_request: an argument is null");
+    *series = 0;
+    return api::guarded([&] {
+        nebis_request known{};
+        if (const nebis_status status = api::read_input("nebis_note_request", request, known)) return status;
+        const nebis::Engine& engine = operation->open->engine;
+        const nebis::config::OperationSettings& settings = operation->operation.state()->settings;
+        const nebis::Request noted = api::request_of(*operation, known);
+        *series = nebis::runtime::note_latest_request(
+                      engine.core()->notes(), noted, engine.trace_id(operation->operation, noted).value(),
+                      settings.retention, std::chrono::steady_clock::now() + settings.budget / 2)
+                      .value();
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_clear_records(nebis_operation* operation) {
+    if (!operation) return api::misuse("nebis_clear_records: the operation is null");
+    if (operation->open->engine.core()->inherited())
+        return api::misuse("nebis_clear_records: the engine was opened before a fork(); open a new one");
+    return api::guarded([&] {
+        const nebis::runtime::OperationState& state = *operation->operation.state();
+        for (const nebis::runtime::Shard& table : state.shards.all())
+            api::clear_table(*operation->open->engine.core(), state, table);
+        return NEBIS_OK;
+    });
+}
