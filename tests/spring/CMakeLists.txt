@@ -25,7 +25,7 @@ function(nebis_junit_test name)
     set_tests_properties(spring.${name} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 endfunction()
 
-nebis_junit_test(databases TAGS "!brokers & !rocketmq & !seata & !long" LABEL integration
+nebis_junit_test(databases TAGS "!brokers & !rocketmq & !seata & !long & !virtual" LABEL integration
                  MODULES cloud-starter reactive-tests bridge-tests transaction-tests application-tests
                  SERVERS redis redis-tls mariadb mariadb-tls postgres)
 # A run of their own, because these servers use processor time even while they are idle.
@@ -35,6 +35,12 @@ nebis_junit_test(brokers_long TAGS "brokers & long" LABEL long SERVERS kafka rab
 nebis_junit_test(rocketmq_long TAGS "rocketmq & long" LABEL long SERVERS rocketmq)
 nebis_junit_test(topologies TAGS "topologies" LABEL long
                  SERVERS redis-acl redis-tls redis-sentinel redis-cluster postgres-tls mariadb-tls)
+
+nebis_script_test(spring.virtual_threads
+    COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres --
+            "${CMAKE_CURRENT_SOURCE_DIR}/virtual_threads.py" "$<TARGET_FILE:nebis_jni>"
+    LABELS integration TIMEOUT 1200 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set_tests_properties(spring.virtual_threads PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 # The drivers' conformance suites, in a program that starts a JVM for its connections.
 find_library(NEBIS_JVM jvm HINTS "${NEBIS_JNI_INCLUDE}/../lib/server" REQUIRED)
@@ -74,7 +80,7 @@ set_tests_properties(spring.checkout PROPERTIES FIXTURES_REQUIRED java RESOURCE_
 nebis_script_test(spring.installed
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis --
             "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"
-    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    LABELS integration TIMEOUT 1800 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 nebis_script_test(spring.installed_versions
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis --
             "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"

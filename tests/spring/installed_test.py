@@ -29,6 +29,7 @@ BOOT_3 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").
 BOOT_4 = "4.1.0"
 # CI runs one version of each major release, and `make test-long` also the oldest ones.
 VERSIONS = ("3.2.9", BOOT_3, "4.0.3", BOOT_4) if os.environ.get("NEBIS_ALL_BOOT_VERSIONS") else (BOOT_3, BOOT_4)
+SHARDED = f"{BOOT_3}-sharded"
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m"]
 PATIENCE = 180
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -62,11 +63,19 @@ class Installed(unittest.TestCase):
         share_downloads(repository)
         subprocess.run([ROOT / "tools/install-spring", "--library", LIBRARY, "--repository", repository], check=True)
         for version in VERSIONS:
-            pom = shutil.copytree(ROOT / "tests/spring/project", cls.work / version) / "pom.xml"
-            pom.write_text(pom.read_text().replace("BOOT_VERSION", version))
-            profiles = ["-Predisson"] if version == BOOT_3 else []
-            subprocess.run([ROOT / "tools/maven", "-f", pom, f"-Dmaven.repo.local={repository}", *profiles, "package"],
-                           check=True)
+            cls.build_shop(version, version, "redisson" if version == BOOT_3 else "aot")
+        cls.build_shop(SHARDED, BOOT_3, "sharding,aot")
+
+    @classmethod
+    def build_shop(cls, name, version, profiles):
+        pom = shutil.copytree(ROOT / "tests/spring/project", cls.work / name) / "pom.xml"
+        pom.write_text(pom.read_text().replace("BOOT_VERSION", version))
+        cls.package(pom, f"-P{profiles}")
+
+    @classmethod
+    def package(cls, pom, *options):
+        subprocess.run([ROOT / "tools/maven", "-f", pom, f"-Dmaven.repo.local={cls.work / 'repository'}", *options,
+                        "package"], check=True)
 
     def setUp(self):
         self.folder = Path(tempfile.mkdtemp(dir=self.work))
@@ -75,15 +84,20 @@ class Installed(unittest.TestCase):
         return [*JAVA, f"-Djava.io.tmpdir={self.folder}", *options, "-jar", self.work / version / "target/shop-1.jar"]
 
     @contextlib.contextmanager
-    def running(self, version, profile="servers"):
-        command = self.command(version, f"-Dspring.profiles.active={profile}")
+    def running(self, version, profile="servers", *options):
+        with self.started(self.command(version, f"-Dspring.profiles.active={profile}", *options)) as started:
+            self.assertIn(f"v{version.removesuffix('-sharded')}", (self.folder / "log").read_text())
+            yield started
+
+    @contextlib.contextmanager
+    def started(self, command):
         log = self.folder / "log"
         with log.open("w") as output, \
                 subprocess.Popen(command, cwd=self.folder, stdout=output, stderr=output) as process:
             try:
-                wait_for(lambda: "Started Shop" in log.read_text() or process.poll() is not None, log.read_text)
+                wait_for(lambda: re.search(r"Started \w+ in", log.read_text()) or process.poll() is not None,
+                         log.read_text)
                 self.assertIsNone(process.poll(), log.read_text())
-                self.assertIn(f"v{version}", log.read_text())
                 yield process, "http://127.0.0.1:" + re.search(r"started on port (\d+)", log.read_text())[1]
             finally:
                 process.terminate()
@@ -135,6 +149,45 @@ class Installed(unittest.TestCase):
             status, _, order = ask(f"{url}/orders", "book")
             self.assertEqual((status, ask(f"{url}/orders", "book")[2]), (200, order))
             self.assertRegex((self.folder / "log").read_text(), "uses the application's connections .* is H2")
+
+    def test_aot_processing_keeps_the_protection_and_the_health_indicator(self):
+        for version in SHARDED, BOOT_4:
+            with self.subTest(version), self.running(version, "default", "-Dspring.aot.enabled=true") as (_, url):
+                self.assertIn("Starting AOT-processed", (self.folder / "log").read_text())
+                self.assertEqual(ask(f"{url}/orders", "book")[2], ask(f"{url}/orders", "book")[2])
+                self.assert_is_observable(url, "replayed")
+
+    def test_shardingsphere_gets_no_record(self):
+        psql = ["psql", "-XAt", f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres", "-c"]
+        subprocess.run([*psql, "CREATE TABLE orders_0 (item TEXT); CREATE TABLE orders_1 (item TEXT)"], check=True)
+        undeclared = ["-Dnebis.idempotent.operations.createOrder.effects=undeclared", "-Dnebis.idempotent.defaults=0.3"]
+        for options in [], undeclared:
+            with self.subTest(options), self.running(SHARDED, "sharding", *options) as (_, url):
+                status, _, order = ask(f"{url}/orders", "book")
+                self.assertEqual((status, ask(f"{url}/orders", "book")[2]), (200, order))
+                self.assertIn("'createOrder' commits its record after", (self.folder / "log").read_text())
+        self.assertEqual(subprocess.check_output([*psql, "SELECT item FROM orders_0"], text=True), "book\n")
+
+    def test_the_tutorial_and_its_test_work_as_written(self):
+        pages = ["spring-tutorial", "guide/spring-testing"]
+        english, chinese = ("".join((ROOT / f"docs/{page}{suffix}").read_text() for page in pages)
+                            for suffix in (".md", ".zh.md"))
+        self.assertEqual(*(re.findall(r"(?s)```.*?```", text) for text in (english, chinese)))
+        for name, content in re.findall(r"(?s)<!-- file: (\S+) -->\n```\w+\n(.*?)```", english):
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.folder / name).write_text(content)
+        self.package(self.folder / "pom.xml")
+        self.assertIn("Tests run: 2, Failures: 0", next(self.folder.glob("target/surefire-reports/*.txt")).read_text())
+
+        steps = re.findall(r"(?m)^\$ (.*)\n((?:[^$`].*\n)*)", english)
+        retry = next(step for step in steps if "Idempotency-Replayed" in step[0])
+        for commands in steps, [retry]:
+            with self.started([*JAVA, "-jar", "target/wallet-1.jar", "--server.port=0"]) as (_, url):
+                for command, expected in commands:
+                    result = subprocess.run(["sh", "-c", command.replace("localhost:8080", url)], cwd=self.folder,
+                                            env=os.environ | {"no_proxy": "*"}, capture_output=True, text=True,
+                                            timeout=PATIENCE, check=True)
+                    self.assertEqual(result.stdout, expected, command)
 
     def test_the_jar_lists_what_it_bundles(self):
         jar, = self.work.glob("repository/io/nebis/nebis-spring-boot-starter/*/*.jar")

@@ -1,16 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """MongoDB: one member, a standalone server with TLS, a replica set of three, and two shards behind mongos."""
-import fcntl
 import os
 import pathlib
-import shutil
 import socket
 import ssl
 import struct
-import subprocess
 from collections.abc import Callable
 from typing import Any
 
+from . import conda
 from .base import HOST, Failure, Server, wait_until
 
 VERSION = "8.0"
@@ -22,22 +20,7 @@ def program(name: str) -> str:
     """Debian has no MongoDB, so conda-forge's is installed once."""
     if folder := os.environ.get("NEBIS_MONGODB_BIN"):
         return os.path.join(folder, name)
-    cache = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "nebis"
-    prefix = cache / f"mongodb-{VERSION}"
-    cache.mkdir(parents=True, exist_ok=True)
-    with open(cache / "mongodb.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (prefix / ".complete").exists():
-            if not shutil.which("micromamba"):
-                raise Failure("MongoDB is missing: put micromamba on the PATH, or set NEBIS_MONGODB_BIN to the folder "
-                              "of mongod and mongos", 3)
-            shutil.rmtree(prefix, ignore_errors=True)
-            result = subprocess.run(["micromamba", "create", "-q", "-y", "-p", str(prefix), "--override-channels",
-                                     "-c", "conda-forge", f"mongodb={VERSION}"],
-                                    stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-            if result.returncode != 0:
-                raise Failure(f"micromamba could not install MongoDB:\n{result.stderr[-1500:]}")
-            (prefix / ".complete").touch()
+    prefix = conda.install("mongodb", VERSION, "set NEBIS_MONGODB_BIN to the folder of mongod and mongos")
     return str(prefix / "bin" / name)
 
 

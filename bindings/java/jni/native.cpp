@@ -117,7 +117,7 @@ void resolve(void* context, const nebis_question* question, nebis_resolution* re
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
 
-JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 5; }
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 6; }
 
 JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
 
@@ -269,6 +269,36 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_begin(JNIEnv* env, jclass, jlong operat
         check(env, nebis_begin(as_operation(operation), &request, &call));
         return reinterpret_cast<jlong>(call);
     });
+}
+
+JNIEXPORT jboolean Java_io_nebis_jni_Native_isRepeat(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    return guarded(env, [&]() -> jboolean {
+        Reader in(env, packed);
+        nebis_request received{};
+        const nebis_request request = read_request(in, received);
+        int repeat = 0;
+        check(env, nebis_is_repeat(as_operation(operation), &request, &repeat));
+        return repeat != 0 ? JNI_TRUE : JNI_FALSE;
+    });
+}
+
+JNIEXPORT jlong Java_io_nebis_jni_Native_noteRequest(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    return guarded(env, [&] {
+        Reader in(env, packed);
+        nebis_request received{};
+        const nebis_request request = read_request(in, received);
+        std::uint64_t series = 0;
+        check(env, nebis_note_request(as_operation(operation), &request, &series));
+        return static_cast<jlong>(series);
+    });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_clearRecords(JNIEnv* env, jclass, jlong operation) {
+    guarded(env, [&] { check(env, nebis_clear_records(as_operation(operation))); });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_leaveTransaction(JNIEnv* env, jclass, jlong call) {
+    guarded(env, [&] { check(env, nebis_leave_transaction(as_call(call))); });
 }
 
 JNIEXPORT jbyteArray Java_io_nebis_jni_Native_answer(JNIEnv* env, jclass, jlong call) {

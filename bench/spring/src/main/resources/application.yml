@@ -15,6 +15,7 @@ logging:
 nebis:
   idempotent:
     defaults: "0.4"
+    effects: database
     datasources:
       primary:
         create-schema: true

@@ -20,6 +20,8 @@ spring:
 nebis:
   idempotent:
     defaults: "0.4"
+    # The annotations are those of the original design, so their effects are declared here.
+    effects: database
     datasources:
       primary:
         create-schema: true

@@ -13,6 +13,8 @@ nebis:
     services: orders, payments
   idempotent:
     defaults: "0.4"
+    # A corrected request would get other derived keys, although a call of its first attempt may have committed.
+    corrected-requests: refuse
     service: ${spring.application.name}
     datasources:
       primary:

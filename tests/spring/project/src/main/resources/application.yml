@@ -15,3 +15,15 @@ spring:
     url: jdbc:postgresql://${NEBIS_TEST_POSTGRES}/postgres?socketTimeout=600
     username: app
   data.redis.url: redis://${NEBIS_TEST_REDIS}
+---
+spring:
+  config.activate.on-profile: sharding
+  datasource:
+    driver-class-name: org.apache.shardingsphere.driver.ShardingSphereDriver
+    url: jdbc:shardingsphere:classpath:sharding.yaml?placeholder-type=environment
+  sql.init.mode: never
+nebis.idempotent:
+  table-name: sharded_record
+  datasources.primary:
+    url: jdbc:postgresql://${NEBIS_TEST_POSTGRES}/postgres
+    username: app

@@ -29,7 +29,7 @@ public class Wallet {
 
     /** A Mono uses the engine's non-blocking calls, whose wake-up differs on each system. */
     public static class Vouchers {
-        @Idempotent(bizType = "voucher", keyExpression = "#login", scope = "public")
+        @Idempotent(bizType = "voucher", effects = "external", keyExpression = "#login", scope = "public")
         public Mono<UUID> issue(String login) {
             return Mono.fromSupplier(UUID::randomUUID);
         }
@@ -60,13 +60,13 @@ public class Wallet {
 
     @PostMapping("/pay")
     @Transactional
-    @Idempotent(bizType = "pay", keyExpression = "#payment.order")
+    @Idempotent(bizType = "pay", effects = "database", keyExpression = "#payment.order")
     public Receipt pay(@RequestHeader String login, @RequestBody Payment payment) {
         return withdraw(login, payment);
     }
 
     @PostMapping("/charge")
-    @Idempotent(bizType = "charge", keyExpression = "#payment.order", mode = "execute")
+    @Idempotent(bizType = "charge", effects = "external", keyExpression = "#payment.order")
     public Receipt charge(@RequestHeader String login, @RequestBody Payment payment) {
         Receipt receipt = withdraw(login, payment);
         if (payment.order().equals("lost")) {

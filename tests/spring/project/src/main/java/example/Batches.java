@@ -22,7 +22,7 @@ public class Batches {
         }
 
         @Transactional
-        @Idempotent(bizType = "reserve", keyExpression = "#item", settings = "scope=public")
+        @Idempotent(bizType = "reserve", effects = "database", keyExpression = "#item", settings = "scope=public")
         public void reserve(String item) {
             database.update("INSERT INTO orders VALUES (?)", item);
         }

@@ -27,7 +27,7 @@ public class Shop {
 
     @PostMapping("/orders")
     @Transactional
-    @Idempotent(bizType = "createOrder", keyFromHeader = "Idempotency-Key")
+    @Idempotent(bizType = "createOrder", effects = "database", keyFromHeader = "Idempotency-Key")
     public Order create(@RequestBody NewOrder request) {
         database.update("INSERT INTO orders VALUES (?)", request.item());
         return new Order(UUID.randomUUID(), request.item(), Instant.now());

@@ -131,8 +131,8 @@ class AdviceTest {
 
     @BeforeAll
     static void start() {
-        app = App.start(List.of(Work.class, Gatekeeper.class, Postponing.class, Guarded.class), App.NEW_DEFAULTS,
-                App.MEMORY, "nebis.idempotent.on-finished=replay");
+        app = App.start(List.of(Work.class, Gatekeeper.class, Postponing.class, Guarded.class), App.MEMORY,
+                App.GUESSING_DEFAULTS, "nebis.idempotent.on-finished=replay");
         work = app.bean(Work.class);
     }
 

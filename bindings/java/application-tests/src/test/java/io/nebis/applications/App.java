@@ -10,6 +10,7 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.springframework.boot.Banner;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.security.servlet.SecurityAutoConfiguration;
@@ -22,6 +23,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 record App(ConfigurableApplicationContext context) implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(60);
     static final String NEW_DEFAULTS = "nebis.idempotent.defaults=0.4";
+    /** The newest defaults that accept a method without effects, a mode or a window. */
+    static final String GUESSING_DEFAULTS = "nebis.idempotent.defaults=0.3";
+    static final String EXTERNAL = "nebis.idempotent.effects=external";
     static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
     static final String MARIADB = "jdbc:mariadb://" + System.getenv("NEBIS_TEST_MARIADB") + "/app";
     static final String POSTGRES = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres";
@@ -73,6 +77,10 @@ record App(ConfigurableApplicationContext context) implements AutoCloseable {
 
     /** Posts JSON, written with single quotes, unless the headers name another type. */
     HttpResponse<String> post(String path, String body, String... headers) {
+        return send(path, body, headers).join();
+    }
+
+    CompletableFuture<HttpResponse<String>> send(String path, String body, String... headers) {
         String port = context.getEnvironment().getProperty("local.server.port");
         HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
                 .timeout(PATIENCE).header("Content-Type", "application/json")
@@ -80,7 +88,7 @@ record App(ConfigurableApplicationContext context) implements AutoCloseable {
         for (int i = 0; i < headers.length; i += 2) {
             request.setHeader(headers[i], headers[i + 1]);
         }
-        return CLIENT.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString()).join();
+        return CLIENT.sendAsync(request.build(), HttpResponse.BodyHandlers.ofString());
     }
 
     HttpResponse<String> postForm(String path, String fields) {

@@ -34,7 +34,7 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.ResourceAccessException;
 
-/** Which failures release their key, on each kind of data source. */
+/** Which failures of undeclared methods release their key, on each kind of data source. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class FailureCases {
     private static volatile Supplier<R<String>> work;
@@ -99,7 +99,7 @@ abstract class FailureCases {
     @BeforeAll
     void start() {
         app = App.start(List.of(Orders.class, Services.class, GlobalExceptionHandler.class),
-                Stream.concat(Stream.of(App.NEW_DEFAULTS), properties().stream()).toArray(String[]::new));
+                Stream.concat(Stream.of(App.GUESSING_DEFAULTS), properties().stream()).toArray(String[]::new));
         services = app.bean(Services.class);
         jdbc = app.bean(JdbcTemplate.class);
         jdbc.execute("CREATE TABLE IF NOT EXISTS ledger (entry VARCHAR(64) NOT NULL)");

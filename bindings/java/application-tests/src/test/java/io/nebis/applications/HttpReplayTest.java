@@ -135,8 +135,9 @@ class HttpReplayTest {
             return CompletableFuture.supplyAsync(() -> price);
         }
 
+        /** The advice replaces this value, so a declared method would have it rendered again. */
         @PostMapping("/user")
-        @Idempotent
+        @Idempotent(effects = "undeclared", settings = "defaults=0.3")
         public Map<String, Object> user() {
             return Map.of("data", new User());
         }
@@ -220,7 +221,7 @@ class HttpReplayTest {
     @BeforeAll
     static void start() {
         // These operations replay at any time, however slow the machine is.
-        app = App.start(List.of(Api.class, Pages.class, Wrapping.class), App.NEW_DEFAULTS,
+        app = App.start(List.of(Api.class, Pages.class, Wrapping.class), App.NEW_DEFAULTS, App.EXTERNAL,
                 "nebis.idempotent.on-finished=replay");
     }
 
@@ -327,7 +328,7 @@ class HttpReplayTest {
 
     @Test
     void aLateRepeatOfTheSameContentIsADuplicate() {
-        try (App bare = App.start(List.of(Api.class), App.NEW_DEFAULTS, App.MEMORY)) {
+        try (App bare = App.start(List.of(Api.class), App.NEW_DEFAULTS, App.EXTERNAL, App.MEMORY)) {
             var keyed = bare.post("/disable?user=7", "", "Idempotency-Key", "k");
             assertProblem("duplicate", await().atMost(App.PATIENCE)
                     .until(() -> bare.post("/disable?user=7", ""), response -> response.statusCode() != 200));

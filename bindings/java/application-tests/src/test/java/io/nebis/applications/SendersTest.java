@@ -118,7 +118,8 @@ class SendersTest {
 
     @Test
     void passesTheCommonCases() throws IOException, InterruptedException {
-        String[] properties = Stream.concat(Stream.of(App.NEW_DEFAULTS), Stream.of(NO_CACHE)).toArray(String[]::new);
+        String[] properties = Stream.concat(Stream.of(App.NEW_DEFAULTS, App.EXTERNAL), Stream.of(NO_CACHE))
+                .toArray(String[]::new);
         try (App app = App.start(List.of(Routes.class, Login.class), properties)) {
             String port = app.context().getEnvironment().getProperty("local.server.port");
             Process cases = new ProcessBuilder("../../../tests/bindings/sender_cases.py", port)

@@ -26,7 +26,7 @@ class UpgradeTest {
         new JdbcTemplate(database).update("UPDATE idempotent_record SET expire_time = ? WHERE biz_type LIKE 'up%'",
                 System.currentTimeMillis() + Duration.ofDays(1).toMillis());
 
-        try (App old = App.start(BEANS); App current = App.start(BEANS, App.NEW_DEFAULTS)) {
+        try (App old = App.start(BEANS); App current = App.start(BEANS, App.NEW_DEFAULTS, App.EXTERNAL)) {
             for (App app : List.of(old, current)) {
                 assertThat(UpgradedApplication.sendAll(app)).containsExactly("200 {\"number\":1,\"amount\":9.90}",
                         "200 {\"number\":2,\"amount\":9.90}", "200 {\"number\":3,\"amount\":null}",

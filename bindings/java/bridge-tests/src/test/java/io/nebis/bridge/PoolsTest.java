@@ -116,7 +116,8 @@ class PoolsTest {
     @Test
     void theEnginesStatementsAreNotEffectsOfTheMethod() throws SQLException {
         String url = Databases.url("postgres");
-        try (Shop shop = Shop.start(Databases.pool("dbcp", url, 3), RENEW_OFTEN)) {
+        try (Shop shop = Shop.start(Databases.pool("dbcp", url, 3), RENEW_OFTEN,
+                "nebis.idempotent.operations.ship.effects=database")) {
             shop.orders().onNextRun(() -> {
                 awaitRenewals(shop, Databases.observer(url));
                 throw new IllegalArgumentException("out of stock");

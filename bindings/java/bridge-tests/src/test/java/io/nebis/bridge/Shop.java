@@ -2,6 +2,7 @@
 package io.nebis.bridge;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
@@ -48,12 +49,13 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
             next.set(work);
         }
 
-        @Idempotent(bizType = "ship", keyExpression = "#p0")
+        @Idempotent(bizType = "ship", effects = "external", keyExpression = "#p0")
         public String ship(String order) {
             return run();
         }
 
-        @Idempotent(bizType = "pay", keyExpression = "#p0")
+        /** It writes no row, so only an undeclared method has its record committed in the transaction. */
+        @Idempotent(bizType = "pay", keyExpression = "#p0", settings = "defaults=0.3")
         @Transactional
         public String pay(String order) {
             return run();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,47 @@ class MonoTest {
     void executeModeKeepsTheKey() {
         work.body = REFUSAL;
         assertThat(retryAfterRefusal(payments.payRemotely(work.id))).isEqualTo("outcome-unknown");
+    }
+
+    @Test
+    void aDatabaseMethodKeepsNothingWithoutACommit() {
+        for (Mono<String> call : List.of(payments.book(work.id), payments.bookInTransaction(work.id))) {
+            work.body = Mono.just("failure");
+            assertThat(outcome(call)).isEqualTo("failure");
+            work.body = Mono.error(new IllegalStateException("no price", new TimeoutException()));
+            assertThat(outcome(call)).isEqualTo("no price");
+        }
+        work.body = insert.then(REFUSAL);
+        assertThat(retryAfterRefusal(payments.bookInTransaction(work.id))).isEqualTo("paid");
+        assertThat(outcome(payments.bookInTransaction(work.id))).isEqualTo("paid");
+        assertThat(work.runs).hasValue(6);
+    }
+
+    @Test
+    void aDatabaseMethodsExceptionAfterACommitIsFinal() {
+        work.body = insert.then(REFUSAL);
+        assertThat(retryAfterRefusal(payments.book(work.id))).isEqualTo("balance too low");
+        assertThat(work.runs).hasValue(1);
+    }
+
+    @Test
+    void anExternalMethodRunsAgainOnlyIfItSaysSo() {
+        work.body = Mono.deferContextual(context -> {
+            context.get(IdempotentContext.class).markNotExecuted();
+            return Mono.just("declined");
+        });
+        assertThat(outcome(payments.charge(work.id))).isEqualTo("declined");
+        work.body = REFUSAL;
+        assertThat(retryAfterRefusal(payments.charge(work.id))).isEqualTo("outcome-unknown");
+    }
+
+    @Test
+    void anExternalValueOutlastsTheCallersRollback() {
+        String receipt = outcome(transactions.execute(transaction -> {
+            transaction.setRollbackOnly();
+            return payments.charge(work.id);
+        }).single());
+        assertThat(outcome(payments.charge(work.id))).isEqualTo(receipt);
     }
 
     @Test

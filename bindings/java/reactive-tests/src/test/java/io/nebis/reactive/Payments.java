@@ -40,8 +40,25 @@ class Payments {
         return Work.run(id);
     }
 
-    @Idempotent(keyGenerator = "counting", duplicateHandler = "wait", settings = "wait-millis=50s")
+    @Idempotent(effects = "external", keyGenerator = "counting", duplicateHandler = "wait",
+            settings = "wait-millis=50s")
     public Mono<String> payOrWait(String id) {
+        return Work.run(id);
+    }
+
+    @Idempotent(effects = "database", keyExpression = "#id", scope = "public")
+    public Mono<String> book(String id) {
+        return Work.run(id);
+    }
+
+    @Idempotent(effects = "database", keyExpression = "#id", scope = "public")
+    @Transactional
+    public Mono<String> bookInTransaction(String id) {
+        return Work.run(id);
+    }
+
+    @Idempotent(effects = "external", keyExpression = "#id", scope = "public")
+    public Mono<String> charge(String id) {
         return Work.run(id);
     }
 

@@ -117,7 +117,8 @@ class SendersTest {
 
     @Test
     void passesTheCommonCases() throws IOException, InterruptedException {
-        try (var context = App.builder(Routes.class, Login.class).properties(App.MEMORY).properties(NO_CACHE).run()) {
+        try (var context = App.builder(Routes.class, Login.class).properties(App.MEMORY).properties(NO_CACHE)
+                .properties("nebis.idempotent.effects=external").run()) {
             String port = context.getEnvironment().getProperty("local.server.port");
             Process cases = new ProcessBuilder("../../../tests/bindings/sender_cases.py", port)
                     .redirectErrorStream(true).start();

@@ -2,6 +2,8 @@
 package io.nebis.reactive;
 
 import io.nebis.spring.Idempotent;
+import jakarta.validation.Valid;
+import jakarta.validation.constraints.AssertTrue;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -25,6 +27,14 @@ import reactor.core.publisher.Mono;
 @RestController
 class Shop {
     record Order(String id, int count) { }
+
+    /** Its name is valid until it has been used. */
+    record Signup(String id) {
+        @AssertTrue
+        public boolean isUnused() {
+            return Work.runsOf(id) == 0;
+        }
+    }
 
     @Autowired
     private Payments payments;
@@ -78,7 +88,7 @@ class Shop {
     }
 
     @PostMapping("/bare")
-    @Idempotent
+    @Idempotent(effects = "external")
     public Mono<String> bare(@RequestBody Order order) {
         return Work.run(order.id());
     }
@@ -91,15 +101,28 @@ class Shop {
 
     @PostMapping("/guarded")
     @PreAuthorize("authentication.name == 'ann'")
-    @Idempotent(keyExpression = "#order.id", scope = "public")
+    @Idempotent(window = "1h", keyExpression = "#order.id", scope = "public")
     public Mono<String> guarded(@RequestBody Order order) {
         return Work.run(order.id());
     }
 
     @PostMapping("/resolved")
-    @Idempotent(bizType = "resolved", keyExpression = "#order.id", outcomeResolver = "bank")
+    @Idempotent(bizType = "resolved", effects = "external", keyExpression = "#order.id", outcomeResolver = "bank")
     public Mono<String> resolved(@RequestBody Order order) {
         return Work.run(order.id());
+    }
+
+    @PostMapping("/signup")
+    @Idempotent(effects = "external", keyFromHeader = "Idempotency-Key")
+    public Mono<String> signUp(@RequestBody @Valid Signup signup) {
+        return Work.run(signup.id());
+    }
+
+    @PostMapping("/plain-signup")
+    @ResponseStatus(HttpStatus.CREATED)
+    @Idempotent(effects = "external", keyFromHeader = "Idempotency-Key")
+    public String signUpPlainly(@RequestBody @Valid Signup signup) {
+        return Work.run(signup.id()).block();
     }
 
     private static Mono<String> size(Flux<DataBuffer> content) {

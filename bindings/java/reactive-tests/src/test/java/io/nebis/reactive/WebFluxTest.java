@@ -153,9 +153,9 @@ class WebFluxTest {
 
     @Test
     void aLateRepeatIsADuplicateUnlessItsWindowHasEnded() {
-        post("/bare", order);
         post("/click", order);
-        App.until(() -> post("/bare", order).body().equals("caught duplicate"));
+        post("/bare", order);
+        App.until(() -> post("/bare", order).body().contains("urn:nebis:problem:duplicate"));
         App.until(() -> post("/click", order).statusCode() == 200 && work.runs.get() == 3);
     }
 

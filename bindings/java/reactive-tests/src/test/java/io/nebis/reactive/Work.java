@@ -33,6 +33,10 @@ final class Work {
         return work.body;
     }
 
+    static int runsOf(String id) {
+        return ALL.get(id).runs.get();
+    }
+
     void awaitStart() {
         App.until(() -> runs.get() > 0);
     }

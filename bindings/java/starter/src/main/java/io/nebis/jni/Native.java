@@ -7,7 +7,7 @@ package io.nebis.jni;
  */
 final class Native {
     /** The version of this interface; the library must report the same. */
-    static final int VERSION = 5;
+    static final int VERSION = 6;
 
     private Native() { }
 
@@ -62,6 +62,14 @@ final class Native {
     static native byte[] setting(long operation, byte[] key);
 
     static native long begin(long operation, byte[] request);
+
+    static native boolean isRepeat(long operation, byte[] request);
+
+    static native long noteRequest(long operation, byte[] request);
+
+    static native void clearRecords(long operation);
+
+    static native void leaveTransaction(long call);
 
     static native byte[] answer(long call);
 

@@ -1,54 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.jni;
 
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
+
 /** One request. It is thread-safe and must be closed. After that, methods fail with {@link Status#MISUSE}. */
 public final class NativeCall implements AutoCloseable {
+    /** Not a monitor; see {@link Blocking}. */
+    private final Lock lock = new ReentrantLock();
     private long handle;
     private Answer answer;
     private Attempt attempt;
-    private boolean lostClaim;
+    private volatile boolean lostClaim;
 
     NativeCall(long handle) {
         this.handle = handle;
     }
 
     /** Returns the answer, or null until the call has ended. */
-    public synchronized Answer answer() {
-        if (answer == null) {
-            byte[] packed = Native.answer(handle());
-            answer = packed == null ? null : Answer.unpack(packed);
-        }
-        return answer;
+    public Answer answer() {
+        return locked(() -> {
+            if (answer == null) {
+                byte[] packed = Native.answer(handle());
+                answer = packed == null ? null : Answer.unpack(packed);
+            }
+            return answer;
+        });
     }
 
     /** Returns the attempt, or null if the handler was not asked to run. */
-    public synchronized Attempt attempt() {
-        if (attempt == null) {
-            byte[] packed = Native.attempt(handle());
-            attempt = packed == null ? null : Attempt.unpack(packed);
-        }
-        return attempt;
+    public Attempt attempt() {
+        return locked(() -> {
+            if (attempt == null) {
+                byte[] packed = Native.attempt(handle());
+                attempt = packed == null ? null : Attempt.unpack(packed);
+            }
+            return attempt;
+        });
     }
 
     /** Returns whether the lease is certainly held; false after {@link #close}. */
-    public synchronized boolean holdsLease() {
-        return handle != 0 && Native.holdsLease(handle);
+    public boolean holdsLease() {
+        return locked(() -> handle != 0 && Native.holdsLease(handle));
     }
 
     /** Records the handler's result and ends the call. */
-    public synchronized void finish(Result result) {
-        Native.finish(handle(), result.pack());
+    public void finish(Result result) {
+        runBlocking(() -> Native.finish(handle(), result.pack()));
     }
 
     /** Returns the HTTP response that the gateway would send for the answer. */
-    public synchronized Response httpResponse() {
-        return new Unpacker(Native.httpResponse(handle())).response();
+    public Response httpResponse() {
+        return new Unpacker(locked(() -> Native.httpResponse(handle()))).response();
     }
 
     /** Stores the id of the global transaction in the record. Call it before the first branch starts. */
-    public synchronized void joinTransaction(String transactionId) {
-        Native.joinTransaction(handle(), new Packer(128).text(transactionId).array());
-        attempt = null;
+    public void joinTransaction(String transactionId) {
+        runBlocking(() -> {
+            Native.joinTransaction(handle(), new Packer(128).text(transactionId).array());
+            attempt = null;
+        });
     }
 
     /**
@@ -56,58 +68,93 @@ public final class NativeCall implements AutoCloseable {
      * none. Fails with {@link Status#ROLL_BACK} if the transaction must not commit. With {@code canRestart}, the call
      * may then still claim in a new one.
      */
-    public synchronized Statement claim(ClaimResult result, boolean canRestart) {
-        attempt = null;
+    public Statement claim(ClaimResult result, boolean canRestart) {
         try {
-            byte[] packed = Native.claim(handle(), result == null ? null : result.pack(canRestart));
-            return packed == null ? null : Statement.unpack(packed);
+            return statementFrom(() -> {
+                attempt = null;
+                return Native.claim(handle(), result == null ? null : result.pack(canRestart));
+            });
         } finally {
             lostClaim = answer() != null;
         }
     }
 
     /** Returns whether {@link #claim} ended the call, so that the handler must not run. */
-    public synchronized boolean lostClaim() {
+    public boolean lostClaim() {
         return lostClaim;
     }
 
     /** Returns the statement that frees the key in a transaction which commits without a result, or null. */
-    public synchronized Statement releaseClaim() {
-        byte[] packed = Native.releaseClaim(handle());
-        return packed == null ? null : Statement.unpack(packed);
+    public Statement releaseClaim() {
+        return statementFrom(() -> Native.releaseClaim(handle()));
     }
 
     /**
      * Hands over a success before the commit. Returns the statement to run in the transaction, or null if there is
      * none. Fails with {@link Status#ROLL_BACK} if the transaction must not commit.
      */
-    public synchronized Statement prepare(Result result) {
-        byte[] packed = Native.prepare(handle(), result.pack());
-        return packed == null ? null : Statement.unpack(packed);
+    public Statement prepare(Result result) {
+        return statementFrom(() -> Native.prepare(handle(), result.pack()));
+    }
+
+    /** Says that the effects of an atomic call commit without its record. Then end the call with {@link #finish}. */
+    public void leaveTransaction() {
+        runBlocking(() -> Native.leaveTransaction(handle()));
     }
 
     /** Reports how the transaction ended, and ends the call. The failure is the reason for a rollback, or null. */
-    public synchronized void endTransaction(Ending ending, Result failure) {
-        Native.endTransaction(handle(), ending.ordinal(), failure == null ? null : failure.pack());
+    public void endTransaction(Ending ending, Result failure) {
+        runBlocking(() -> Native.endTransaction(handle(), ending.ordinal(), failure == null ? null : failure.pack()));
     }
 
     /** Frees the call. One that has not ended gets an unknown outcome. */
     @Override
-    public synchronized void close() {
-        long open = handle;
-        handle = 0;
-        if (open != 0) {
-            Native.freeCall(open);
-        }
+    public void close() {
+        runLocked(() -> {
+            long open = handle;
+            handle = 0;
+            if (open != 0 && answer != null) {
+                Native.freeCall(open);
+            } else if (open != 0) {
+                Blocking.run(() -> Native.freeCall(open));
+            }
+        });
     }
 
-    synchronized void finishAsync(Result result) {
-        Native.finishAsync(handle(), result.pack());
+    void finishAsync(Result result) {
+        runLocked(() -> Native.finishAsync(handle(), result.pack()));
     }
 
-    synchronized void cancel() {
-        if (handle != 0) {
-            Native.cancel(handle);
+    void cancel() {
+        runLocked(() -> {
+            if (handle != 0) {
+                Native.cancel(handle);
+            }
+        });
+    }
+
+    private Statement statementFrom(Supplier<byte[]> function) {
+        byte[] packed = locked(() -> Blocking.call(function));
+        return packed == null ? null : Statement.unpack(packed);
+    }
+
+    private void runBlocking(Runnable function) {
+        runLocked(() -> Blocking.run(function));
+    }
+
+    private void runLocked(Runnable action) {
+        locked(() -> {
+            action.run();
+            return null;
+        });
+    }
+
+    private <T> T locked(Supplier<T> action) {
+        lock.lock();
+        try {
+            return action.get();
+        } finally {
+            lock.unlock();
         }
     }
 

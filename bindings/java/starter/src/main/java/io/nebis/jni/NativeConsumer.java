@@ -41,14 +41,22 @@ public final class NativeConsumer {
     }
 
     /** Starts the thread that serves parked messages, unless it runs. */
-    public synchronized void start() {
+    public void start() {
+        Blocking.run(this::startOnce);
+    }
+
+    /** Waits for that thread to end. */
+    public void stop() {
+        Blocking.run(this::stopOnce);
+    }
+
+    private synchronized void startOnce() {
         if (started == 0) {
             started = engine.use(unused -> Native.startConsumer(handle, this));
         }
     }
 
-    /** Waits for that thread to end. */
-    public synchronized void stop() {
+    private synchronized void stopOnce() {
         if (started != 0 && !engine.isClosed()) {
             started = engine.use(unused -> {
                 Native.stopConsumer(handle, started);
@@ -60,7 +68,7 @@ public final class NativeConsumer {
     /** Decides whether the request's message may run now. */
     public NativeDelivery admit(Request request) {
         byte[] packed = request.pack();
-        return new NativeDelivery(engine.use(unused -> Native.admit(handle, packed)));
+        return new NativeDelivery(engine.useBlocking(unused -> Native.admit(handle, packed)));
     }
 
     // jni/consumers.cpp calls the methods below.

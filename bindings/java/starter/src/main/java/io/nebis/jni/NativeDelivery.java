@@ -33,17 +33,18 @@ public final class NativeDelivery implements AutoCloseable {
 
     /** Reports how the call ended. The problem and the detail may be null. */
     public void report(Handling handling, String problem, String detail) {
-        Native.report(handle, new Packer(64).number(handling.ordinal()).text(problem).text(detail).array());
+        byte[] packed = new Packer(64).number(handling.ordinal()).text(problem).text(detail).array();
+        Blocking.run(() -> Native.report(handle, packed));
     }
 
     /** Reports that the broker has the parked copy. */
     public void confirmParked() {
-        Native.confirmParked(handle);
+        Blocking.run(() -> Native.confirmParked(handle));
     }
 
     @Override
     public void close() {
-        Native.freeDelivery(handle);
+        Blocking.run(() -> Native.freeDelivery(handle));
         handle = 0;
     }
 }

@@ -54,7 +54,8 @@ public final class NativeEngine implements AutoCloseable {
             NativeLibrary.load();
             Packer options = new Packer(1024).name(file).name(text).names(sets).number(flags);
             bySection.forEach((section, host) -> options.name(section).name(host.kind()));
-            return new NativeEngine(Native.open(options.array(), hosts.toArray(Host[]::new)), hosts);
+            return new NativeEngine(Blocking.call(() -> Native.open(options.array(), hosts.toArray(Host[]::new))),
+                    hosts);
         } catch (RuntimeException e) {
             hosts.forEach(Host::close);
             throw e;
@@ -76,19 +77,19 @@ public final class NativeEngine implements AutoCloseable {
     /** Registers an operation with settings of the form "key=value". */
     public NativeOperation register(String name, List<String> settings) {
         byte[] packed = new Packer(256).name(name).names(settings).array();
-        return new NativeOperation(this, name, use(engine -> Native.register(engine, packed)));
+        return new NativeOperation(this, name, useBlocking(engine -> Native.register(engine, packed)));
     }
 
     /** Registers an operation with a resolver for "on-unknown=ask". A repeated registration needs an equal one. */
     public NativeOperation register(String name, List<String> settings, NativeResolver resolver) {
         byte[] packed = new Packer(256).name(name).names(settings).array();
-        return new NativeOperation(this, name, use(engine -> Native.registerWithResolver(engine, packed,
+        return new NativeOperation(this, name, useBlocking(engine -> Native.registerWithResolver(engine, packed,
                 resolvers.computeIfAbsent(resolver, Native::createResolver))));
     }
 
     /** Refuses new calls and waits for the running ones. Returns false if some remain. */
     public boolean drain(long timeoutMillis) {
-        return use(engine -> Native.drain(engine, timeoutMillis));
+        return useBlocking(engine -> Native.drain(engine, timeoutMillis));
     }
 
     /** Returns the metrics in Prometheus text format. */
@@ -103,7 +104,7 @@ public final class NativeEngine implements AutoCloseable {
 
     /** Tries the lock service once, and throws {@link NativeException} if it cannot be used. */
     public void checkLock() {
-        use(engine -> {
+        useBlocking(engine -> {
             Native.checkLock(engine);
             return null;
         });
@@ -158,7 +159,11 @@ public final class NativeEngine implements AutoCloseable {
 
     /** Waits for threads that are inside the engine, then drains and frees it. Open calls stay valid. */
     @Override
-    public synchronized void close() {
+    public void close() {
+        Blocking.run(this::drainAndFree);
+    }
+
+    private synchronized void drainAndFree() {
         if (closed) {
             return;
         }
@@ -175,7 +180,7 @@ public final class NativeEngine implements AutoCloseable {
         }
     }
 
-    /** Call it between {@link #enter} and {@link #leave}. */
+    /** Call it inside {@link #use}. */
     ReadyQueue queue() {
         synchronized (queueLock) {
             if (queue == null) {
@@ -186,7 +191,7 @@ public final class NativeEngine implements AutoCloseable {
     }
 
     /** Keeps the engine and its operations from being freed until {@link #leave}. */
-    void enter() {
+    private void enter() {
         users.incrementAndGet();
         if (closed) {
             leave();
@@ -194,7 +199,7 @@ public final class NativeEngine implements AutoCloseable {
         }
     }
 
-    void leave() {
+    private void leave() {
         users.decrementAndGet();
     }
 
@@ -207,12 +212,17 @@ public final class NativeEngine implements AutoCloseable {
         }
     }
 
+    /** Like {@link #use}, for a function that may wait. */
+    <T> T useBlocking(LongFunction<T> function) {
+        return Blocking.call(() -> use(function));
+    }
+
     private String poll(long timeoutMillis, LongFunction<byte[]> take) {
         long left = Math.max(timeoutMillis, 0);
         byte[] text;
         do {
             long slice = Math.min(left, SLICE_MILLIS);
-            text = use(engine -> take.apply(slice));
+            text = useBlocking(engine -> take.apply(slice));
             left -= slice;
         } while (text == null && left > 0 && !Thread.currentThread().isInterrupted());
         return Unpacker.text(text);

@@ -28,7 +28,8 @@ public final class NativeOperation {
     public NativeConsumer consumer(BrokerMessage.Broker broker, String group, String deadLetter, int flags,
                                    NativeConsumer.DeadLetters deadLetters) {
         byte[] packed = new Packer(256).number(broker.ordinal()).name(group).name(deadLetter).number(flags).array();
-        return new NativeConsumer(engine, engine.use(unused -> Native.registerConsumer(handle, packed)), deadLetters);
+        return new NativeConsumer(engine, engine.useBlocking(unused -> Native.registerConsumer(handle, packed)),
+                deadLetters);
     }
 
     /** Like {@link #begin}, but returns at once. Not for an operation with its own transaction. */
@@ -40,11 +41,26 @@ public final class NativeOperation {
     /** Claims the request's key, or answers from its record. Run the handler if the call has no answer. */
     public NativeCall begin(Request request) {
         byte[] packed = request.pack();
-        engine.enter();
-        try {
-            return new NativeCall(Native.begin(handle, packed));
-        } finally {
-            engine.leave();
-        }
+        return new NativeCall(Blocking.claim(() -> engine.use(unused -> Native.begin(handle, packed))));
+    }
+
+    /** Returns whether this same request has a record that would answer it. */
+    public boolean isRepeat(Request request) {
+        byte[] packed = request.pack();
+        return Blocking.claim(() -> engine.use(unused -> Native.isRepeat(handle, packed)));
+    }
+
+    /** Notes the request as its caller's latest. Returns a number that stays the same until they send another. */
+    public long noteRequest(Request request) {
+        byte[] packed = request.pack();
+        return Blocking.claim(() -> engine.use(unused -> Native.noteRequest(handle, packed)));
+    }
+
+    /** Deletes all records of the operation. */
+    public void clearRecords() {
+        engine.useBlocking(unused -> {
+            Native.clearRecords(handle);
+            return null;
+        });
     }
 }

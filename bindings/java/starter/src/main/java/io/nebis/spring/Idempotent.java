@@ -21,6 +21,13 @@ public @interface Idempotent {
     /** The operation's name in the records and the configuration. The default is the class and method name. */
     String bizType() default "";
 
+    /**
+     * What the method changes. With "database", it changes only rows, through the application's data sources and on its
+     * own thread. Its value or exception is then replayed if it committed a write, and otherwise a retry runs. With
+     * "external", it may change anything. Its value is then replayed, and an exception leaves the outcome unknown.
+     */
+    String effects() default "";
+
     /** A SpEL expression for the key, such as {@code #request.orderId + ':' + #request.userId}. */
     String keyExpression() default "";
 

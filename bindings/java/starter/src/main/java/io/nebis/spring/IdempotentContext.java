@@ -2,7 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Attempt;
-import io.nebis.spring.core.RunningAttempt;
+import io.nebis.spring.support.CurrentAttempt;
 
 /** The attempt that an {@link Idempotent} method is running. It may be passed to other threads. */
 public interface IdempotentContext {
@@ -11,7 +11,7 @@ public interface IdempotentContext {
      * disabled, it has an empty key and the fencing token 0, and holds its lease.
      */
     static IdempotentContext current() {
-        return RunningAttempt.current();
+        return CurrentAttempt.get() instanceof IdempotentContext running ? running : NoAttempt.INSTANCE;
     }
 
     /** Returns the key, number, fencing token and transaction id. Call it before the attempt ends. */
@@ -24,4 +24,10 @@ public interface IdempotentContext {
     default boolean isWindowed() {
         return false;
     }
+
+    /**
+     * Says that this attempt had no effect, for a method that returns its failures. The caller gets the method's value
+     * or exception, nothing is stored, and a retry runs.
+     */
+    default void markNotExecuted() { }
 }

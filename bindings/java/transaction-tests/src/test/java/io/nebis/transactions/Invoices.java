@@ -4,6 +4,7 @@ package io.nebis.transactions;
 import io.nebis.spring.Idempotent;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.PersistenceContext;
+import java.util.UUID;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Methods whose writes JPA holds back until it flushes. */
@@ -21,6 +22,13 @@ public class Invoices {
     @Transactional
     public void openWithRecordsInSqlite(String key, String id) {
         entities.persist(new Invoice(id));
+    }
+
+    /** Its effects are declared only in the runs that declare all. */
+    @Idempotent(bizType = "openForCaller", keyExpression = "#id")
+    public String openInCallersTransaction(String id) {
+        entities.persist(new Invoice(id));
+        return UUID.randomUUID().toString();
     }
 
     @Idempotent(bizType = "raise", keyExpression = "#key")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.nebis.jni.Status;
 import io.nebis.spring.Idempotent;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -107,7 +108,7 @@ abstract class JdbcCases extends CallersTransactionCases {
     }
 
     @Test
-    void aRoutingDataSourceGetsNoStatement() throws Exception {
+    void aRoutingDataSourceGetsTheStatementOnlyOfADeclaredMethod() throws Exception {
         try (var routed = Application.on(server, false, folder).sources(Routed.class, Payments.class).run()) {
             List<Status> afterCommit = new ArrayList<>();
             routed.getBean(Payments.class).onNextRun(() -> {
@@ -120,7 +121,8 @@ abstract class JdbcCases extends CallersTransactionCases {
                 return null;
             });
             routed.getBean(Payments.class).required(key);
-            assertThat(afterCommit).containsExactly(Status.PROCESSING);
+            assertThat(afterCommit)
+                    .containsExactly(Application.declares(server, false) ? Status.SUCCESS : Status.PROCESSING);
             assertThat(status()).isEqualTo(Status.SUCCESS);
         }
     }

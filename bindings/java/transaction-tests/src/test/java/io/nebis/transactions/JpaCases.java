@@ -4,6 +4,7 @@ package io.nebis.transactions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.nebis.jni.Status;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.dao.DataIntegrityViolationException;
@@ -31,6 +32,12 @@ abstract class JpaCases extends CallersTransactionCases {
         assertThat(first.getVersion()).isOne();
         assertThat(replayed.getVersion()).isOne();
         assertThat(jdbc.queryForObject("SELECT cents FROM tx_invoices WHERE id = ?", Long.class, key)).isEqualTo(600);
+    }
+
+    @Test
+    void aWriteThatWaitsInTheCallersSessionCounts() {
+        String receipt = transaction().execute(status -> invoices.openInCallersTransaction(key + "-new"));
+        assertThat(invoices.openInCallersTransaction(key + "-new")).isEqualTo(receipt);
     }
 
     @Test

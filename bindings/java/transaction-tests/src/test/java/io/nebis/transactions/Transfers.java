@@ -57,7 +57,7 @@ public class Transfers {
         return write(key);
     }
 
-    @Idempotent(bizType = "sendInSnapshot", keyExpression = "#key")
+    @Idempotent(bizType = "sendInSnapshot", keyExpression = "#key", effects = "undeclared", settings = "defaults=0.3")
     @Transactional(isolation = Isolation.REPEATABLE_READ, rollbackFor = Exception.class)
     public String sendInSnapshot(String key) throws Exception {
         return write(key);

@@ -43,7 +43,7 @@ record Origin(KeySequence keys, String requestId, boolean ordered) {
     private static String incomingId() {
         List<String> values = new ArrayList<>();
         try {
-            CurrentRequest.headers(Call.REQUEST_ID, (name, value) -> values.add(value));
+            CurrentRequest.get().headers(List.of(Call.REQUEST_ID), (name, value) -> values.add(value));
         } catch (IllegalStateException requestHasEnded) {
             return null;
         }

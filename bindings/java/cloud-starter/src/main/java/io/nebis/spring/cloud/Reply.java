@@ -2,7 +2,7 @@
 package io.nebis.spring.cloud;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.nebis.spring.effects.Envelopes;
+import io.nebis.spring.guess.Envelopes;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

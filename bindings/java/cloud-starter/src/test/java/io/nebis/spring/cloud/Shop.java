@@ -32,7 +32,7 @@ class Shop {
 
     static class Orders {
         /** Fails after its calls, so that the key can run again. */
-        @Idempotent(bizType = "order", keyExpression = "#p0")
+        @Idempotent(bizType = "order", effects = "external", keyExpression = "#p0")
         public void attempt(String key) {
             ClientsTest.work.run();
             throw new NotExecutedException("try again");

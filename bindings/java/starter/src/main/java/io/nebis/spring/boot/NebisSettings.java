@@ -34,6 +34,7 @@ public final class NebisSettings {
     private final Map<String, String> values = new TreeMap<>();
     private final Map<String, String> origins = new HashMap<>();
     private final Map<String, DataSource> borrowed = new HashMap<>();
+    private final Map<String, DataSource> borrowedPools = new HashMap<>();
     private final Map<String, HostSupply> hosts = new HashMap<>();
     private final Map<String, String> hostLocations = new HashMap<>();
     private final List<Predicate<NativeException>> fallbacks = new ArrayList<>();
@@ -80,8 +81,14 @@ public final class NebisSettings {
         return borrowed.get(name);
     }
 
-    void borrow(String name, DataSource bean) {
+    /** Returns the pool behind that bean which reaches the records, or null. A routing bean has several. */
+    public DataSource borrowedPool(String name) {
+        return borrowedPools.get(name);
+    }
+
+    void borrow(String name, DataSource bean, DataSource pool) {
         borrowed.put(name, bean);
+        borrowedPools.put(name, pool);
     }
 
     /** True if this section, such as {@code datasources.primary}, uses the application's connections. */

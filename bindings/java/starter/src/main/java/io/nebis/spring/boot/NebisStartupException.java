@@ -8,7 +8,8 @@ public final class NebisStartupException extends RuntimeException {
     private final String problem;
     private final String remedy;
 
-    NebisStartupException(String problem, String remedy) {
+    /** Creates the exception that Spring Boot reports in place of a stack trace. */
+    public NebisStartupException(String problem, String remedy) {
         super(problem + "\n" + remedy);
         this.problem = problem;
         this.remedy = remedy;

@@ -65,8 +65,13 @@ public final class Pools {
     }
 
     /** Returns whether the data source may send two statements to different databases. */
-    static boolean choosesTarget(Object source) {
-        return hasType(source, ".*(Routing|Sharding).*") || String.valueOf(url(source)).contains(":shardingsphere:");
+    public static boolean choosesTarget(Object source) {
+        return hasType(source, ".*Routing.*") || shards(source);
+    }
+
+    /** Returns whether one of its connections may stand for several databases, as with ShardingSphere. */
+    public static boolean shards(Object source) {
+        return hasType(source, ".*Sharding.*") || String.valueOf(url(source)).contains(":shardingsphere:");
     }
 
     /** Returns whether a Hikari pool asks code for each password, which is then usually a token that expires. */

@@ -140,7 +140,7 @@ final class SpringConnections {
         DatabaseChoice database = new DatabaseChoice(settings, choice, section);
         if (connection == null) {
             if (database.tryUnknown(bean, "the DataSource bean")) {
-                settings.borrow(name, bean);
+                settings.borrow(name, bean, null);
                 return true;
             }
             if (dataSourceBeans().isEmpty()) {
@@ -157,7 +157,7 @@ final class SpringConnections {
         } else {
             database.borrow(connection, pool);
         }
-        settings.borrow(name, bean);
+        settings.borrow(name, bean, pool);
         return true;
     }
 

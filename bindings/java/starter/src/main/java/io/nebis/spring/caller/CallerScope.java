@@ -47,8 +47,7 @@ public final class CallerScope {
             request.principal(found.stable().principal()).tenant(found.stable().tenant());
             return;
         }
-        ReactiveCaller reactive = ReactiveCaller.current();
-        Sender sender = reactive.request() != null ? reactive.sender() : CurrentRequest.sender();
+        Sender sender = CurrentRequest.get().sender();
         boolean keepsKeys = keepsDeclaredCaller || signedToken || scopedByHeader;
         Caller used = keepsKeys ? found.stable() : found.recognized();
         request.principal(used.principal()).tenant(used.tenant());

@@ -3,6 +3,8 @@ package io.nebis.spring.caller;
 
 import io.nebis.spring.IdempotentCallerResolver;
 import io.nebis.spring.web.CurrentRequest;
+import io.nebis.spring.web.InboundRequest;
+import java.security.Principal;
 import java.util.Objects;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
@@ -42,12 +44,13 @@ public final class Callers implements IdempotentCallerResolver {
             return new Found(declared, declared, declared.tenant() != null ? declared
                     : new Caller(declared.principal(), mybatis.obtain().current()));
         }
-        Login declared = bean instanceof SecurityCaller security ? security.login() : CurrentRequest.login();
+        InboundRequest request = CurrentRequest.get();
+        Login declared = bean instanceof SecurityCaller security ? security.login() : loginOf(request);
         Login reactive = ReactiveCaller.current().login();
-        Login login = reactive != null ? reactive : declared != null ? declared : CurrentRequest.login();
+        Login login = reactive != null ? reactive : declared != null ? declared : loginOf(request);
         String name = login != null ? nameOf(login, acceptsText) : SaTokenLogin.principal();
         String tenant = mybatis.obtain().current();
-        Caller recognized = new Caller(name != null ? name : CurrentRequest.remoteUser(),
+        Caller recognized = new Caller(name != null ? name : request.remoteUser(),
                 tenant != null || login == null ? tenant : UserIds.tenantOf(login.user()));
         if (declared == null) {
             return new Found(Caller.NOBODY, Caller.NOBODY, recognized);
@@ -64,6 +67,11 @@ public final class Callers implements IdempotentCallerResolver {
     @Override
     public String tenant() {
         return find(true).recognized().tenant();
+    }
+
+    private static Login loginOf(InboundRequest request) {
+        Principal user = request.user();
+        return user == null ? null : new Login(user.getName(), user);
     }
 
     private static String nameOf(Login login, boolean acceptsText) {

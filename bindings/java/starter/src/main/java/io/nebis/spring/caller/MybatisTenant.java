@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
-import io.nebis.spring.jdbc.Wrappers;
+import io.nebis.spring.support.Wrappers;
 import java.util.List;
 import java.util.Objects;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;

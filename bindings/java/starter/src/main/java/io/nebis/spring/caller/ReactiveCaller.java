@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
-import io.nebis.jni.Sender;
+import io.nebis.spring.web.CurrentRequest;
+import io.nebis.spring.web.InboundRequest;
 import java.util.Objects;
-import java.util.Optional;
 
-/** What a Reactor context says about a call. Any part may be null. */
-public record ReactiveCaller(Login login, Sender sender, ReactiveRequest request) {
+/** What a Reactor context says about a call. Either part may be null. */
+public record ReactiveCaller(Login login, InboundRequest request) {
     /** The context says nothing. */
-    public static final ReactiveCaller NONE = new ReactiveCaller(null, null, null);
+    public static final ReactiveCaller NONE = new ReactiveCaller(null, null);
 
     private static final ThreadLocal<ReactiveCaller> CURRENT = new ThreadLocal<>();
 
@@ -23,20 +23,17 @@ public record ReactiveCaller(Login login, Sender sender, ReactiveRequest request
         return Objects.requireNonNullElse(CURRENT.get(), NONE);
     }
 
-    /** Returns the WebFlux request of {@link #current}. */
-    public static Optional<ReactiveRequest> currentRequest() {
-        return Optional.ofNullable(current().request());
-    }
-
     /** Runs an action with this caller on the current thread. */
     public <T, E extends Throwable> T call(Action<T, E> action) throws E {
         ReactiveCaller outer = CURRENT.get();
         boolean saToken = request != null && SaTokenLogin.bind(request.exchange());
+        InboundRequest outerRequest = CurrentRequest.bind(request);
         CURRENT.set(this);
         try {
             return action.run();
         } finally {
             CURRENT.set(outer);
+            CurrentRequest.bind(outerRequest);
             if (saToken) {
                 SaTokenLogin.unbind();
             }

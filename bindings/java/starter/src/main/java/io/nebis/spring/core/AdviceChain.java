@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Defaults;
+import io.nebis.spring.caller.ReactiveCaller;
+import io.nebis.spring.guess.AdviceNames;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -18,8 +21,6 @@ import org.springframework.core.Ordered;
 
 /** The other advice around a protected method. */
 final class AdviceChain {
-    private static final Pattern AUTHORIZATION =
-            Pattern.compile("Auth|Perm|Privilege|Secur|Role|AccessC|Acl|Rbac|Login(?!Log)");
     private static final Pattern FRAMEWORK = Pattern.compile("(org\\.springframework|io\\.github\\.resilience4j"
             + "|io\\.micrometer|com\\.alibaba|org\\.apache\\.seata|com\\.baomidou)\\.|io\\.nebis\\.spring\\.core\\."
             + "(OuterAdvisor|IdempotentPostProcessor)");
@@ -29,9 +30,10 @@ final class AdviceChain {
 
     private final Class<?> targetClass;
     private final List<Object> checks;
+    private final boolean showsResult;
     private boolean mayChangeValue;
 
-    /** Ends the checks where the method would start, so that no advice acts on a success for a second time. */
+    /** Under the rules before 0.4, this ends the checks where the method would start. */
     private static final class DuplicateNotExecuted extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -40,9 +42,9 @@ final class AdviceChain {
         }
     }
 
-    /** With {@code allUnordered}, each of the application's aspects without an order counts as a check. */
-    AdviceChain(ProxyMethodInvocation call, Class<?> targetClass, boolean allUnordered) {
+    AdviceChain(ProxyMethodInvocation call, Class<?> targetClass, OperationPolicy policy) {
         this.targetClass = targetClass;
+        showsResult = policy.hasRulesOf04();
         ProxyFactory selected = new ProxyFactory();
         boolean inside = false;
         for (Advisor advisor : call.getProxy() instanceof Advised proxy ? proxy.getAdvisors() : new Advisor[0]) {
@@ -58,9 +60,8 @@ final class AdviceChain {
             boolean after = aspect != null && aspect.isAfterAdvice();
             mayChangeValue |= own && (aspect == null || advice instanceof AspectJAfterReturningAdvice
                     || !after && !aspect.isBeforeAdvice());
-            boolean unordered = own && aspect != null && aspect.getOrder() == Ordered.LOWEST_PRECEDENCE;
-            boolean mayCheck = AUTHORIZATION.matcher(owner.getSimpleName()).find() || allUnordered && unordered;
-            if (inside && !after && mayCheck) {
+            if (inside && !after && (advice instanceof AuthorizedMonoAdvice
+                    || mayAuthorize(advisor, owner, own, policy))) {
                 selected.addAdvisor(advisor);
             }
         }
@@ -70,13 +71,28 @@ final class AdviceChain {
         checks = selected.getInterceptorsAndDynamicInterceptionAdvice(call.getMethod(), targetClass);
     }
 
+    /** Nothing says whether advice without an order is meant to run before or after Nebis, so it may be a check. */
+    private static boolean mayAuthorize(Advisor advisor, Class<?> owner, boolean own, OperationPolicy policy) {
+        boolean unordered = !(advisor instanceof Ordered ordered) || ordered.getOrder() == Ordered.LOWEST_PRECEDENCE;
+        if (policy.effects().isDeclared()) {
+            return own && unordered || owner.getName().startsWith("org.springframework.security.");
+        }
+        return AdviceNames.suggestAuthorization(owner) || policy.defaults().includes(Defaults.V0_3) && own && unordered
+                && advisor.getAdvice() instanceof AbstractAspectJAdvice;
+    }
+
+    /** Returns whether a replay's checks see its result, in place of an exception that says that it is a duplicate. */
+    boolean showsResult() {
+        return showsResult;
+    }
+
     /** Returns whether the application's advice sees the value after the method, and so may mask or complete it. */
     boolean mayChangeValue() {
         return mayChangeValue;
     }
 
     /** Runs the checks that Spring has put inside Nebis. Returns {@link #PASSED}, or the value of one that refuses. */
-    Object check(ProxyMethodInvocation call) throws Throwable {
+    Object check(ProxyMethodInvocation call, ReactiveCaller.Action<Object, Throwable> result) throws Throwable {
         if (checks.isEmpty()) {
             return PASSED;
         }
@@ -85,13 +101,16 @@ final class AdviceChain {
             Object refusal = new ReflectiveMethodInvocation(call.getProxy(), call.getThis(), call.getMethod(),
                     call.getArguments(), targetClass, checks) {
                 @Override
-                protected Object invokeJoinpoint() {
+                protected Object invokeJoinpoint() throws Throwable {
                     passed.set(true);
+                    if (showsResult) {
+                        return result.run();
+                    }
                     throw new DuplicateNotExecuted();
                 }
             }.proceed();
             return passed.get() ? PASSED : refusal;
-        } catch (Exception failure) {
+        } catch (Throwable failure) {
             if (!passed.get()) {
                 throw failure;
             }

@@ -11,14 +11,13 @@ import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.RepeatSubmitException;
-import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
 import io.nebis.spring.web.ControllerExchange;
-import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.LongAdder;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
@@ -32,12 +31,13 @@ final class Answers {
     private final ValueCodec values;
     /** Null unless duplicates return a value. */
     private final DuplicateValues duplicates;
+    private final LongAdder replays = new LongAdder();
 
-    Answers(ProtectedMethod method, ValueCodec values, DuplicateValues duplicates) {
+    Answers(ProtectedMethod method, DuplicateValues duplicates) {
         this.method = method;
-        this.values = values;
         this.duplicates = duplicates;
         kind = method.kind();
+        values = method.values();
     }
 
     /** The cause is the exception of this call's own attempt, or null. */
@@ -48,8 +48,7 @@ final class Answers {
         } catch (IdempotentException refusal) {
             if (method.defaults().includes(Defaults.V0_3) && refusal.getHttpResponse() != null
                     && NativeRules.redeliveryFor(refusal.getProblem()) != NativeRules.Redelivery.FAIL) {
-                CurrentRequest.markUnfinished(refusal);
-                ReactiveCaller.currentRequest().ifPresent(request -> request.markUnfinished(refusal));
+                invocation.request().protectStatus(refusal);
             }
             throw refusal;
         }
@@ -57,6 +56,40 @@ final class Answers {
             SkippedListener.acknowledge(invocation.arguments());
         }
         return value;
+    }
+
+    /** Is called for each exception that leaves the method. Under the earlier rules, {@link #deliver} does less. */
+    void protectStatus(Throwable failure, Invocation invocation) {
+        if (method.hasRulesOf04() && failure instanceof IdempotentException refusal
+                && refusal.getHttpResponse() != null) {
+            invocation.request().protectStatus(refusal);
+        }
+    }
+
+    /** Returns or throws a copy of a replay's result, for the aspects that run before it is delivered. */
+    Object preview(NativeCall call, Invocation invocation) throws Throwable {
+        Answer answer = call.answer();
+        Response stored = answer.response();
+        if (answer.notStored()) {
+            throw Problems.doneNotStored(null);
+        }
+        if (answer.rejected() || ExceptionCodec.isException(stored)) {
+            throw method.exceptions().decode(stored);
+        }
+        RepeatSubmitException refusal = method.replayRules().refusalOf(stored, invocation);
+        if (refusal != null) {
+            throw refusal;
+        }
+        try {
+            return isHttp(stored) ? values.decodeRendered(stored) : values.decode(stored);
+        } catch (IOException | RuntimeException notOfThatType) {
+            return DuplicateValues.empty(values.valueClass());
+        }
+    }
+
+    /** Counts the calls that have got a stored result. */
+    LongAdder replays() {
+        return replays;
     }
 
     /** Returns the response of a controller whose own result was not recorded, because another attempt took over. */
@@ -105,8 +138,7 @@ final class Answers {
         if (duplicates == null || !mayReturn) {
             throw duplicate;
         }
-        // WebFlux would send an empty value with the status 200.
-        needsValue |= kind == MethodKind.CONTROLLER && ReactiveCaller.currentRequest().isPresent();
+        needsValue |= kind == MethodKind.CONTROLLER && !invocation.request().keepsStatus();
         return needsValue ? duplicates.failureValue(invocation, duplicate).orElseThrow(() -> duplicate)
                 : duplicates.produce(invocation, duplicate);
     }
@@ -115,11 +147,12 @@ final class Answers {
         Answer answer = call.answer();
         Response stored = answer.response();
         boolean failed = answer.rejected() || ExceptionCodec.isException(stored);
-        RepeatSubmitException late = failed ? null : method.replayRules().lateRepeat(stored);
+        RepeatSubmitException late = failed ? null : method.replayRules().refusalOf(stored, invocation);
         if (late != null) {
             return Optional.ofNullable(duplicates).flatMap(made -> made.failureValue(invocation, late))
                     .orElseThrow(() -> late);
         }
+        replays.increment();
         if (isHttp(stored)) {
             if (invocation.exchange() == null) {
                 throw Problems.doneNotStored(null); // Java code calls the controller, and cannot use a response
@@ -128,9 +161,7 @@ final class Answers {
             return DuplicateValues.empty(values.valueClass());
         }
         if (kind == MethodKind.CONTROLLER) {
-            REPLAYED.forEach(header -> CurrentRequest.setHeader(header.name(), header.value()));
-            ReactiveCaller.currentRequest().ifPresent(request ->
-                    REPLAYED.forEach(header -> request.setHeader(header.name(), header.value())));
+            REPLAYED.forEach(header -> invocation.request().setHeader(header.name(), header.value()));
         }
         if (!failed) {
             return decode(answer, invocation);

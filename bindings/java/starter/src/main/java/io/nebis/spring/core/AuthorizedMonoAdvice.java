@@ -11,8 +11,8 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /**
- * The point at which all other advice has let a call of a Mono method pass. By its name, {@link AdviceChain} also makes
- * it the last of a replay's checks. There it returns a Mono, because a reactive check decides only on subscription.
+ * The point at which all other advice has let a call of a Mono method pass. {@link AdviceChain} also makes it the last
+ * of a replay's checks. There it returns a Mono, because a reactive check decides only on subscription.
  */
 final class AuthorizedMonoAdvice implements MethodInterceptor {
     /** What to do in place of the method. It is on the thread, and in the context for advice that proceeds later. */

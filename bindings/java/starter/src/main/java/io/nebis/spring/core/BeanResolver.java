@@ -4,6 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeResolver;
+import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentOutcomeResolver;
@@ -123,16 +124,16 @@ final class BeanResolver extends NativeResolver {
                 retry.map(call -> Arrays.stream(call.arguments()).toList()).orElse(List.of()),
                 Duration.ofMillis(question.timeoutMillis())));
         return switch (finding.certainty()) {
-            case DONE -> happened(finding.value(), retry.isPresent() && retry.get().built().keyIsContent());
+            case DONE -> happened(finding.value(), retry);
             case REJECTED -> refused((Throwable) finding.value());
             case NOT_EXECUTED -> Result.failed(Certainty.NOT_EXECUTED, "the resolver found no effect");
             default -> null;
         };
     }
 
-    private Result happened(Object found, boolean keyIsContent) {
+    private Result happened(Object found, Optional<Invocation> retry) {
         if (method.values().isVoid()) {
-            return method.success(null);
+            return method.stored().success(null);
         }
         if (found == null) {
             return Result.doneNotStored();
@@ -146,9 +147,10 @@ final class BeanResolver extends NativeResolver {
             throw new IllegalArgumentException("it found a " + found.getClass().getName() + "; return a "
                     + stored.getName() + ", as the method does");
         }
-        Result result = method.success(value);
-        return result.notStored() ? result : Result.done(method.replayRules().stamp(
-                result.response().with(List.of(RESOLVED)), keyIsContent));
+        Result result = method.stored().success(value);
+        Response response = result.response().with(List.of(RESOLVED));
+        return result.notStored() ? result
+                : Result.done(retry.map(call -> method.replayRules().stamp(response, call)).orElse(response));
     }
 
     private Result refused(Throwable refusal) {

@@ -5,7 +5,6 @@ import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentResponseProducer;
 import io.nebis.spring.RepeatSubmitException;
-import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.HttpValues;
 import java.lang.reflect.Array;
 import java.lang.reflect.Method;
@@ -47,7 +46,7 @@ final class DuplicateValues {
                 .map(fail -> ReflectionUtils.invokeMethod(fail, null, duplicate.getMessage()));
     }
 
-    Object produce(IdempotentInvocation invocation, RepeatSubmitException duplicate) {
+    Object produce(Invocation invocation, RepeatSubmitException duplicate) {
         Optional<Object> failure = failureValue(invocation, duplicate);
         if (failure.isPresent()) {
             return failure.get();
@@ -63,9 +62,9 @@ final class DuplicateValues {
         }
         if (kind == MethodKind.CONTROLLER) {
             // An empty value with the status 200 would look like a success.
-            CurrentRequest.setStatus(problem.status());
+            invocation.request().setStatus(problem.status());
             Optional.ofNullable(problem.header("Retry-After"))
-                    .ifPresent(seconds -> CurrentRequest.setHeader("Retry-After", seconds));
+                    .ifPresent(seconds -> invocation.request().setHeader("Retry-After", seconds));
         }
         return empty(type);
     }

@@ -32,7 +32,7 @@ public interface Execution {
     /** Encodes the method's value; for a future, pass its content. A value that cannot be encoded is not stored. */
     Result success(Object value);
 
-    /** Like {@link #success}, but a ResponseEntity whose status is not final, such as 429, is a failure. */
+    /** Like {@link #success}, but the method's rules may make the value a failure. */
     Result resultOf(Object value);
 
     /** Like {@link #resultOf}, but only for {@link #finish}, which waits for a controller's rendered response. */
@@ -45,7 +45,17 @@ public interface Execution {
         return Result.failed(certainty, "the transaction was rolled back");
     }
 
-    /** Takes a result of this attempt. A failure releases the key if nothing has committed, and otherwise never. */
+    /** Returns the result for a transaction that may or may not have committed. */
+    default Result undecided() {
+        return Result.failed(Certainty.UNKNOWN, "it is not known whether the transaction committed");
+    }
+
+    /** Returns whether the method's last run threw, even if advice has then returned a value. */
+    default boolean hasThrown() {
+        return false;
+    }
+
+    /** Takes a result of this attempt, and returns its final form by what the attempt has written until now. */
     default Result review(Result result) {
         return result;
     }

@@ -9,7 +9,6 @@ import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.json.Supertypes;
-import io.nebis.spring.web.HttpValues;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -19,27 +18,23 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /**
- * Decides what an exception means for the record. The order is: Nebis's own exceptions, the classifier bean, the
- * operation's lists (which the engine applies), and defaults for exceptions that refuse a request.
+ * Finds what the application has decided about an exception. The order is: Nebis's own exceptions, the classifier bean,
+ * and the operation's lists, which the engine applies.
  */
 final class FailureClassifier {
     private static final Log LOG = LogFactory.getLog(FailureClassifier.class);
-    private static final Set<String> BUSINESS_FAILURES =
-            Set.of("BizException", "BusinessException", "ServiceException", "AccessDeniedException");
 
     private final IdempotentExceptionClassifier bean;
     private final Set<String> retryable;
     private final Set<String> notRetryable;
-    private final boolean usesDefaults;
+    private final boolean declared;
     private final boolean hasPlugin;
 
-    FailureClassifier(NativeOperation operation, IdempotentExceptionClassifier bean) {
+    FailureClassifier(NativeOperation operation, boolean declared, IdempotentExceptionClassifier bean) {
+        this.declared = declared;
         this.bean = bean;
         retryable = names(operation, "retryable-exceptions");
         notRetryable = names(operation, "final-exceptions", "unknown-exceptions");
-        // Where an unlisted exception releases the key, as after a rollback, a corrected request can use it again.
-        usesDefaults = "unknown".equals(operation.setting("unlisted"))
-                && !List.of("atomic", "hooked").contains(operation.setting("mode"));
         hasPlugin = !operation.setting("exception-classifier").isEmpty();
     }
 
@@ -55,14 +50,6 @@ final class FailureClassifier {
         return names;
     }
 
-    /** Returns whether an exception is one with which applications refuse a request. */
-    static boolean isBusinessFailure(Throwable failure) {
-        int status = HttpValues.statusOf(failure);
-        return failure instanceof IllegalArgumentException || status >= 400 && status < 500
-                || Supertypes.of(failure.getClass()).values().stream()
-                        .anyMatch(type -> BUSINESS_FAILURES.contains(type.getSimpleName()));
-    }
-
     /**
      * Returns what the application has chosen for an exception: UNLISTED if a list has it, and null if nothing does.
      * A nested exception comes from another protected method, and says nothing about this method's own effects.
@@ -72,7 +59,8 @@ final class FailureClassifier {
         if (certainty == Certainty.UNLISTED && bean != null) {
             certainty = askBean(failure);
         }
-        return certainty != Certainty.UNLISTED || hasPlugin || failure instanceof Error
+        // The engine asks a plug-in first in any case. A declared method's rules apply if that has no opinion.
+        return certainty != Certainty.UNLISTED || !declared && (hasPlugin || failure instanceof Error)
                 || isListed(failure, retryable) || isListed(failure, notRetryable) ? certainty : null;
     }
 
@@ -81,23 +69,8 @@ final class FailureClassifier {
         return chosen(failure, nested) == null || isRetryable(failure, nested);
     }
 
-    /** Classifies an exception by its type alone. */
-    Certainty byDefault(Throwable failure, boolean nested) {
-        if (nested || !usesDefaults) {
-            return Certainty.UNLISTED;
-        }
-        int status = HttpValues.statusOf(failure);
-        if (status >= 400 && status < 500) {
-            return HttpValues.certaintyOf(status, false) == Certainty.DONE
-                    ? Certainty.REJECTED : Certainty.NOT_EXECUTED;
-        }
-        boolean refuses = failure instanceof IllegalArgumentException || Supertypes.of(failure.getClass()).values()
-                .stream().anyMatch(type -> "BizException".equals(type.getSimpleName()));
-        return refuses ? Certainty.REJECTED : Certainty.UNLISTED;
-    }
-
     boolean isRetryable(Throwable failure, boolean nested) {
-        Certainty certainty = Objects.requireNonNullElseGet(chosen(failure, nested), () -> byDefault(failure, nested));
+        Certainty certainty = chosen(failure, nested);
         return certainty == Certainty.NOT_EXECUTED
                 || certainty == Certainty.UNLISTED && isListed(failure, retryable) && !isListed(failure, notRetryable);
     }

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.IdempotentRecords;
 import io.nebis.spring.IdempotentTokenService;
 import io.nebis.spring.boot.NebisSettingsCustomizer;
 import io.nebis.spring.effects.DataSourceWatcher;
 import io.nebis.spring.effects.R2dbcWatcher;
 import io.nebis.spring.reactive.RequestFilter;
 import io.nebis.spring.reactive.WebFluxAdapter;
+import io.nebis.spring.web.BodyAdvice;
 import io.nebis.spring.web.ControllerAdapter;
 import io.nebis.spring.web.ProblemResolver;
-import io.nebis.spring.web.UnfinishedResolver;
+import io.nebis.spring.web.RefusalResolver;
 import io.nebis.spring.web.ViewCapture;
 import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.beans.factory.BeanFactory;
@@ -30,7 +32,6 @@ import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotationMetadata;
-import org.springframework.web.servlet.HandlerAdapter;
 import org.springframework.web.servlet.ViewResolver;
 import org.springframework.web.servlet.handler.MappedInterceptor;
 
@@ -100,6 +101,12 @@ public class IdempotentConfiguration {
         return new Tokens(beans);
     }
 
+    @Bean
+    @ConditionalOnClass(name = "org.springframework.test.context.TestContext")
+    IdempotentRecords idempotentRecords(ProtectedMethods methods) {
+        return new TestRecords(methods);
+    }
+
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(name = {"org.springframework.web.servlet.HandlerExceptionResolver", "jakarta.servlet.Servlet"})
     static class Web {
@@ -109,14 +116,19 @@ public class IdempotentConfiguration {
         }
 
         @Bean
-        UnfinishedResolver nebisUnfinishedResolver(ApplicationContext context) {
-            return new UnfinishedResolver(context);
+        RefusalResolver nebisRefusalResolver(ApplicationContext context) {
+            return new RefusalResolver(context);
         }
 
         @Bean
-        ControllerAdapter nebisControllerAdapter(ObjectProvider<HandlerAdapter> adapters, ProtectedMethods methods) {
-            return new ControllerAdapter(adapters, handler -> methods.isEnabled()
-                    ? methods.find(handler.getMethod(), handler.getBean()).requests().bodyUse() : null);
+        ControllerAdapter nebisControllerAdapter(ApplicationContext context, ProtectedMethods methods) {
+            return new ControllerAdapter(context, handler -> methods.handler(handler.getMethod(), handler.getBean()));
+        }
+
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static BodyAdvice nebisBodyAdvice() {
+            return new BodyAdvice();
         }
 
         @Bean
@@ -139,8 +151,7 @@ public class IdempotentConfiguration {
         @Bean
         WebFluxAdapter nebisWebFluxAdapter(ApplicationContext context, ProtectedMethods methods) {
             return new WebFluxAdapter(context, Workers.create("nebis-web", MAX_WORKERS, context.getClassLoader()),
-                    handler -> methods.isEnabled()
-                            ? methods.find(handler.getMethod(), handler.getBean()).requests().bodyUse() : null);
+                    handler -> methods.handler(handler.getMethod(), handler.getBean()));
         }
     }
 

@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.NativeOperation;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.effects.DeclaredEffects;
 import java.lang.reflect.Method;
 
 /** A protected method, as a {@link TransactionStrategy} sees it. */
@@ -18,6 +19,11 @@ public interface IdempotentMethod {
 
     /** Returns the annotation. */
     Idempotent annotation();
+
+    /** Returns what the method is declared to change. */
+    default DeclaredEffects effects() {
+        return DeclaredEffects.UNDECLARED;
+    }
 
     /** Returns whether the method returns a CompletableFuture, a CompletionStage or a Mono. */
     boolean returnsFuture();

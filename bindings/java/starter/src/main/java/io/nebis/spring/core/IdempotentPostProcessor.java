@@ -74,6 +74,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
                 methods.register(method, type);
             }
         }
+        methods.started();
     }
 
     private List<Method> check(Class<?> type) {

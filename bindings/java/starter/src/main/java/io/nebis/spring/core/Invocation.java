@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.web.ControllerExchange;
+import io.nebis.spring.web.InboundRequest;
 import java.lang.reflect.Method;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -11,18 +12,42 @@ import org.springframework.aop.ProxyMethodInvocation;
 final class Invocation implements IdempotentInvocation {
     private final ProtectedMethod owner;
     private final ProxyMethodInvocation target;
+    private final InboundRequest request;
     private final ControllerExchange exchange;
+    private final boolean nested;
     private RequestBuilder.Built built;
     private RuntimeException buildFailure;
+    private volatile ReplayRules.Arrival arrival;
 
-    Invocation(ProtectedMethod owner, MethodInvocation target, ControllerExchange exchange) {
+    Invocation(ProtectedMethod owner, MethodInvocation target, InboundRequest request, ControllerExchange exchange,
+               boolean nested) {
         this.owner = owner;
         this.target = (ProxyMethodInvocation) target;
+        this.request = request;
         this.exchange = exchange;
+        this.nested = nested;
     }
 
     ProxyMethodInvocation target() {
         return target;
+    }
+
+    InboundRequest request() {
+        return request;
+    }
+
+    /** Returns whether another protected method makes this call. */
+    boolean isNested() {
+        return nested;
+    }
+
+    /** Returns null unless the key is the content, and the method's repeats are checked. */
+    ReplayRules.Arrival arrival() {
+        return arrival;
+    }
+
+    void arrived(ReplayRules.Arrival noted) {
+        arrival = noted;
     }
 
     /** Returns null unless an HTTP request calls the method directly. */
@@ -40,8 +65,8 @@ final class Invocation implements IdempotentInvocation {
     }
 
     /** Returns the invocation for one subscription. */
-    Invocation copy() {
-        Invocation copy = new Invocation(owner, target, exchange);
+    Invocation copy(boolean inAttempt) {
+        Invocation copy = new Invocation(owner, target, request, exchange, nested || inAttempt);
         copy.built = built;
         copy.buildFailure = buildFailure;
         return copy;

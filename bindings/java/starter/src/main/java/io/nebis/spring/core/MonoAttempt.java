@@ -12,22 +12,19 @@ import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
-import io.nebis.spring.caller.ReactiveRequest;
-import io.nebis.spring.effects.Causes;
-import io.nebis.spring.effects.Envelopes;
 import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.reactive.ReactiveTransactions;
 import io.nebis.spring.web.ControllerExchange;
-import io.nebis.spring.web.HttpValues;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A subscription that has claimed its key. It runs the method's Mono to its end, even if the subscriber cancels. */
@@ -49,12 +46,10 @@ final class MonoAttempt implements IdempotentContext {
     /** The transaction in which the method last ran. */
     private volatile CompletableFuture<Ending> transaction = CompletableFuture.completedFuture(Ending.COMMITTED);
     private volatile boolean awaitsTransaction;
+    private volatile boolean ownsTransaction;
     private volatile boolean called;
     private volatile boolean subscribed;
     private volatile boolean ended;
-    private volatile Throwable nestedFailure;
-    /** The method's own last error. Advice, such as a fallback, may turn it into a value. */
-    private volatile Throwable thrown;
     private volatile int savepointRollbacks;
 
     MonoAttempt(MonoCall subscription, AsyncCall call) {
@@ -63,27 +58,29 @@ final class MonoAttempt implements IdempotentContext {
         method = subscription.method();
         invocation = subscription.invocation();
         attempt = call.call().attempt();
-        results = new AttemptResults(method, invocation);
         effects = new ReactiveEffects(subscription.context().getOrDefault(ReactiveEffects.class, null));
-        exchange = method.storesResponses() ? invocation.exchange() : null;
+        results = new AttemptResults(method, invocation, effects::writes);
+        exchange = method.stored().storesResponses() ? invocation.exchange() : null;
     }
 
     /** Notes that an error leaves a protected method, for the protected method that called it. */
     static void leaving(ContextView context, Throwable failure) {
         if (context.<Object>getOrDefault(IdempotentContext.class, null) instanceof MonoAttempt caller) {
-            caller.nestedFailure = failure;
+            caller.results.nestedCallFailed(failure);
         }
     }
 
     void run() {
-        request().ifPresent(request -> request.continueUntil(closed));
+        invocation.request().continueUntil(closed);
         // A cancelled caller gives its transaction's connection back, so the work must stop using it.
         Mono<Object> cancelled = Mono.fromFuture(subscription.cancelled(), true)
                 .then(Mono.error(() -> new OutcomeUnknownException("the caller cancelled its transaction")));
         Mono<Object> work = Mono.defer(this::proceed);
+        // An undeclared method is watched with its aspects, and a declared one only in the inner advice.
+        Context context = subscription.context().put(IdempotentContext.class, this);
         ReactiveTransactions.isActive().flatMap(joined -> joined ? Mono.firstWithSignal(cancelled, work) : work)
                 .singleOptional().subscribe(value -> end(value.orElse(null), null), failure -> end(null, failure), null,
-                        subscription.context().put(IdempotentContext.class, this).put(ReactiveEffects.class, effects));
+                        method.effects().isDeclared() ? context : context.put(ReactiveEffects.class, effects));
     }
 
     @Override
@@ -101,13 +98,18 @@ final class MonoAttempt implements IdempotentContext {
         return method.hasWindow();
     }
 
+    @Override
+    public void markNotExecuted() {
+        results.markNotExecuted();
+    }
+
     private Mono<Object> proceed() {
         if (subscription.cancelled().isDone()) {
             call.cancel(); // the cancelling thread may not have told the engine yet
             return Mono.empty();
         }
         if (exchange != null) {
-            exchange.capture(method.maxResponseBytes());
+            exchange.capture(method.stored().maxResponseBytes());
         }
         // Aspects look for their invocation on the thread.
         return AuthorizedMonoAdvice.through(invocation.target().getMethod(), () -> subscription.caller().call(() ->
@@ -121,14 +123,16 @@ final class MonoAttempt implements IdempotentContext {
         if (ended) {
             return late;
         }
-        Mono<Object> work = AuthorizedMonoAdvice.asMono(() ->
+        boolean mayRun = invocation.exchange() == null || invocation.exchange().mayRun();
+        Mono<Object> work = !mayRun ? Mono.empty() : AuthorizedMonoAdvice.asMono(() ->
                 subscription.caller().call(() -> target.invocableClone().proceed()));
         return Mono.defer(() -> {
             running.incrementAndGet();
             subscribed = true;
-            thrown = null;
+            results.starting();
             return ended ? late : watchTransaction().then(work);
-        }).doOnError(failure -> thrown = failure).doOnTerminate(running::decrementAndGet);
+        }).doOnError(results::threw).doOnTerminate(running::decrementAndGet)
+                .contextWrite(context -> context.put(ReactiveEffects.class, effects));
     }
 
     /** A caller's transaction ends only when the record is stored, so that an immediate retry finds it. */
@@ -146,19 +150,29 @@ final class MonoAttempt implements IdempotentContext {
         effects.stop();
         savepointRollbacks = effects.savepointRollbacks();
         Mono<Object> own = failure == null ? Mono.justOrEmpty(value) : Mono.error(failure);
-        if (!transaction.isDone()) {
+        ownsTransaction = transaction.isDone();
+        if (!ownsTransaction && !isIndependentOfCaller()) {
             // The caller may change the value before its transaction ends.
-            Result success = failure == null ? results.ofValue(value) : null;
+            Result success = failure == null ? results.success(value) : null;
             awaitsTransaction = true;
             transaction.thenRun(() -> finish(() -> resultOf(value, failure, () -> success), () -> null));
             subscription.emit(own);
         } else if (failure == null && exchange != null && subscribed) {
-            exchange.whenRendered(sent -> finishWithResponse(value, sent));
+            Function<Response, Result> rendered = results.beforeRendering(value, exchange);
+            exchange.whenRendered(sent -> finishWithResponse(value, sent, rendered));
             subscription.emit(own);
         } else {
-            subscription.emit(Mono.fromFuture(finish(() -> resultOf(value, failure, () -> results.ofValue(value)),
+            subscription.emit(Mono.fromFuture(finish(() -> resultOf(value, failure, () -> results.success(value)),
                     () -> ownOrAnswer(own, failure)), true).flatMap(result -> result));
         }
+    }
+
+    /** A declared method that has no open write does not wait for its caller's transaction. */
+    private boolean isIndependentOfCaller() {
+        if (method.effects().isDeclared() && method.contract().watchesWrites() && !effects.hasOpenWrites()) {
+            transaction = CompletableFuture.completedFuture(Ending.COMMITTED);
+        }
+        return transaction.isDone();
     }
 
     private Mono<Object> ownOrAnswer(Mono<Object> own, Throwable failure) {
@@ -171,18 +185,15 @@ final class MonoAttempt implements IdempotentContext {
         return own;
     }
 
-    private void finishWithResponse(Object value, Response sent) {
-        finish(() -> resultOf(value, null, () -> sent == null ? results.ofValue(value) : results.ofResponse(sent)),
-                () -> {
-                    if (sent != null && sent.body() != null) {
-                        method.answers().inPlaceOf(sent, call.call()).ifPresent(exchange::respondWith);
-                    }
-                    return null;
-                });
-        if (request().isPresent()) {
-            request().get().respondAfter(closed);
-        } else if (sent != null) {
-            closed.join(); // Spring MVC has rendered the response on a servlet thread
+    private void finishWithResponse(Object value, Response sent, Function<Response, Result> rendered) {
+        finish(() -> resultOf(value, null, () -> rendered.apply(sent)), () -> {
+            if (sent != null && sent.body() != null) {
+                method.answers().inPlaceOf(sent, call.call()).ifPresent(exchange::respondWith);
+            }
+            return null;
+        });
+        if (sent != null || !invocation.request().isBoundToThread()) {
+            invocation.request().respondAfter(closed);
         }
     }
 
@@ -200,33 +211,23 @@ final class MonoAttempt implements IdempotentContext {
 
     private Result resultOf(Object value, Throwable failure, Supplier<Result> success) {
         if (!called) {
-            return Result.failed(Certainty.NOT_EXECUTED, "the method was not called");
+            return AttemptResults.notStarted();
+        }
+        if (running.get() > 0) {
+            return Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono");
         }
         Ending ending = transaction.getNow(Ending.UNDECIDED);
-        if (running.get() > 0 || ending == Ending.UNDECIDED) {
-            return Result.failed(Certainty.UNKNOWN, "the Mono was cancelled, or its commit has no known outcome");
+        if (ending == Ending.UNDECIDED) {
+            return results.ofUndecidedTransaction();
         }
-        if (method.watchesEffects() && "execute".equals(method.mode())) {
-            results.watch(effects.toEffects(method.releasesFailures()));
+        if (failure != null) {
+            return results.ofFailure(failure);
         }
-        Throwable cause = thrown != null && method.watchesEffects() && Causes.includeLostReply(thrown)
-                ? thrown : failure;
-        if (cause != null) {
-            return results.ofFailure(cause, isNested(cause));
-        }
-        if (!subscribed || ending == Ending.ROLLED_BACK || effects.savepointRollbacks() != savepointRollbacks) {
+        // A declared method that rolls its own transaction back has still chosen its value.
+        boolean undone = ending == Ending.ROLLED_BACK && !(ownsTransaction && method.effects().isDeclared());
+        if (!subscribed || undone || effects.savepointRollbacks() != savepointRollbacks) {
             return results.ofRollback(Certainty.UNLISTED);
         }
-        return results.classify(success.get(), thrown == null ? Envelopes.isFailure(HttpValues.bodyOf(value))
-                : method.classifier().allowsRelease(thrown, isNested(thrown)));
-    }
-
-    /** An exception that already has its response comes from a blocking protected method. */
-    private boolean isNested(Throwable failure) {
-        return failure == nestedFailure || failure instanceof IdempotentException own && own.getHttpResponse() != null;
-    }
-
-    private Optional<ReactiveRequest> request() {
-        return Optional.ofNullable(subscription.caller().request());
+        return results.ofValue(value, success.get());
     }
 }

@@ -11,11 +11,12 @@ import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.reactive.ContextCallers;
 import io.nebis.spring.reactive.ReactiveTransactions;
+import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.CurrentRequest;
+import io.nebis.spring.web.InboundRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.springframework.web.context.request.RequestContextHolder;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Scheduler;
@@ -48,8 +49,8 @@ final class MonoCall {
         if (!Schedulers.isInNonBlockingThread() && onThread == ReactiveCaller.NONE) {
             assembled.buildNow();
         }
-        if (RunningAttempt.current() instanceof Execution blocking) {
-            blocking.effects().ifPresent(Effects::committed); // its watch does not follow a Mono to other threads
+        if (CurrentAttempt.get() instanceof Execution blocking) {
+            blocking.effects().ifPresent(Effects::losesSight); // its watch does not follow a Mono to other threads
         }
         return Mono.deferContextual(context -> {
             // Code that was allowed to block before the claim is allowed to block after it.
@@ -100,6 +101,7 @@ final class MonoCall {
     void emit(Mono<Object> result) {
         result.singleOptional().subscribe(value -> subscriber.success(value.orElse(null)), failure -> {
             if (!cancelled.isDone()) {
+                method.answers().protectStatus(failure, invocation);
                 subscriber.error(failure);
             }
         }, null, context());
@@ -107,19 +109,21 @@ final class MonoCall {
 
     private static Invocation invocationFor(ProtectedMethod method, Invocation assembled, ReactiveCaller caller,
                                             ContextView context) {
+        boolean nested = context.hasKey(IdempotentContext.class);
         if (caller == ReactiveCaller.NONE) {
-            return assembled.copy();
+            return assembled.copy(nested);
         }
-        boolean answersRequest = caller.request() != null && !context.hasKey(IdempotentContext.class);
-        return new Invocation(method, assembled.target(),
-                answersRequest ? caller.request().controller(method.method()) : assembled.exchange());
+        InboundRequest request = caller.request() != null ? caller.request() : assembled.request();
+        return new Invocation(method, assembled.target(), request,
+                caller.request() != null && !nested ? request.controller(method.method()) : assembled.exchange(),
+                nested || assembled.isNested());
     }
 
     private void start() {
         // Under Spring MVC, the method needs its request's thread. But its writes must not join a blocking transaction,
         // whose end the record would not follow.
-        if (CurrentRequest.isAvailable() && RequestContextHolder.getRequestAttributes() != null
-                && !Schedulers.isInNonBlockingThread() && !ReactiveTransactions.threadHasTransaction()) {
+        if (CurrentRequest.get().isBoundToThread() && !Schedulers.isInNonBlockingThread()
+                && !ReactiveTransactions.threadHasTransaction()) {
             claim(true);
         } else {
             // Logins, key generators and the hash of a large body may all take time.
@@ -151,18 +155,22 @@ final class MonoCall {
             return;
         }
         Mono<Object> delivered = Mono.defer(() -> answer(call.call(), null));
-        emit(Mono.using(() -> call, open -> answer.outcome() == Outcome.REPLAYED ? afterChecks(delivered) : delivered,
-                AsyncCall::close));
+        emit(Mono.using(() -> call, open ->
+                answer.outcome() == Outcome.REPLAYED ? afterChecks(open.call(), delivered) : delivered, AsyncCall::close));
     }
 
-    /** The checks end with an error where the method would start, so that no advice acts on a success twice. */
-    private Mono<Object> afterChecks(Mono<Object> replay) {
+    /** The checks of a reactive method decide on subscription, so they end in a Mono. See {@link AdviceChain}. */
+    private Mono<Object> afterChecks(NativeCall call, Mono<Object> replay) {
         AtomicBoolean passed = new AtomicBoolean();
+        AdviceChain advice = method.advice(invocation);
         return AuthorizedMonoAdvice.through(invocation.target().getMethod(),
-                        () -> caller.call(() -> method.advice(invocation).check(invocation.target())),
-                        target -> Mono.error(() -> {
+                        () -> caller.call(() -> advice.check(invocation.target(), Mono::empty)),
+                        target -> Mono.defer(() -> {
                             passed.set(true);
-                            return new NotExecutedException("the call is a duplicate, and gets the stored response");
+                            return advice.showsResult()
+                                    ? AuthorizedMonoAdvice.asMono(() -> method.answers().preview(call, invocation))
+                                    : Mono.error(new NotExecutedException(
+                                            "the call is a duplicate, and gets the stored response"));
                         }))
                 .onErrorComplete(failure -> passed.get()).singleOptional()
                 .flatMap(refusal -> passed.get() || refusal.orElse(null) == AdviceChain.PASSED ? replay

@@ -3,12 +3,15 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Defaults;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.effects.DeclaredEffects;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.springframework.util.DigestUtils;
@@ -18,6 +21,7 @@ final class OperationPolicy {
     static final List<String> KEY_SOURCES =
             List.of("key-expression", "key-from-header", "key-from-token", "key-fields", "key-generator", "key-rule");
 
+    private static final String EFFECTS = "effects";
     private static final int LONGEST_NAME = 64;
     private static final int FIRST_SCHEME_OF_0_3 = 4;
 
@@ -26,6 +30,7 @@ final class OperationPolicy {
     private final UnaryOperator<String> placeholders;
     private final boolean hasWindow;
     private final Defaults defaults;
+    private final DeclaredEffects effects;
     private final Map<String, String> annotated = new LinkedHashMap<>();
 
     OperationPolicy(Idempotent annotation, Method method, Class<?> targetClass, ApplicationSettings application,
@@ -39,6 +44,7 @@ final class OperationPolicy {
         put("key-generator", annotation.keyGenerator());
         put("lock-expire-millis", annotation.lockExpireMillis());
         put("record-expire-hours", annotation.recordExpireHours());
+        put(EFFECTS, annotation.effects());
         put("scope", annotation.scope());
         put("mode", annotation.mode());
         put("duplicate-handler", annotation.duplicateHandler());
@@ -63,6 +69,7 @@ final class OperationPolicy {
             put(BusinessFields.PREFIX + parts[0].strip(), parts[1].strip());
         }
         defaults = Defaults.parse(requested("defaults"));
+        effects = chooseEffects();
         hasWindow = !annotation.window().isEmpty();
         if (hasWindow) {
             putWindow(placeholders.apply(annotation.window()).strip());
@@ -126,6 +133,20 @@ final class OperationPolicy {
         return defaults;
     }
 
+    DeclaredEffects effects() {
+        return effects;
+    }
+
+    /** A method that declares its effects has the newest rules for repeats and refusals with any defaults. */
+    boolean hasRulesOf04() {
+        return effects.isDeclared() || defaults.includes(Defaults.V0_4);
+    }
+
+    /** Returns whether nothing but guessing would tell what the method's failures mean. */
+    boolean needsEffects() {
+        return !effects.isDeclared() && !hasWindow && requested("mode") == null;
+    }
+
     /** Instances of release 0.2.0 still share the records, and must be able to read them. */
     boolean writesOldFormats() {
         String scheme = inGeneral("request-hash-scheme"); // the engine has checked it
@@ -143,11 +164,54 @@ final class OperationPolicy {
         annotated.forEach((key, value) -> {
             boolean replacedByBean = namesBean(key, requested(key))
                     || KEY_SOURCES.contains(key) && all.containsKey("own-key");
-            if (!replacedByBean && !namesBean(key, value) && !key.startsWith(BusinessFields.PREFIX)) {
+            if (!replacedByBean && !namesBean(key, value) && !key.startsWith(BusinessFields.PREFIX)
+                    && !key.equals(EFFECTS)) {
                 all.put(key, key + "=" + value);
             }
         });
         return List.copyOf(all.values());
+    }
+
+    /** Also sets what follows from the effects. A general setting yields to a mode of the method that says otherwise. */
+    private DeclaredEffects chooseEffects() {
+        DeclaredEffects chosen = DeclaredEffects.parse(requested(EFFECTS));
+        String mode = Objects.toString(requested("mode"), "").strip().toLowerCase(Locale.ROOT);
+        boolean contradicts = switch (chosen) {
+            case DATABASE -> mode.equals("mark") || isOwn("mode") && !isOwn(EFFECTS) && !mode.equals("atomic");
+            case EXTERNAL -> isOwn("mode") && List.of("atomic", "hooked").contains(mode);
+            case UNDECLARED -> false;
+        };
+        if (contradicts) {
+            return yieldTo("the mode " + mode);
+        }
+        if (!chosen.isDeclared()) {
+            return chosen;
+        }
+        if (isOwn("unlisted")) {
+            return yieldTo("unlisted");
+        }
+        if (chosen == DeclaredEffects.DATABASE) {
+            // Nothing is kept of a request that wrote nothing, so its key is free for a corrected one.
+            if ("automatic".equals(Objects.toString(requested("corrected-requests"), "automatic"))) {
+                annotated.put("corrected-requests", "allow");
+            }
+            return chosen;
+        }
+        if (isOwn("claim") && "inside".equalsIgnoreCase(requested("claim"))) {
+            return yieldTo("claim: inside");
+        }
+        if (!isOwn("mode") && !mode.equals("mark")) {
+            annotated.put("mode", "execute");
+        }
+        return chosen;
+    }
+
+    private DeclaredEffects yieldTo(String setting) {
+        if (isOwn(EFFECTS)) {
+            throw new IllegalArgumentException("effects = \"" + requested(EFFECTS) + "\" contradicts " + setting
+                    + "; remove the latter");
+        }
+        return DeclaredEffects.UNDECLARED;
     }
 
     private void putWindow(String window) {

@@ -27,6 +27,10 @@ final class Problems {
         return refusal("unavailable", "The service is shutting down. Nothing was executed.", 1000, cause);
     }
 
+    static IdempotentException storeUnavailable(Throwable cause) {
+        return refusal("unavailable", "The store of the records is unavailable. Nothing was executed.", 1000, cause);
+    }
+
     private static RepeatSubmitException repeat(String type, String detail, Throwable cause) {
         return new RepeatSubmitException(type, detail, 0, NativeRules.problem(type, detail, 0), cause);
     }

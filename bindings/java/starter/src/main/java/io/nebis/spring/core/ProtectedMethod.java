@@ -9,42 +9,33 @@ import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Outcome;
-import io.nebis.jni.Response;
-import io.nebis.jni.Result;
 import io.nebis.jni.Status;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.IdempotentResponseProducer;
-import io.nebis.spring.caller.ReactiveCaller;
-import io.nebis.spring.effects.R2dbcWatcher;
+import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.ListenerMethod;
 import io.nebis.spring.listener.Subscriptions;
+import io.nebis.spring.web.BodyUse;
+import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
-import io.nebis.spring.web.HttpValues;
-import java.io.IOException;
+import io.nebis.spring.web.InboundRequest;
+import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.util.unit.DataSize;
 
 /** One {@code @Idempotent} method with its registered operation. All that does not depend on a call is decided here. */
-final class ProtectedMethod implements IdempotentMethod {
-    private static final Log LOG = LogFactory.getLog(ProtectedMethod.class);
+final class ProtectedMethod implements IdempotentMethod, ProtectedHandler {
     private static final TransactionPlan NO_TRANSACTION = new TransactionPlan() { };
-    /** Method security that needs the value, also in a replay. */
-    private static final List<String> CHECKS_OF_VALUES = List.of(
-            "org.springframework.security.access.prepost.PostAuthorize",
-            "org.springframework.security.access.prepost.PostFilter");
 
     private final Method method;
     private final Class<?> targetClass;
@@ -59,20 +50,14 @@ final class ProtectedMethod implements IdempotentMethod {
     private final TransactionPlan plan;
     private final NativeOperation operation;
     private final String mode;
-    private final boolean storesValues;
-    private final boolean storesResponses;
-    private final int maxResponseBytes;
-    private final boolean watchesEffects;
-    private final boolean releasesFailures;
+    private final StoredValues stored;
+    private final EffectsContract contract;
     private final ReplayRules replayRules;
-    private final ValueCodec values;
     private final ExceptionCodec exceptions;
     private final FailureClassifier classifier;
     private final Answers answers;
     /** Null unless the method is a listener. */
     private final ListenerMethod listener;
-    private final AtomicBoolean warned = new AtomicBoolean();
-    private volatile boolean readBack;
     private volatile AdviceChain advice;
 
     ProtectedMethod(Method method, Class<?> targetClass, Collaborators shared) {
@@ -83,6 +68,7 @@ final class ProtectedMethod implements IdempotentMethod {
         kind = MethodKind.of(method, targetClass);
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
                 shared.beans()::resolveEmbeddedValue);
+        EffectsContract.check(this, shared);
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
         requests = new RequestBuilder(this, MethodKind.forKeys(method), policy, shared);
         resolverName = BeanResolver.nameOf(annotation, policy, shared);
@@ -94,18 +80,9 @@ final class ProtectedMethod implements IdempotentMethod {
         settings.addAll(requests.settings());
         operation = register(shared.engine(), settings);
         mode = operation.setting("mode");
-        storesValues = !"mark".equals(mode) && !"0".equals(operation.setting("max-response-bytes"));
-        storesResponses = storesValues && kind == MethodKind.CONTROLLER && requests.seesHttp()
-                && !policy.writesOldFormats() && CHECKS_OF_VALUES.stream().noneMatch(this::hasAnnotation);
-        maxResponseBytes = Math.max(bytes("max-response-bytes"), bytes("max-spilled-bytes"));
-        if (storesValues && !(storesResponses && "execute".equals(mode))) {
-            StartupChecks.checkStorable(method, targetClass, kind == MethodKind.CONTROLLER && !storesResponses);
-        }
-        // These settings say that the method has effects which Nebis cannot see.
-        watchesEffects = defaults().includes(Defaults.V0_3) && !"execute".equalsIgnoreCase(policy.requested("mode"))
-                && policy.requested("unlisted") == null && !"ask".equals(operation.setting("on-unknown"));
-        releasesFailures = watchesEffects && List.of("execute", "atomic").contains(mode) && seesAllWrites(shared);
-        replayRules = new ReplayRules(policy,
+        stored = new StoredValues(this, policy, shared.valueJson());
+        contract = EffectsContract.of(this, policy, shared);
+        replayRules = new ReplayRules(operation, policy, kind,
                 kind != MethodKind.LISTENER && !hasAnnotation("org.springframework.context.event.EventListener"));
         if (plan == NO_TRANSACTION && "atomic".equals(mode)) {
             throw new IllegalArgumentException("the mode is atomic, but the method has no transaction on the database "
@@ -114,12 +91,11 @@ final class ProtectedMethod implements IdempotentMethod {
         requests.registered(operation);
         plan.registered(operation);
 
-        values = new ValueCodec(method, targetClass, shared.valueJson(), policy.writesOldFormats(), maxResponseBytes);
         exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(), policy.writesOldFormats());
-        classifier = new FailureClassifier(operation,
+        classifier = new FailureClassifier(operation, policy.effects().isDeclared(),
                 shared.extension(policy, "exception-classifier", IdempotentExceptionClassifier.class));
-        answers = new Answers(this, values, !"return".equals(operation.setting("duplicate-handler")) ? null
-                : new DuplicateValues(values.valueClass(), kind,
+        answers = new Answers(this, !"return".equals(operation.setting("duplicate-handler")) ? null
+                : new DuplicateValues(values().valueClass(), kind,
                         shared.extension(policy, "response-producer", IdempotentResponseProducer.class)));
         if (resolver != null) {
             resolver.serve(this);
@@ -139,10 +115,14 @@ final class ProtectedMethod implements IdempotentMethod {
 
     /** The outer advice. */
     Object invoke(MethodInvocation target) throws Throwable {
+        InboundRequest request = CurrentRequest.get();
+        boolean nested = RunningAttempt.isActive();
         // A protected controller that another one calls does not answer the HTTP request.
-        boolean answersRequest = kind == MethodKind.CONTROLLER && !RunningAttempt.isActive();
-        Invocation invocation = new Invocation(this, target, !answersRequest ? null : ReactiveCaller.currentRequest()
-                .map(request -> request.controller(method)).orElseGet(() -> CurrentRequest.exchange(method)));
+        Invocation invocation = new Invocation(this, target, request,
+                kind == MethodKind.CONTROLLER && !nested ? request.controller(method) : null, nested);
+        if (invocation.exchange() != null) {
+            invocation.exchange().called();
+        }
         if (!returnsMono(method)) {
             Delivery delivery = delivery();
             return delivery == null ? run(invocation, null)
@@ -168,6 +148,7 @@ final class ProtectedMethod implements IdempotentMethod {
 
     /** Starts to claim the key. */
     AsyncCall beginAsync(Invocation invocation) {
+        replayRules.noteArrival(invocation);
         // The subscriptions to one Mono may share their request, to which tracking adds a header.
         synchronized (invocation.built().request()) {
             Runnable untrack = trackForResolver(invocation);
@@ -189,6 +170,7 @@ final class ProtectedMethod implements IdempotentMethod {
             return call.answer() == null ? new RunningAttempt(this, call, invocation, inner).run()
                     : answer(call, invocation, inner == null);
         } catch (Exception e) {
+            answers.protectStatus(e, invocation);
             if (returnsFuture()) {
                 return CompletableFuture.failedFuture(e);
             }
@@ -198,27 +180,6 @@ final class ProtectedMethod implements IdempotentMethod {
 
     Object asReturned(Object value) {
         return returnsFuture() ? CompletableFuture.completedFuture(value) : value;
-    }
-
-    Result success(Object value) {
-        if (!storesValues && !values.isVoid()) {
-            return Result.doneNotStored();
-        }
-        Object body = storesResponses ? HttpValues.bodyOf(value) : null;
-        if (body != null && !StartupChecks.isStorable(body.getClass())) {
-            return Result.doneNotStored();
-        }
-        try {
-            Response response = values.encode(value);
-            if (!readBack && value != null) {
-                readBack = true;
-                checkReplay(value, response);
-            }
-            return Result.done(response);
-        } catch (IOException | RuntimeException e) {
-            warnOnce("cannot be written as JSON, so duplicates learn only that the request is done", e);
-            return Result.doneNotStored();
-        }
     }
 
     MethodKind kind() {
@@ -236,7 +197,7 @@ final class ProtectedMethod implements IdempotentMethod {
     /** The proxy is complete only after start-up. */
     AdviceChain advice(Invocation invocation) {
         if (advice == null) {
-            advice = new AdviceChain(invocation.target(), targetClass, defaults().includes(Defaults.V0_3));
+            advice = new AdviceChain(invocation.target(), targetClass, policy);
         }
         return advice;
     }
@@ -249,23 +210,16 @@ final class ProtectedMethod implements IdempotentMethod {
         return policy.hasWindow();
     }
 
-    /** Returns whether an HTTP request's response is stored in place of the method's value. */
-    boolean storesResponses() {
-        return storesResponses;
+    StoredValues stored() {
+        return stored;
     }
 
-    int maxResponseBytes() {
-        return maxResponseBytes;
+    EffectsContract contract() {
+        return contract;
     }
 
-    /** Returns whether a lost reply among a failure's causes makes the outcome unknown. */
-    boolean watchesEffects() {
-        return watchesEffects;
-    }
-
-    /** Returns whether a failure that has committed nothing releases the key. */
-    boolean releasesFailures() {
-        return releasesFailures;
+    boolean needsEffects() {
+        return policy.needsEffects();
     }
 
     TransactionPlan plan() {
@@ -273,7 +227,7 @@ final class ProtectedMethod implements IdempotentMethod {
     }
 
     ValueCodec values() {
-        return values;
+        return stored.codec();
     }
 
     ExceptionCodec exceptions() {
@@ -286,6 +240,31 @@ final class ProtectedMethod implements IdempotentMethod {
 
     Answers answers() {
         return answers;
+    }
+
+    @Override
+    public BodyUse bodyUse() {
+        return requests.bodyUse();
+    }
+
+    @Override
+    public boolean hasRulesOf04() {
+        return policy.hasRulesOf04();
+    }
+
+    @Override
+    public boolean isRepeat(MethodInvocation call, ControllerExchange exchange) {
+        try {
+            return operation.isRepeat(
+                    new Invocation(this, call, CurrentRequest.get(), exchange, false).built().request());
+        } catch (IdempotentException | NativeException noKeyOrNoStore) {
+            return false;
+        }
+    }
+
+    @Override
+    public DeclaredEffects effects() {
+        return policy.effects();
     }
 
     @Override
@@ -333,15 +312,12 @@ final class ProtectedMethod implements IdempotentMethod {
         return mode;
     }
 
-    private boolean seesAllWrites(Collaborators shared) {
-        R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
-        return returnsMono(method) ? r2dbc.isComplete()
-                : !returnsFuture() && !r2dbc.hasFactories() && shared.dataSources().isComplete();
-    }
-
     private NativeOperation register(NativeEngine engine, List<String> settings) {
         if (resolver != null || !annotation.outcomeResolver().isEmpty()) {
             settings.addAll(List.of("on-unknown=ask", BeanResolver.SETTING + "=" + resolverName));
+        } else if (effects() == DeclaredEffects.EXTERNAL && policy.requested("profile") != null
+                && policy.requested("on-unknown") == null) {
+            settings.add("on-unknown=hold"); // the profile "article" would run the method again
         }
         List<String> all = policy.forEngine(settings);
         return resolver == null ? engine.register(name(), all) : engine.register(name(),
@@ -366,6 +342,7 @@ final class ProtectedMethod implements IdempotentMethod {
         for (TransactionStrategy strategy : strategies) {
             strategy.beforeCall(this);
         }
+        replayRules.noteArrival(invocation);
         Runnable untrack = trackForResolver(invocation);
         try {
             return operation.begin(invocation.built().request());
@@ -379,36 +356,14 @@ final class ProtectedMethod implements IdempotentMethod {
     Object answer(NativeCall call, Invocation invocation, boolean needsChecks) throws Throwable {
         try (call) {
             Object checked = needsChecks && kind != MethodKind.LISTENER && call.answer().outcome() == Outcome.REPLAYED
-                    ? advice(invocation).check(invocation.target()) : AdviceChain.PASSED;
+                    ? advice(invocation).check(invocation.target(),
+                            () -> asReturned(answers.preview(call, invocation))) : AdviceChain.PASSED;
             return checked == AdviceChain.PASSED ? asReturned(answers.deliver(call, invocation, null)) : checked;
         }
     }
 
-    private boolean hasAnnotation(String type) {
+    boolean hasAnnotation(String type) {
         return Stream.of(method, targetClass).anyMatch(element ->
                 MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(type));
-    }
-
-    private int bytes(String key) {
-        return (int) DataSize.parse(operation.setting(key).replace("iB", "B")).toBytes();
-    }
-
-    /** Reads the first value back, so that a type that cannot be replayed shows before the first duplicate. */
-    private void checkReplay(Object value, Response response) {
-        try {
-            if (!values.replaysEqually(value, response)) {
-                warnOnce("changes when it is read back from its JSON, so duplicates will get a different one; declare "
-                        + "concrete types or add @JsonTypeInfo", null);
-            }
-        } catch (IOException | RuntimeException e) {
-            warnOnce("cannot be read back from its JSON, so duplicates will learn only that the request is done; "
-                    + "declare concrete types or add @JsonTypeInfo", e);
-        }
-    }
-
-    private void warnOnce(String what, Exception cause) {
-        if (!warned.getAndSet(true)) {
-            LOG.warn("The value of " + StartupChecks.describe(method) + " " + what, cause);
-        }
     }
 }

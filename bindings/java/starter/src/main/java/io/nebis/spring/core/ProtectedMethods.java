@@ -4,10 +4,14 @@ package io.nebis.spring.core;
 import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
+import io.nebis.spring.boot.NebisStartupException;
+import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -25,6 +29,7 @@ final class ProtectedMethods {
     private final Map<MethodClassKey, ProtectedMethod> methods = new ConcurrentHashMap<>();
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
     private volatile Boolean enabled;
+    private volatile boolean started;
     private volatile Collaborators shared;
 
     ProtectedMethods(ConfigurableListableBeanFactory beans) {
@@ -72,11 +77,47 @@ final class ProtectedMethods {
         try {
             ProtectedMethod created = new ProtectedMethod(method, targetClass, shared);
             checkSharing(created, byName.putIfAbsent(created.name(), created));
+            if (started) {
+                checkDeclared(List.of(created));
+            }
             methods.putIfAbsent(key, created);
         } catch (IllegalArgumentException | NativeException e) {
             throw StartupChecks.refusal(method, e.getMessage(), e);
         }
         return methods.get(key);
+    }
+
+    /** Returns the controller's protected method, or null if Nebis is disabled. */
+    ProtectedHandler handler(Method method, Object bean) {
+        return isEnabled() ? find(method, bean) : null;
+    }
+
+    /** Returns the methods that are registered so far. */
+    List<ProtectedMethod> all() {
+        return methods.values().stream().distinct().toList();
+    }
+
+    /** Is called when start-up has registered all the methods that it can find. */
+    void started() {
+        checkDeclared(all());
+        started = true;
+    }
+
+    private static void checkDeclared(List<ProtectedMethod> registered) {
+        List<ProtectedMethod> undeclared = registered.stream().filter(ProtectedMethod::needsEffects).toList();
+        if (undeclared.isEmpty()) {
+            return;
+        }
+        String problem = "These @Idempotent methods do not say what they change: " + undeclared.stream()
+                .map(method -> StartupChecks.describe(method.method())).distinct().sorted()
+                .collect(Collectors.joining(", ")) + ".";
+        String remedy = "Set effects = \"database\" on a method that changes only rows, through the application's data "
+                + "sources and on its own thread. Set effects = \"external\" on any other; it then runs at most once. "
+                + "nebis.idempotent.effects sets one of them for all methods.";
+        if (undeclared.stream().anyMatch(method -> method.defaults().includes(Defaults.V0_4))) {
+            throw new NebisStartupException(problem, remedy);
+        }
+        LOG.warn(problem + " Nebis has to guess, and may repeat an effect or replay a failure. " + remedy);
     }
 
     private static void checkSharing(ProtectedMethod method, ProtectedMethod other) {

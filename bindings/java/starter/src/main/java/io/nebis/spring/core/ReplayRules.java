@@ -3,38 +3,146 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Defaults;
 import io.nebis.jni.Header;
+import io.nebis.jni.NativeException;
+import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Response;
+import io.nebis.jni.Status;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.web.InboundRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.util.DigestUtils;
 
-/** Decides for how long a response is replayed to the same content. Its time is stored as one of its headers. */
+/**
+ * Decides whether the same content is a repeat or a new intention, whose stored response would be a false success.
+ * What it needs for that is stored among the response's headers.
+ */
 final class ReplayRules {
+    private static final Log LOG = LogFactory.getLog(ReplayRules.class);
     private static final String TIME = "Nebis-Time";
+    private static final String SERIES = "Nebis-Series";
+    private static final String UNUSED_KEY = "Nebis-Unused-Key";
+    private static final Pattern KEY_HEADER = Pattern.compile("(?i).*idempoten\\w*([-_](key|token|id))?");
+    private static final long UNKNOWN_SERIES = 0;
     /** After this time, the same content is more likely a new intention than a double click. */
     private static final long DOUBLE_CLICK_MILLIS = 5000;
+    /** Without series, this is too short for a person to undo a change and then make it again. */
+    private static final long SAFE_REPEAT_MILLIS = 1000;
 
+    /**
+     * A request whose key is its content.
+     *
+     * @param series see {@link NativeOperation#noteRequest}; null if it is not asked for
+     * @param unusedKey a header that the client seems to mean as its key, with a digest as the value; or null
+     */
+    record Arrival(long time, Long series, Header unusedKey) { }
+
+    private final NativeOperation operation;
     private final boolean reportsLateRepeats;
+    private final boolean followsSeries;
     private final String duplicateMessage;
+    private final AtomicBoolean warned = new AtomicBoolean();
 
-    ReplayRules(OperationPolicy policy, boolean hasWaitingCaller) {
-        reportsLateRepeats = hasWaitingCaller && policy.defaults().includes(Defaults.V0_3) && !policy.hasWindow()
-                && policy.requested("on-finished") == null;
+    ReplayRules(NativeOperation operation, OperationPolicy policy, MethodKind kind, boolean hasWaitingCaller) {
+        this.operation = operation;
+        boolean checksRepeats = hasWaitingCaller && policy.requested("on-finished") == null;
+        reportsLateRepeats = checksRepeats && !policy.hasWindow()
+                && (policy.defaults().includes(Defaults.V0_3) || policy.hasRulesOf04());
+        // Without a window, a service's arguments are its business key, and a job may repeat them in any order.
+        followsSeries = checksRepeats && policy.hasRulesOf04() && (policy.hasWindow() || kind == MethodKind.CONTROLLER)
+                && !"mark".equals(operation.setting("mode")) && "enforce".equals(operation.setting("enforcement"));
         duplicateMessage = Objects.requireNonNullElse(policy.inGeneral("messages.overrides.duplicate"),
                 "zh".equals(policy.inGeneral("messages.language")) ? "该请求已经提交过，请勿再次提交。"
                         : "This request was already submitted.");
     }
 
+    /** Call it before the key is claimed. It may wait for the store. */
+    void noteArrival(Invocation invocation) {
+        if (invocation.built().keyIsContent()) {
+            invocation.arrived(new Arrival(System.currentTimeMillis(),
+                    followsSeries && !invocation.isNested() ? seriesOf(invocation) : null,
+                    invocation.exchange() == null ? null : unusedKeyOf(invocation.request())));
+        }
+    }
+
     /** Returns the response to store. */
-    Response stamp(Response response, boolean keyIsContent) {
-        return reportsLateRepeats && keyIsContent
-                ? response.with(List.of(new Header(TIME, Long.toString(System.currentTimeMillis())))) : response;
+    Response stamp(Response response, Invocation invocation) {
+        Arrival arrival = invocation.arrival();
+        if (arrival == null) {
+            return response;
+        }
+        List<Header> stamps = new ArrayList<>();
+        if (reportsLateRepeats || arrival.series() != null) {
+            stamps.add(new Header(TIME, Long.toString(System.currentTimeMillis())));
+        }
+        if (arrival.series() != null) {
+            stamps.add(new Header(SERIES, arrival.series().toString()));
+        }
+        if (arrival.unusedKey() != null) {
+            stamps.add(new Header(UNUSED_KEY, arrival.unusedKey().value()));
+        }
+        return response.with(stamps);
     }
 
     /** Returns the refusal for a repeat that must not look like a new success, or null. */
-    RepeatSubmitException lateRepeat(Response stored) {
-        String time = reportsLateRepeats ? stored.header(TIME) : null;
-        return time != null && System.currentTimeMillis() - Long.parseLong(time) > DOUBLE_CLICK_MILLIS
+    RepeatSubmitException refusalOf(Response stored, Invocation invocation) {
+        Arrival arrival = invocation.arrival();
+        Header key = arrival == null ? null : arrival.unusedKey();
+        if (key != null && stored.header(UNUSED_KEY) != null && !key.value().equals(stored.header(UNUSED_KEY))) {
+            return Problems.duplicate("The request was not executed, because one with the same content was. The "
+                    + "service does not use the header " + key.name() + " as the key. Send Idempotency-Key, or name "
+                    + "that header in keyFromHeader.");
+        }
+        String time = stored.header(TIME);
+        if (time == null) {
+            return null;
+        }
+        boolean late = reportsLateRepeats && System.currentTimeMillis() - Long.parseLong(time) > DOUBLE_CLICK_MILLIS;
+        return late || arrival != null && mayBeUndone(stored, arrival, arrival.time() - Long.parseLong(time))
                 ? Problems.duplicate(duplicateMessage) : null;
+    }
+
+    /** A request that arrived while the first was running is always its duplicate. */
+    private static boolean mayBeUndone(Response stored, Arrival arrival, long millisAfterResponse) {
+        if (arrival.series() == null || stored.header(SERIES) == null || millisAfterResponse < 0) {
+            return false;
+        }
+        long first = Long.parseLong(stored.header(SERIES));
+        return first == UNKNOWN_SERIES || arrival.series() == UNKNOWN_SERIES ? millisAfterResponse > SAFE_REPEAT_MILLIS
+                : first != arrival.series();
+    }
+
+    private Long seriesOf(Invocation invocation) {
+        try {
+            return operation.noteRequest(invocation.built().request());
+        } catch (NativeException e) {
+            // The claim reports an outage or an invalid request.
+            if (e.status() == Status.MISCONFIGURED && !warned.getAndSet(true)) {
+                LOG.warn("Operation '" + operation.name() + "' cannot tell whether a caller has sent something else "
+                        + "before a repeat, so it refuses repeats after one second: " + e.getMessage());
+            }
+            return UNKNOWN_SERIES;
+        }
+    }
+
+    /** A wrong guess only refuses a request whose content is a duplicate anyway. */
+    private static Header unusedKeyOf(InboundRequest request) {
+        Map<String, String> found = new TreeMap<>();
+        request.headers(null, (name, value) -> {
+            if (KEY_HEADER.matcher(name).matches()) {
+                found.put(name.toLowerCase(Locale.ROOT), value);
+            }
+        });
+        return found.isEmpty() ? null : new Header(found.keySet().iterator().next(),
+                DigestUtils.md5DigestAsHex(found.toString().getBytes(StandardCharsets.UTF_8)));
     }
 }

@@ -2,8 +2,10 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.Defaults;
+import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
+import io.nebis.jni.Status;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentKeyGenerator;
@@ -62,6 +64,7 @@ final class RequestBuilder {
     private final MethodKind kind;
     private final KeySource ownKey;
     private final BusinessFields fields;
+    private NativeOperation operation;
     private KeyParts keyParts;
     private CallerScope scope;
     private BodyUse bodyUse = BodyUse.NONE;
@@ -110,7 +113,7 @@ final class RequestBuilder {
     }
 
     boolean seesHttp() {
-        return webFlux || CurrentRequest.isAvailable();
+        return webFlux || CurrentRequest.hasServlets();
     }
 
     boolean hasOwnKey() {
@@ -127,7 +130,8 @@ final class RequestBuilder {
     }
 
     /** Reads the effective settings, and refuses those that this method cannot serve. */
-    void registered(NativeOperation operation) {
+    void registered(NativeOperation registered) {
+        operation = registered;
         List<String> noise = new ArrayList<>(List.of("clientRequestTime"));
         for (String pointer : ProtectedMethod.list(operation, "noise")) {
             String[] levels = pointer.split("/");
@@ -192,8 +196,9 @@ final class RequestBuilder {
         if (webFlux && !returnsMono && bare && kind == MethodKind.CONTROLLER) {
             request.headersAreNew();
         }
+        Request afterAdvice;
         try {
-            addContent(request, invocation, keyIsContent);
+            afterAdvice = addContent(request, invocation, keyIsContent);
             if (ownKey != null) {
                 request.key(ownKey.key(invocation, keyParts));
             }
@@ -210,7 +215,22 @@ final class RequestBuilder {
                 request.requestId(value);
             }
         });
+        if (afterAdvice != null && !wasRecordedAsSent(request)) {
+            request.received(afterAdvice, input.loadsArguments());
+        }
         return new Built(request, keyIsContent);
+    }
+
+    /** Under the earlier rules, a body was hashed before the application's advice had decrypted it. */
+    private boolean wasRecordedAsSent(Request request) {
+        try {
+            return "true".equals(operation.setting("check-previous-keys")) && operation.isRepeat(request);
+        } catch (NativeException e) {
+            if (e.status() == Status.UNAVAILABLE && "deny".equals(operation.setting("on-store-failure"))) {
+                throw Problems.storeUnavailable(e);
+            }
+            return false; // the claim reports what is wrong with the request
+        }
     }
 
     String header(Object[] arguments, String name) {
@@ -219,10 +239,12 @@ final class RequestBuilder {
         return values.isEmpty() ? null : values.get(0);
     }
 
-    private void addContent(Request request, Invocation invocation, boolean keyIsContent) throws IOException {
+    /** Returns the content that the application has read, if its advice has replaced what the client sent. */
+    private Request addContent(Request request, Invocation invocation, boolean keyIsContent) throws IOException {
         Object[] arguments = invocation.arguments();
-        Request received = bodyUse == BodyUse.NONE || invocation.exchange() == null ? null
-                : invocation.exchange().received(input.otherInput(arguments, shared.argumentJson()));
+        String otherInput = bodyUse == BodyUse.NONE || invocation.exchange() == null ? null
+                : input.otherInput(arguments, shared.argumentJson());
+        Request received = otherInput == null ? null : invocation.exchange().received(otherInput);
         if (received == null && keyIsContent
                 && (parameters.hideInput() || bodyUse == BodyUse.STREAM && invocation.exchange() != null)) {
             throw Problems.keyMissing();
@@ -241,6 +263,7 @@ final class RequestBuilder {
         } else if (hashChanged(arguments) && !policy.writesOldFormats()) {
             request.received(new Request().arguments(json), true);
         }
+        return received == null ? null : invocation.exchange().receivedAfterAdvice(otherInput);
     }
 
     private static boolean hashChanged(Object[] arguments) {

@@ -11,39 +11,24 @@ import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.effects.Causes;
 import io.nebis.spring.effects.Effects;
-import io.nebis.spring.effects.Envelopes;
-import io.nebis.spring.listener.ListenerResults;
+import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.ControllerExchange;
-import io.nebis.spring.web.CurrentRequest;
-import io.nebis.spring.web.HttpValues;
 import java.lang.ref.Cleaner;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** A call that has claimed its key: runs the method through its plan, and ends the call. */
-public final class RunningAttempt implements Execution, IdempotentContext {
-    private static final ThreadLocal<RunningAttempt> CURRENT = new ThreadLocal<>();
+final class RunningAttempt implements Execution, IdempotentContext {
     private static final String ATTRIBUTE = RunningAttempt.class.getName();
     /** Stands for a controller's response until Spring has rendered it. */
     private static final Result NOT_RENDERED = Result.doneNotStored();
-    private static final IdempotentContext UNPROTECTED = new IdempotentContext() {
-        @Override
-        public Attempt attempt() {
-            return new Attempt("", "", "", 0, 1);
-        }
-
-        @Override
-        public boolean holdsLease() {
-            return true;
-        }
-    };
 
     /** Ends the call of a future that is dropped without being completed. Its thread starts with the first future. */
     private static final class Abandoned {
@@ -54,15 +39,15 @@ public final class RunningAttempt implements Execution, IdempotentContext {
     private final NativeCall call;
     private final Invocation invocation;
     private final AttemptResults results;
+    /** Null unless the method's writes are watched. */
+    private final Effects effects;
     /** Null unless the HTTP response is stored. */
     private final ControllerExchange exchange;
     /** Set if the attempt begins in the inner advice. */
     private final MethodInvocation inner;
     private final CompletableFuture<Void> released = new CompletableFuture<>();
-    private volatile Throwable nestedFailure;
-    /** What the method itself last threw. Advice, such as a fallback, may turn it into a value. */
-    private volatile Throwable thrown;
     private volatile Object returned;
+    private volatile Function<Response, Result> afterRendering;
     private Response renderedEarly;
     private boolean started;
     private boolean givenUp;
@@ -74,26 +59,20 @@ public final class RunningAttempt implements Execution, IdempotentContext {
         this.call = call;
         this.invocation = invocation;
         this.inner = inner;
-        results = new AttemptResults(method, invocation);
-        exchange = inner == null && method.storesResponses() ? invocation.exchange() : null;
-    }
-
-    /** See {@link IdempotentContext#current}. */
-    public static IdempotentContext current() {
-        RunningAttempt current = CURRENT.get();
-        return current == null ? UNPROTECTED : current;
+        effects = method.contract().watchesWrites() ? new Effects(method.effects().isDeclared()) : null;
+        results = new AttemptResults(method, invocation, () -> effects.writes());
+        exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
     }
 
     /** Returns whether this thread is inside a protected method. */
     static boolean isActive() {
-        return CURRENT.get() != null;
+        return CurrentAttempt.get() != null;
     }
 
     /** Notes that an exception leaves a protected method, for the protected method that called it. */
     static void leaving(Throwable failure) {
-        RunningAttempt caller = CURRENT.get();
-        if (caller != null) {
-            caller.nestedFailure = failure;
+        if (CurrentAttempt.get() instanceof RunningAttempt caller) {
+            caller.results.nestedCallFailed(failure);
         }
     }
 
@@ -106,11 +85,14 @@ public final class RunningAttempt implements Execution, IdempotentContext {
     Object run() throws Throwable {
         Object value = null;
         Throwable failure = null;
-        Effects effects = method.releasesFailures() ? Effects.start() : null;
+        // An undeclared method is watched with its aspects, and a declared one only in the inner advice.
+        boolean watchesHere = effects != null && !method.effects().isDeclared();
+        if (watchesHere) {
+            effects.start();
+        }
         try {
-            results.watch(effects);
             if (exchange != null) {
-                exchange.capture(method.maxResponseBytes());
+                exchange.capture(method.stored().maxResponseBytes());
             }
             if (inner == null) {
                 invocation.target().setUserAttribute(ATTRIBUTE, this);
@@ -119,7 +101,7 @@ public final class RunningAttempt implements Execution, IdempotentContext {
         } catch (Throwable t) {
             failure = t;
         } finally {
-            if (effects != null) {
+            if (watchesHere) {
                 effects.stop();
             }
             released.complete(null);
@@ -167,16 +149,18 @@ public final class RunningAttempt implements Execution, IdempotentContext {
     /** A record that commits with the method's transaction cannot wait for Spring to render the response. */
     @Override
     public Result success(Object value) {
-        if (exchange != null && !method.returnsFuture() && !method.advice(invocation).mayChangeValue()) {
-            renderedEarly = exchange.render(value);
-            returned = value;
+        if (exchange == null || method.returnsFuture() || method.advice(invocation).mayChangeValue()) {
+            return results.success(value);
         }
-        return renderedEarly != null ? results.ofResponse(renderedEarly) : results.ofValue(value);
+        Function<Response, Result> rendered = results.beforeRendering(value, exchange);
+        renderedEarly = exchange.render(value);
+        returned = value;
+        return rendered.apply(renderedEarly);
     }
 
     @Override
     public Result resultOf(Object value) {
-        return giveUpUnlessStarted() ? notStarted() : classify(success(value), value);
+        return giveUpUnlessStarted() ? AttemptResults.notStarted() : results.ofValue(value, success(value));
     }
 
     @Override
@@ -185,25 +169,33 @@ public final class RunningAttempt implements Execution, IdempotentContext {
             return resultOf(value);
         }
         returned = value;
+        afterRendering = results.beforeRendering(value, exchange);
         return NOT_RENDERED;
     }
 
     @Override
     public Result failure(Throwable failure) {
-        return giveUpUnlessStarted() ? notStarted() : results.ofFailure(failure, failure == nestedFailure);
+        return giveUpUnlessStarted() ? AttemptResults.notStarted() : results.ofFailure(failure);
     }
 
     @Override
     public Result committedFailure(Throwable failure) {
-        return results.ofCommittedFailure(failure, failure == nestedFailure);
+        return results.ofCommittedFailure(failure);
     }
 
     @Override
     public Result rolledBack(Certainty certainty) {
-        if (giveUpUnlessStarted()) {
-            return notStarted();
-        }
-        return hidesLostReply() ? failure(thrown) : results.ofRollback(certainty);
+        return giveUpUnlessStarted() ? AttemptResults.notStarted() : results.ofRollback(certainty);
+    }
+
+    @Override
+    public Result undecided() {
+        return results.ofUndecidedTransaction();
+    }
+
+    @Override
+    public boolean hasThrown() {
+        return results.hasThrown();
     }
 
     @Override
@@ -245,6 +237,7 @@ public final class RunningAttempt implements Execution, IdempotentContext {
                 call.finish(result);
                 answered.complete(isOwnResult(failure) ? value : method.answers().deliver(call, invocation, failure));
             } catch (Throwable t) {
+                method.answers().protectStatus(t, invocation);
                 answered.completeExceptionally(t);
             } finally {
                 if (result != NOT_RENDERED) {
@@ -257,7 +250,7 @@ public final class RunningAttempt implements Execution, IdempotentContext {
 
     @Override
     public boolean isRetryable(Throwable failure) {
-        return method.classifier().isRetryable(failure, failure == nestedFailure);
+        return results.isRetryable(failure);
     }
 
     @Override
@@ -268,7 +261,7 @@ public final class RunningAttempt implements Execution, IdempotentContext {
 
     @Override
     public Optional<Effects> effects() {
-        return Optional.ofNullable(results.effects());
+        return Optional.ofNullable(effects);
     }
 
     @Override
@@ -311,23 +304,36 @@ public final class RunningAttempt implements Execution, IdempotentContext {
         return method.hasWindow();
     }
 
+    @Override
+    public void markNotExecuted() {
+        results.markNotExecuted();
+    }
+
     private Object enter(MethodInvocation target) throws Throwable {
         if (!start()) {
             // An interceptor has answered the caller and runs the method later, so the key is claimed again.
             released.join();
             return method.run(invocation, target);
         }
-        effects().filter(effects -> !effects.watchesThisThread()).ifPresent(Effects::committed);
-        RunningAttempt outer = CURRENT.get();
-        CURRENT.set(this);
+        boolean watchesHere = effects != null && method.effects().isDeclared();
+        if (watchesHere) {
+            effects.start();
+        } else if (effects != null && !effects.watchesThisThread()) {
+            effects.losesSight();
+        }
+        Object outer = CurrentAttempt.get();
+        CurrentAttempt.set(this);
         try {
-            thrown = null;
+            results.starting();
             return method.plan().runInside(this, target);
         } catch (Throwable t) {
-            thrown = t;
+            results.threw(t);
             throw t;
         } finally {
-            CURRENT.set(outer);
+            CurrentAttempt.set(outer);
+            if (watchesHere) {
+                effects.stop();
+            }
         }
     }
 
@@ -336,33 +342,12 @@ public final class RunningAttempt implements Execution, IdempotentContext {
         return started;
     }
 
-    private static Result notStarted() {
-        return Result.failed(Certainty.NOT_EXECUTED, "the method was not called");
-    }
-
-    private boolean hidesLostReply() {
-        return thrown != null && method.watchesEffects() && Causes.includeLostReply(thrown);
-    }
-
-    private Result classify(Result success, Object value) {
-        if (hidesLostReply()) {
-            return failure(thrown);
-        }
-        return results.classify(success, results.effects() != null
-                && (thrown != null ? method.classifier().allowsRelease(thrown, thrown == nestedFailure)
-                        : Envelopes.isFailure(HttpValues.bodyOf(value)) || ListenerResults.asksForRedelivery(value)));
-    }
-
     private void finishWithResponse(Response sent) {
         try (call) {
-            Result success = sent == null ? results.ofValue(returned) : results.ofResponse(sent);
-            call.finish(review(classify(success, returned)));
-            Answer answer = call.answer();
-            if (sent == null || sent.body() == null || answer.outcome() == Outcome.FRESH && answer.recorded()) {
-                return;
+            call.finish(review(results.ofValue(returned, afterRendering.apply(sent))));
+            if (sent != null && sent.body() != null) {
+                method.answers().inPlaceOf(sent, call).ifPresent(exchange::respondWith);
             }
-            exchange.respondWith(answer.outcome() == Outcome.FRESH ? sent.with(notRecordedHeaders())
-                    : method.answers().httpResponse(call));
         }
     }
 
@@ -393,13 +378,12 @@ public final class RunningAttempt implements Execution, IdempotentContext {
     }
 
     private List<Header> reportIfNotRecorded() {
-        List<Header> headers = method.kind() == MethodKind.CONTROLLER ? notRecordedHeaders() : List.of();
-        headers.forEach(header -> CurrentRequest.setHeader(header.name(), header.value()));
-        return headers;
-    }
-
-    private List<Header> notRecordedHeaders() {
-        String status = call.answer().recorded() ? null : call.httpResponse().header("Idempotency-Status");
-        return status == null ? List.of() : List.of(new Header("Idempotency-Status", status));
+        String status = method.kind() != MethodKind.CONTROLLER || call.answer().recorded() ? null
+                : call.httpResponse().header("Idempotency-Status");
+        if (status == null) {
+            return List.of();
+        }
+        invocation.request().setHeader("Idempotency-Status", status);
+        return List.of(new Header("Idempotency-Status", status));
     }
 }

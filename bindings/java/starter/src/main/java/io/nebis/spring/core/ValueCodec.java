@@ -141,6 +141,17 @@ final class ValueCodec {
         return HttpValues.join(stored.status() < 100 ? 200 : stored.status(), headers, body);
     }
 
+    /** Reads a controller's rendered response as the method's value. Advice may have made that impossible. */
+    Object decodeRendered(Response sent) throws IOException {
+        if (isVoid()) {
+            return null;
+        }
+        Object body = bodyClass == String.class ? sent.text()
+                : sent.body().length == 0 ? null : json.read(sent.body(), null);
+        return declaresEntity ? HttpValues.join(sent.status(), List.of(), body)
+                : body == null ? DuplicateValues.empty(valueClass) : body;
+    }
+
     private byte[] encodeBody(Object body, List<Header> headers) throws IOException {
         byte[] byFields = writesOldFormat ? null : fields.write(body, maxFieldBytes);
         byte[] asJson = byFields == null ? json.write(body) : null;

@@ -5,6 +5,8 @@ import io.nebis.spring.json.Supertypes;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
@@ -24,8 +26,8 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Puts a proxy around each DataSource bean, so that {@link Effects} also sees writes outside a transaction. Only the
- * connections that a watched attempt opens are wrapped. An application with the defaults of 0.2 is left alone.
+ * Puts a proxy around each DataSource bean, so that {@link Effects} also sees writes outside a transaction. The
+ * {@link WatchLevel} says which connections are wrapped.
  */
 public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     private static final Log LOG = LogFactory.getLog(DataSourceWatcher.class);
@@ -34,18 +36,30 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
 
     private final ConfigurableListableBeanFactory beans;
     private final Set<String> watched = ConcurrentHashMap.newKeySet();
-    private final SingletonSupplier<Boolean> needed;
+    private final SingletonSupplier<WatchLevel> level;
     private final SingletonSupplier<Boolean> complete = SingletonSupplier.of(this::checkComplete);
 
     /** Creates the post-processor. */
     public DataSourceWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
         this.beans = beans;
-        needed = SingletonSupplier.of(() -> WatchedOperations.exist(beans, environment));
+        level = SingletonSupplier.of(() -> WatchLevel.of(beans, environment));
     }
 
     /** Returns whether every DataSource bean is watched. Otherwise nothing shows that a failed call wrote nothing. */
     public boolean isComplete() {
         return complete.obtain();
+    }
+
+    /** Returns why a method that declares its effects cannot have its writes watched, or null. */
+    public String obstacle() {
+        if (names().isEmpty()) {
+            return "the application has no DataSource bean";
+        }
+        if (level.obtain() != WatchLevel.ALL) {
+            return "the data sources were created before Nebis could see the setting (set it as a property)";
+        }
+        return unwatched().map(name -> "the DataSource '" + name + "' has no proxy, because its class is final or it "
+                + "was created too early or in a parent context").orElse(null);
     }
 
     /** With an order, it also sees a data source that another post-processor needs, such as Shiro's. */
@@ -59,18 +73,22 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
         if (HAS_TRANSACTIONS) {
             UnwatchedTransactions.listenTo(bean);
         }
-        if (!(bean instanceof DataSource) || !needed.obtain()) {
+        if (!(bean instanceof DataSource) || level.obtain() == WatchLevel.NONE) {
             return bean;
         }
+        boolean watchesAll = level.obtain() == WatchLevel.ALL;
         int modifiers = bean.getClass().getModifiers();
         boolean subclass = Modifier.isPublic(modifiers) && !Proxy.isProxyClass(bean.getClass());
         if (subclass && (Modifier.isFinal(modifiers)
                 || Modifier.isFinal(ReflectionUtils.findMethod(bean.getClass(), "getConnection").getModifiers()))) {
-            return bean;
+            if (!watchesAll || !isDeclaredAsInterface(name)) {
+                return bean;
+            }
+            subclass = false;
         }
         ProxyFactory factory = new ProxyFactory(bean);
         factory.setProxyTargetClass(subclass);
-        factory.addAdvice(new Connections());
+        factory.addAdvice(new Connections(watchesAll));
         Object proxy = factory.getProxy(beans.getBeanClassLoader());
         copyFields(bean, proxy);
         watched.add(name);
@@ -78,15 +96,27 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     }
 
     private boolean checkComplete() {
-        for (String name : BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class, false, false)) {
-            if (!watched.contains(name) && (beans.containsSingleton(name) || !beans.containsLocalBean(name))) {
-                LOG.warn("Nebis cannot watch the DataSource '" + name + "', so a failed call keeps its key even if it "
-                        + "wrote nothing. Set `defaults` as a property and use a class that is not final, or list "
-                        + "the business exceptions in retryable-exceptions.");
-                return false;
-            }
-        }
-        return true;
+        Optional<String> unwatched = unwatched();
+        unwatched.ifPresent(name -> LOG.warn("Nebis cannot watch the DataSource '" + name + "', so a failed call "
+                + "keeps its key even if it wrote nothing. Set `defaults` as a property and use a class that is not "
+                + "final, or list the business exceptions in retryable-exceptions."));
+        return unwatched.isEmpty();
+    }
+
+    private List<String> names() {
+        return List.of(BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, DataSource.class, false, false));
+    }
+
+    private Optional<String> unwatched() {
+        return names().stream().filter(name ->
+                !watched.contains(name) && (beans.containsSingleton(name) || !beans.containsLocalBean(name)))
+                .findFirst();
+    }
+
+    /** No other bean can then expect the class, so a proxy of its interfaces serves. */
+    private boolean isDeclaredAsInterface(String name) {
+        return beans.containsBeanDefinition(name)
+                && beans.getMergedBeanDefinition(name).getResolvableType().toClass().isInterface();
     }
 
     /** Final methods and Spring Boot's pool metrics read the fields of the proxy itself. */
@@ -97,7 +127,12 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     }
 
     private static final class Connections implements MethodInterceptor {
+        private final boolean watchesAll;
         private volatile boolean poolStarted;
+
+        Connections(boolean watchesAll) {
+            this.watchesAll = watchesAll;
+        }
 
         @Override
         public Object invoke(MethodInvocation call) throws Throwable {
@@ -109,9 +144,8 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
                 poolStarted = true;
                 copyFields(call.getThis(), ((ProxyMethodInvocation) call).getProxy());
             }
-            Effects effects = Effects.current();
-            return effects == null ? connection
-                    : WatchedConnection.wrap(connection, call.getMethod().getReturnType(), effects);
+            return watchesAll || Effects.current() != null
+                    ? WatchedConnection.wrap(connection, call.getMethod().getReturnType()) : connection;
         }
     }
 }

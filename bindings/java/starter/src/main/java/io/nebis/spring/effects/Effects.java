@@ -1,29 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.IdentityHashMap;
-import java.util.Set;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 
-/** What one attempt has written to the application's databases, including the attempts nested in it. */
+/** Watches what one attempt writes to the application's databases, including the attempts nested in it. */
 public final class Effects {
     private static final ThreadLocal<Effects> CURRENT = new ThreadLocal<>();
 
-    private final Effects outer = CURRENT.get();
-    /** The connections and transactions whose writes are neither committed nor rolled back. */
-    private final Set<Object> undecided = Collections.newSetFromMap(new IdentityHashMap<>(2));
-    private boolean committed;
-    private boolean connectionOpened;
+    /** The method declares its effects, so only its own writes count, and all connections are watched. */
+    private final boolean declared;
+    /** The transactions that have no watched connection. */
+    private final Map<Object, Write> transactions = new IdentityHashMap<>(1);
+    private volatile Effects outer;
     private volatile boolean ignoring;
+    private int openWrites;
+    private boolean openWritesRollBack;
+    private boolean inCallersTransaction;
+    private boolean committed;
+    private boolean inDoubt;
+    private boolean connectionOpened;
 
-    private Effects() { }
+    /** Statements of one transaction, whose end is not known yet. */
+    static final class Write {
+        private final List<Effects> attempts;
 
-    /** Watches the current thread until {@link #stop}. */
-    public static Effects start() {
-        Effects effects = new Effects();
-        CURRENT.set(effects);
-        return effects;
+        private Write(List<Effects> attempts) {
+            this.attempts = attempts;
+        }
+
+        boolean isBy(Effects effects) {
+            return !attempts.isEmpty() && attempts.get(0) == effects;
+        }
+
+        /** Call it once. {@link Writes#NONE} stands for a rollback. */
+        void end(Writes ending) {
+            attempts.forEach(effects -> effects.ended(ending));
+        }
+    }
+
+    /** Creates a watch that has not started. */
+    public Effects(boolean declared) {
+        this.declared = declared;
     }
 
     /** Returns null if the thread is not watched. */
@@ -31,7 +52,14 @@ public final class Effects {
         return CURRENT.get();
     }
 
-    /** Connections that are still open go on reporting. */
+    /** Watches the current thread until {@link #stop}. It may be started again afterwards. */
+    public synchronized void start() {
+        outer = CURRENT.get();
+        openWritesRollBack = false;
+        CURRENT.set(this);
+    }
+
+    /** Open writes still report how they end. */
     public void stop() {
         CURRENT.set(outer);
     }
@@ -41,27 +69,37 @@ public final class Effects {
         return CURRENT.get() == this;
     }
 
-    /** Returns false only if every write was rolled back. */
-    public synchronized boolean mayHaveCommitted() {
-        return committed || !undecided.isEmpty();
-    }
-
-    /** Notes a write that has, or may have, committed. */
-    public synchronized void committed() {
-        committed = true;
-        if (outer != null) {
-            outer.committed();
+    /** Returns the present state. */
+    public synchronized Writes writes() {
+        if (committed) {
+            return Writes.COMMITTED;
         }
+        return inDoubt || inCallersTransaction || hasOpenWrites() ? Writes.IN_DOUBT : Writes.NONE;
     }
 
-    /** The attempt runs in its caller's transaction, whose connection does not report to this object. */
+    /** Returns whether a transaction that has not ended holds writes of this attempt. */
+    public synchronized boolean hasOpenWrites() {
+        return openWrites > 0 && !openWritesRollBack;
+    }
+
+    /** Notes that the attempt has started work that cannot be watched. */
+    public void losesSight() {
+        wrote().end(Writes.IN_DOUBT);
+    }
+
+    /** The attempt runs in its caller's transaction, whose connection may not report to an undeclared method. */
     public synchronized void joinedTransaction() {
-        undecided.add(this);
+        inCallersTransaction = !declared;
     }
 
     /** That transaction will not commit the attempt's writes. */
     public synchronized void joinedTransactionRollsBack() {
-        undecided.remove(this);
+        inCallersTransaction = false;
+    }
+
+    /** The caller's transaction is marked for a rollback, which comes only after the attempt has ended. */
+    public synchronized void openWritesRollBack() {
+        openWritesRollBack = true;
     }
 
     /** Runs a write of the attempt's own record, which is no effect. */
@@ -74,20 +112,31 @@ public final class Effects {
         }
     }
 
-    synchronized void wrote(Object transaction) {
-        if (ignoring) {
-            return;
-        }
-        undecided.add(transaction);
-        if (outer != null) {
-            outer.wrote(transaction);
-        }
+    boolean isDeclared() {
+        return declared;
     }
 
-    synchronized void ended(Object transaction, boolean rolledBack) {
-        committed |= undecided.remove(transaction) && !rolledBack;
-        if (outer != null) {
-            outer.ended(transaction, rolledBack);
+    boolean isIgnoring() {
+        return ignoring;
+    }
+
+    Write wrote() {
+        List<Effects> attempts = new ArrayList<>(2);
+        for (Effects effects = this; effects != null; effects = effects.outer) {
+            attempts.add(effects);
+            effects.opened();
+        }
+        return new Write(attempts);
+    }
+
+    synchronized void began(Object transaction) {
+        transactions.put(transaction, wrote());
+    }
+
+    synchronized void endTransaction(Object transaction, Writes ending) {
+        Write write = transactions.remove(transaction);
+        if (write != null) {
+            write.end(ending);
         }
     }
 
@@ -96,5 +145,15 @@ public final class Effects {
         boolean before = connectionOpened;
         connectionOpened = opened;
         return before;
+    }
+
+    private synchronized void opened() {
+        openWrites++;
+    }
+
+    private synchronized void ended(Writes ending) {
+        openWrites--;
+        committed |= ending == Writes.COMMITTED;
+        inDoubt |= ending == Writes.IN_DOUBT;
     }
 }

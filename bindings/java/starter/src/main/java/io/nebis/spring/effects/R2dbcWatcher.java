@@ -22,7 +22,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Puts a proxy around each ConnectionFactory bean of an application with the defaults of 0.3 or later. */
+/** Puts a proxy around each ConnectionFactory bean of an application whose writes are watched. */
 public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
     private static final Log LOG = LogFactory.getLog(R2dbcWatcher.class);
     private static final String FACTORY = "io.r2dbc.spi.ConnectionFactory";
@@ -36,7 +36,7 @@ public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
     /** Creates the post-processor. */
     public R2dbcWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
         this.beans = beans;
-        needed = SingletonSupplier.of(() -> WatchedOperations.exist(beans, environment));
+        needed = SingletonSupplier.of(() -> WatchLevel.of(beans, environment) != WatchLevel.NONE);
     }
 
     /** Returns whether the application has R2DBC, whose writes a blocking method's {@link Effects} would miss. */
@@ -47,6 +47,15 @@ public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
     /** Returns whether {@link ReactiveEffects} sees all of the application's databases. */
     public boolean isComplete() {
         return complete.obtain();
+    }
+
+    /** Returns why a Mono that declares its effects cannot have its writes watched, or null. */
+    public String obstacle() {
+        if (!hasFactories()) {
+            return "a Mono is watched only through R2DBC, and the application has no ConnectionFactory bean";
+        }
+        List<String> unseen = unseen();
+        return unseen.isEmpty() ? null : "Nebis cannot see what a Mono writes through the beans " + unseen;
     }
 
     @Override
@@ -67,12 +76,17 @@ public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
         return factory.getProxy(beans.getBeanClassLoader());
     }
 
-    private boolean checkComplete() {
+    private List<String> unseen() {
         List<String> unseen = names(FACTORY, "javax.sql.DataSource", "com.mongodb.reactivestreams.client.MongoClient",
                 "org.springframework.transaction.TransactionManager");
         names(FACTORY).forEach(beans::getBean); // a lazy bean has no proxy yet
         unseen.removeAll(watched);
         unseen.removeAll(names("org.springframework.r2dbc.connection.R2dbcTransactionManager"));
+        return unseen;
+    }
+
+    private boolean checkComplete() {
+        List<String> unseen = unseen();
         if (!unseen.isEmpty()) {
             LOG.warn("Nebis cannot see what a Mono writes through the beans " + unseen + ", so a failed Mono keeps its "
                     + "key even if it wrote nothing. List the business exceptions in retryable-exceptions.");

@@ -18,6 +18,9 @@ enum SqlKind {
     private static final Pattern SECOND_STATEMENT = Pattern.compile(";\\s*+\\S");
     private static final Pattern WRITING_CLAUSE =
             Pattern.compile("\\b(into|delete|(?<!for\\s|key\\s)update)\\s|\\bfrom\\s++[\\w.]++\\s*+\\(", FLAGS);
+    /** MariaDB's SET STATEMENT runs another statement, and the others commit or outlast the session. */
+    private static final Pattern WRITING_SETTING =
+            Pattern.compile("\\b(statement|autocommit|global|persist|password)\\b|\\(", FLAGS);
     private static final Pattern FROM = Pattern.compile("\\bfrom\\b(?!\\s+dual\\b)", FLAGS);
     private static final Pattern OWN_FUNCTION = Pattern.compile(
             "\\b(?!(nextval|currval|last_insert_id|now|uuid|version|get_lock|release_lock|pg_\\w+)\\b)\\w++\\(", FLAGS);
@@ -41,7 +44,8 @@ enum SqlKind {
             case "insert", "update", "delete", "merge", "replace" -> COUNTED_WRITE;
             case "select", "with" -> WRITING_CLAUSE.matcher(sql).find()
                     || !FROM.matcher(sql).find() && OWN_FUNCTION.matcher(sql).find() ? OTHER : READ;
-            case "show", "describe" -> READ;
+            case "show", "describe", "use" -> READ;
+            case "set" -> WRITING_SETTING.matcher(sql).find() ? OTHER : READ;
             default -> OTHER;
         };
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import io.nebis.spring.support.Wrappers;
 import java.util.ArrayList;
 import java.util.List;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -9,10 +10,17 @@ import org.springframework.transaction.TransactionExecutionListener;
 
 /** A transaction that opens no watched connection, such as one of MongoDB, counts as a write unless it is read-only. */
 final class UnwatchedTransactions implements TransactionExecutionListener {
+    /** The manager's transactions use the connections of a DataSource, whenever these were opened. */
+    private final boolean usesDataSource;
+
+    private UnwatchedTransactions(boolean usesDataSource) {
+        this.usesDataSource = usesDataSource;
+    }
+
     static void listenTo(Object bean) {
         if (bean instanceof ConfigurableTransactionManager manager) {
             List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
-            listeners.add(new UnwatchedTransactions());
+            listeners.add(new UnwatchedTransactions(Wrappers.property(manager, "getDataSource") != null));
             manager.setTransactionExecutionListeners(listeners);
         }
     }
@@ -29,25 +37,25 @@ final class UnwatchedTransactions implements TransactionExecutionListener {
     public void afterBegin(TransactionExecution transaction, Throwable failure) {
         Effects effects = Effects.current();
         if (effects != null && failure == null && transaction.isNewTransaction() && !transaction.isReadOnly()
-                && !effects.connectionOpened(false)) {
-            effects.wrote(transaction);
+                && !effects.connectionOpened(false) && !(usesDataSource && effects.isDeclared())) {
+            effects.began(transaction);
         }
     }
 
     @Override
     public void beforeCommit(TransactionExecution transaction) {
-        end(transaction, false);
+        end(transaction, Writes.COMMITTED);
     }
 
     @Override
     public void afterRollback(TransactionExecution transaction, Throwable failure) {
-        end(transaction, true);
+        end(transaction, Writes.NONE);
     }
 
-    private static void end(TransactionExecution transaction, boolean rolledBack) {
+    private static void end(TransactionExecution transaction, Writes ending) {
         Effects effects = Effects.current();
         if (effects != null) {
-            effects.ended(transaction, rolledBack);
+            effects.endTransaction(transaction, ending);
         }
     }
 }

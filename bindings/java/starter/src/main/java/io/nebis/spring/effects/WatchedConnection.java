@@ -7,8 +7,11 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
+import java.util.Arrays;
 import java.util.Objects;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -30,27 +33,32 @@ final class WatchedConnection implements InvocationHandler {
     };
 
     private final Connection target;
-    private final Effects effects;
+    /** The undeclared attempt that opened the connection, and is told of its writes on any thread; or null. */
+    private final Effects opener;
+    private final OpenWrites open = new OpenWrites();
 
-    private WatchedConnection(Connection target, Effects effects) {
+    private WatchedConnection(Connection target, Effects opener) {
         this.target = target;
-        this.effects = effects;
+        this.opener = opener;
     }
 
     /** {@code declared} is the type that the data source returns; Druid's is a class. */
-    static Connection wrap(Connection target, Class<?> declared, Effects effects) {
-        effects.connectionOpened(true);
-        if (Proxy.isProxyClass(target.getClass())
-                && Proxy.getInvocationHandler(target) instanceof WatchedConnection known && known.effects == effects) {
+    static Connection wrap(Connection target, Class<?> declared) {
+        Effects current = Effects.current();
+        if (current != null) {
+            current.connectionOpened(true);
+        }
+        if (Proxy.isProxyClass(target.getClass()) && Proxy.getInvocationHandler(target) instanceof WatchedConnection) {
             return target;
         }
         if (DYNAMIC.equals(target.getClass().getName())) {
             DirectFieldAccessor fields = new DirectFieldAccessor(target);
             fields.setPropertyValue("connection",
-                    wrap((Connection) fields.getPropertyValue("connection"), Connection.class, effects));
+                    wrap((Connection) fields.getPropertyValue("connection"), Connection.class));
             return target;
         }
-        WatchedConnection watch = new WatchedConnection(target, effects);
+        WatchedConnection watch =
+                new WatchedConnection(target, current == null || current.isDeclared() ? null : current);
         if (declared.isInterface()) {
             return (Connection) proxy(target, watch);
         }
@@ -66,15 +74,40 @@ final class WatchedConnection implements InvocationHandler {
     public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
         String name = method.getName();
         if ("commit".equals(name) || "setAutoCommit".equals(name) && (Boolean) arguments[0]) {
-            effects.ended(this, false); // also a commit that fails may have been applied
+            return commit(method, arguments);
         }
         if ("rollback".equals(name) && method.getParameterCount() == 0) {
             rollBack();
             return null;
         }
         Object result = call(proxy, target, method, arguments);
-        return result instanceof Statement statement && method.getReturnType().isInterface()
-                ? proxy(statement, new WatchedStatement(statement, proxy, sqlOf(arguments, null))) : result;
+        if (result instanceof Statement statement && method.getReturnType().isInterface()) {
+            boolean updatable = arguments != null && Arrays.asList(arguments).contains(ResultSet.CONCUR_UPDATABLE);
+            return proxy(statement, new WatchedStatement(statement, proxy, sqlOf(arguments, null), updatable));
+        }
+        switch (name) {
+            case "setSavepoint" -> open.setSavepoint((Savepoint) result);
+            case "releaseSavepoint" -> open.releaseSavepoint((Savepoint) arguments[0]);
+            case "rollback" -> open.rollBackTo((Savepoint) arguments[0]);
+            case "unwrap" -> assumeWrite();
+            default -> { }
+        }
+        return result;
+    }
+
+    /** A commit that fails may have been applied, unless the server has refused it. */
+    private Object commit(Method method, Object[] arguments) throws Throwable {
+        Writes ending = Writes.IN_DOUBT;
+        try {
+            Object result = AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
+            ending = Writes.COMMITTED;
+            return result;
+        } catch (SQLException failure) {
+            ending = SqlKind.wasRefused(failure.getSQLState(), failure.getErrorCode()) ? Writes.NONE : ending;
+            throw failure;
+        } finally {
+            open.end(ending);
+        }
     }
 
     /** The server rolls back the transaction of a connection that has ended. */
@@ -84,11 +117,34 @@ final class WatchedConnection implements InvocationHandler {
         } catch (SQLException failure) {
             if (target.isClosed() || Objects.toString(failure.getSQLState(), "").startsWith("08")
                     || target.unwrap(Connection.class).isClosed()) {
-                effects.ended(this, true);
+                open.end(Writes.NONE);
             }
             throw failure;
         }
-        effects.ended(this, true);
+        open.end(Writes.NONE);
+    }
+
+    /** The application has taken an object that can write unseen, such as PostgreSQL's COPY API. */
+    private void assumeWrite() throws SQLException {
+        Effects effects = watcher();
+        if (effects != null && effects.isDeclared()) {
+            report(effects, target.getAutoCommit(), Writes.COMMITTED);
+        }
+    }
+
+    /** Returns the attempt to which this thread's statements belong, or null. */
+    private Effects watcher() {
+        Effects current = Effects.current();
+        Effects effects = current != null ? current : opener;
+        return effects == null || effects.isIgnoring() ? null : effects;
+    }
+
+    private void report(Effects effects, boolean autoCommit, Writes ending) {
+        if (ending != Writes.NONE && autoCommit) {
+            effects.wrote().end(ending);
+        } else if (ending != Writes.NONE) {
+            open.add(effects);
+        }
     }
 
     private static Object proxy(Object target, InvocationHandler handler) {
@@ -108,13 +164,16 @@ final class WatchedConnection implements InvocationHandler {
         private final Statement statement;
         private final Object connection;
         private final String prepared;
+        /** Its result sets can change rows. */
+        private final boolean updatable;
         /** Some drivers give the count only once, so it is kept for the application. */
         private Integer unreadCount;
 
-        WatchedStatement(Statement statement, Object connection, String prepared) {
+        WatchedStatement(Statement statement, Object connection, String prepared, boolean updatable) {
             this.statement = statement;
             this.connection = connection;
             this.prepared = prepared;
+            this.updatable = updatable;
         }
 
         @Override
@@ -130,33 +189,38 @@ final class WatchedConnection implements InvocationHandler {
             if ("getConnection".equals(name) && method.getReturnType().isInstance(connection)) {
                 return connection;
             }
-            SqlKind kind = name.startsWith("execute") ? SqlKind.of(sqlOf(arguments, prepared)) : SqlKind.READ;
+            if (name.startsWith("execute") && updatable || "unwrap".equals(name)) {
+                assumeWrite();
+            }
+            Effects effects = name.startsWith("execute") ? watcher() : null;
+            SqlKind kind = effects == null ? SqlKind.READ : SqlKind.of(sqlOf(arguments, prepared));
             return kind == SqlKind.READ ? call(proxy, statement, method, arguments)
-                    : write(method, arguments, kind == SqlKind.COUNTED_WRITE && !name.endsWith("Batch"));
+                    : write(effects, method, arguments, kind == SqlKind.COUNTED_WRITE && !name.endsWith("Batch"));
         }
 
-        private Object write(Method method, Object[] arguments, boolean counted) throws Throwable {
-            boolean commitsAtOnce = target.getAutoCommit();
-            boolean changed = true;
+        private Object write(Effects effects, Method method, Object[] arguments, boolean counted) throws Throwable {
+            boolean autoCommit = target.getAutoCommit();
+            Writes ending = Writes.IN_DOUBT;
             try {
                 Object result = AopUtils.invokeJoinpointUsingReflection(statement, method, arguments);
-                if (counted && Boolean.FALSE.equals(result)) {
-                    unreadCount = statement.getUpdateCount();
-                    changed = unreadCount != 0;
-                } else if (counted && result instanceof Number rows) {
-                    changed = rows.longValue() != 0;
-                }
+                ending = counted && changedNoRow(result) ? Writes.NONE : Writes.COMMITTED;
                 return result;
             } catch (SQLException failure) {
-                changed = !counted || !SqlKind.wasRefused(failure.getSQLState(), failure.getErrorCode());
+                if (counted && SqlKind.wasRefused(failure.getSQLState(), failure.getErrorCode())) {
+                    ending = Writes.NONE;
+                }
                 throw failure;
             } finally {
-                if (changed && commitsAtOnce) {
-                    Objects.requireNonNullElse(Effects.current(), effects).committed();
-                } else if (changed) {
-                    effects.wrote(WatchedConnection.this);
-                }
+                report(effects, autoCommit, ending);
             }
+        }
+
+        private boolean changedNoRow(Object result) throws SQLException {
+            if (Boolean.FALSE.equals(result)) {
+                unreadCount = statement.getUpdateCount();
+                return unreadCount == 0;
+            }
+            return result instanceof Number rows && rows.longValue() == 0;
         }
     }
 }

@@ -4,6 +4,7 @@ package io.nebis.spring.effects;
 import io.nebis.spring.json.Supertypes;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcDataIntegrityViolationException;
+import io.r2dbc.spi.R2dbcException;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.Optional;
@@ -48,10 +49,13 @@ final class WatchedR2dbc {
         return switch (method) {
             case "beginTransaction" -> onSuccess(result, () -> transaction = new ReactiveEffects.Transaction());
             // A commit that fails may have been applied, so a rollback after it proves nothing.
-            case "commitTransaction", "setAutoCommit" ->
-                    transform(result, all -> all.doFirst(() -> transaction = null));
+            case "commitTransaction", "setAutoCommit" -> transform(result, all -> Flux.defer(() -> {
+                ReactiveEffects.Transaction ending = transaction;
+                transaction = null;
+                return ending == null ? all : all.doOnComplete(() -> ending.ending = Writes.COMMITTED);
+            }));
             case "rollbackTransaction" -> onSuccess(result, () -> {
-                Optional.ofNullable(transaction).ifPresent(open -> open.rolledBack = true);
+                Optional.ofNullable(transaction).ifPresent(open -> open.ending = Writes.NONE);
                 transaction = null;
             });
             case "rollbackTransactionToSavepoint" ->
@@ -74,21 +78,32 @@ final class WatchedR2dbc {
         });
     }
 
-    /** A statement counts as a write until the server reports that it changed no row, or violated a constraint. */
+    /** A statement counts as a write until the server reports that it changed no row, or refuses it. */
     private Flux<Object> write(Flux<Object> results, ReactiveEffects effects, boolean counted) {
         ReactiveEffects.Transaction within = transaction;
         effects.count(within, 1);
         AtomicBoolean undecided = new AtomicBoolean(true);
-        Consumer<Boolean> changedRows = changed -> {
-            if (undecided.getAndSet(false) && !changed) {
+        Consumer<Writes> decide = ending -> {
+            if (undecided.getAndSet(false) && ending != Writes.COMMITTED) {
                 effects.count(within, -1);
+                if (ending == Writes.IN_DOUBT) {
+                    effects.count(within == null ? ReactiveEffects.LOST : within, 1);
+                }
             }
         };
+        Consumer<Throwable> failed = failure -> decide.accept(counted && wasRefused(failure) ? Writes.NONE
+                : Writes.IN_DOUBT);
         Observer counts = (method, arguments, result) -> transform(result, values -> values
-                .doOnNext(value -> changedRows.accept(
-                        !("getRowsUpdated".equals(method) && ((Number) value).longValue() == 0)))
-                .doOnError(R2dbcDataIntegrityViolationException.class, refused -> changedRows.accept(false)));
-        return counted ? results.map(result -> observe(result, counts)) : results;
+                .doOnNext(value -> decide.accept(counted && "getRowsUpdated".equals(method)
+                        && ((Number) value).longValue() == 0 ? Writes.NONE : Writes.COMMITTED))
+                .doOnError(failed));
+        return results.doOnError(failed).map(result -> observe(result, counts));
+    }
+
+    private static boolean wasRefused(Throwable failure) {
+        return failure instanceof R2dbcDataIntegrityViolationException
+                || failure instanceof R2dbcException error
+                && SqlKind.wasRefused(error.getSqlState(), error.getErrorCode());
     }
 
     private static Object onSuccess(Object publisher, Runnable action) {

@@ -12,13 +12,12 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.Effects;
+import io.nebis.spring.effects.Writes;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
-import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -32,6 +31,9 @@ final class AtomicAttempt {
     private final Database database;
     /** Null with {@code claim: before}. */
     private final InsideClaim claim;
+    private final boolean declared;
+    /** Set once the effects are known to commit without the record, as in another database of a routing source. */
+    private ExecuteAttempt separate;
     private boolean prepared;
     /** Set once the finish statement has changed the record. */
     private TransactionWatch watch;
@@ -44,6 +46,7 @@ final class AtomicAttempt {
         this.execution = execution;
         this.attribute = attribute;
         this.database = database;
+        declared = execution.method().effects().isDeclared();
         claim = claimsInside ? new InsideClaim(execution, database) : null;
     }
 
@@ -57,20 +60,37 @@ final class AtomicAttempt {
                 claim.throwCause();
                 return null;
             }
+            if (separate != null) {
+                separate.endWithFailure(failure);
+                throw failure;
+            }
             end(() -> finishFailure != null ? rolledBack() : execution.failure(failure));
             keepFailureOfCommit();
             throw failure;
         }
-        if (!lostClaim()) {
+        if (separate != null) {
+            return separate.endWithValue(value);
+        }
+        if (wroteElsewhere() && leaveTransaction() == null) {
+            execution.finish(execution.resultToFinish(value));
+        } else if (!lostClaim()) {
             end(() -> execution.rolledBack(Certainty.NOT_EXECUTED));
         }
         return value;
     }
 
     Object runInside(MethodInvocation invocation) throws Throwable {
+        if (separate != null) {
+            return separate.runInside(invocation);
+        }
         TransactionStatus status = checkTransaction();
+        ownsTransaction = status.isNewTransaction();
         if (claim == null) {
             return runClaimed(invocation, status);
+        }
+        if (declared && !database.isInCurrentTransaction()) {
+            throw refusal("has `claim: inside`, but its transaction is not on the database of its records. Set "
+                    + "`claim: before`");
         }
         claim.take(status);
         try {
@@ -86,15 +106,44 @@ final class AtomicAttempt {
         return claim != null && claim.isLost();
     }
 
+    /** The method's own transaction had no write to keep, but another one has committed. Its value is then final. */
+    private boolean wroteElsewhere() {
+        return declared && claim == null && watch == null && ownsTransaction && finishFailure == null
+                && !execution.hasThrown() && execution.effects().orElseThrow().writes() == Writes.COMMITTED;
+    }
+
+    /** Returns null if the record is now finished outside the transaction, and otherwise why it cannot be. */
+    private NativeException leaveTransaction() {
+        try {
+            execution.call().leaveTransaction();
+            return null;
+        } catch (NativeException refused) {
+            return refused;
+        }
+    }
+
     private Object runClaimed(MethodInvocation invocation, TransactionStatus status) throws Throwable {
+        try {
+            Object value = runAndFinish(invocation, status);
+            if (separate != null) {
+                separate.methodReturned(value);
+            }
+            return value;
+        } finally {
+            if (declared && ownsTransaction) {
+                DeferredWrites.watchCommit(execution.effects().orElseThrow());
+            }
+        }
+    }
+
+    private Object runAndFinish(MethodInvocation invocation, TransactionStatus status) throws Throwable {
         Object value;
         try {
             value = invocation.proceed();
         } catch (Throwable failure) {
             if (attribute.rollbackOn(failure)) {
                 // A transaction manager can be set to ignore the failure of a method that joined a transaction.
-                status.setRollbackOnly();
-                execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
+                rollBack(status);
             } else if (!execution.isRetryable(failure)) {
                 finishRecord(status, () -> execution.committedFailure(failure));
             }
@@ -114,12 +163,7 @@ final class AtomicAttempt {
                     + "Retry outside the @Idempotent method."));
         }
         finishFailure = null;
-        TransactionStatus status;
-        try {
-            status = TransactionAspectSupport.currentTransactionStatus();
-        } catch (NoTransactionException none) {
-            status = null;
-        }
+        TransactionStatus status = DeferredWrites.currentStatus();
         if (status == null || !database.isInTransaction()) {
             throw refusal("is not running in a transaction of its DataSource. Use proxy-based transaction management "
                     + "with synchronization");
@@ -145,22 +189,54 @@ final class AtomicAttempt {
 
     private void finishRecord(TransactionStatus status, Supplier<Result> result) {
         if (status.isRollbackOnly()) {
-            execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
+            noteRollback(status);
             return;
         }
         try {
             // JPA assigns ids and versions when it flushes, and they belong in the stored response.
             status.flush();
+            if (declared && !keepsRecordInTransaction()) {
+                return;
+            }
             Result stored = execution.review(result.get());
             if (stored.certainty() == Certainty.DONE) {
                 writeRecord(stored);
             }
-            ownsTransaction = status.isNewTransaction();
         } catch (RuntimeException | Error failure) {
             // The method's rules must not let this exception commit.
-            status.setRollbackOnly();
-            execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
+            rollBack(status);
             throw failure;
+        }
+    }
+
+    /** It asks for the connection only after the method, because a lazy one is routed by its first statement. */
+    private boolean keepsRecordInTransaction() {
+        DeferredWrites.flush();
+        if (execution.effects().orElseThrow().writes() == Writes.NONE) {
+            return false;
+        }
+        if (claim != null || database.isInCurrentTransaction()) {
+            return true;
+        }
+        NativeException refused = leaveTransaction();
+        if (refused != null) {
+            finishFailure = new NotExecutedException(describe("was rolled back: " + refused.getMessage()), refused);
+            throw finishFailure;
+        }
+        separate = new ExecuteAttempt(execution, true, false);
+        separate.watchTransaction();
+        return false;
+    }
+
+    private void rollBack(TransactionStatus status) {
+        status.setRollbackOnly();
+        noteRollback(status);
+    }
+
+    private void noteRollback(TransactionStatus status) {
+        execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
+        if (!status.isNewTransaction()) {
+            execution.effects().ifPresent(Effects::openWritesRollBack);
         }
     }
 
@@ -202,6 +278,12 @@ final class AtomicAttempt {
 
     private void endWithFailure(Result failure) {
         NativeCall call = execution.call();
+        // With `defaults: "0.2"`, the engine would let an unknown outcome run again.
+        if (declared && claim == null && failure.certainty() == Certainty.UNKNOWN
+                && !"retry".equals(execution.method().requestedSetting("on-unknown")) && leaveTransaction() == null) {
+            call.finish(failure);
+            return;
+        }
         TransactionWatch holder = claim == null ? null : claim.holder();
         if (holder == null || failure.certainty() == Certainty.NOT_EXECUTED) {
             call.endTransaction(fencedOff ? Ending.NO_ROW_CHANGED : Ending.ROLLED_BACK, failure);

@@ -4,6 +4,7 @@ package io.nebis.spring.jdbc;
 import io.nebis.jni.NativeOperation;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.core.TransactionPlan;
+import java.util.ArrayList;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
 
@@ -11,19 +12,27 @@ import org.aopalliance.intercept.MethodInvocation;
 final class AtomicPlan implements TransactionPlan {
     private final DeclaredTransaction transaction;
     private final Database database;
+    private final boolean routes;
     private boolean claimsInside;
 
-    AtomicPlan(DeclaredTransaction transaction, Database database) {
+    /** {@code routes} says that the transaction may be on another database, which is known only after the method. */
+    AtomicPlan(DeclaredTransaction transaction, Database database, boolean routes) {
+        this.routes = routes;
         this.transaction = transaction;
         this.database = database;
     }
 
     @Override
     public List<String> settings() {
-        String dialect = "sql-dialect=" + database.dialect();
+        List<String> settings = new ArrayList<>(List.of("mode=atomic", "sql-dialect=" + database.dialect()));
         // A renewal changes the record, after which such a transaction could never finish it.
-        return database.updatesFromSnapshot(transaction.attribute().getIsolationLevel())
-                ? List.of("mode=atomic", dialect, "lock-renew.enabled=false") : List.of("mode=atomic", dialect);
+        if (database.updatesFromSnapshot(transaction.attribute().getIsolationLevel())) {
+            settings.add("lock-renew.enabled=false");
+        }
+        if (routes) {
+            settings.add("claim=before");
+        }
+        return settings;
     }
 
     @Override

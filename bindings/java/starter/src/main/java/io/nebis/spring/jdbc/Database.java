@@ -5,6 +5,7 @@ import io.nebis.jni.ClaimResult;
 import io.nebis.jni.NativeRules;
 import io.nebis.jni.Statement;
 import io.nebis.spring.boot.Pools;
+import io.nebis.spring.support.Wrappers;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
@@ -14,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -29,7 +31,11 @@ final class Database {
     private static final String REQUIRED = "trace_id, biz_type, status, version, owner, attempts, request_hash, "
             + "lease_expire_time, expire_time, create_time, update_time";
 
+    /** That of the transaction manager. */
     private final DataSource dataSource;
+    /** The same or, behind a routing data source, the pool of this database. */
+    private final DataSource pool;
+    private final String identity;
     private final String product;
     private final String location;
     private final int defaultIsolation;
@@ -39,10 +45,12 @@ final class Database {
     /** Whether all tables with {@code claim: inside} have the AUTO_INCREMENT column {@code id}. */
     private volatile boolean generatesIds;
 
-    private Database(DataSource dataSource, Connection connection) throws SQLException {
+    private Database(DataSource dataSource, DataSource pool, Connection connection) throws SQLException {
         DatabaseMetaData about = connection.getMetaData();
         this.dataSource = dataSource;
+        this.pool = pool;
         product = about.getDatabaseProductName();
+        identity = identityOf(connection);
         mariadb = about.getDatabaseProductVersion().contains("MariaDB");
         tidb = about.getDatabaseProductVersion().contains("TiDB");
         generatesIds = mariadb;
@@ -61,9 +69,9 @@ final class Database {
         }
     }
 
-    static Database inspect(DataSource dataSource) {
-        try (Connection connection = dataSource.getConnection()) {
-            return new Database(dataSource, connection);
+    static Database inspect(DataSource dataSource, DataSource pool) {
+        try (Connection connection = pool.getConnection()) {
+            return new Database(dataSource, pool, connection);
         } catch (SQLException failure) {
             throw new IllegalStateException("Nebis could not inspect the database of a @Transactional method: "
                     + failure.getMessage() + ". Make the database available, or set `mode: execute`.", failure);
@@ -95,9 +103,27 @@ final class Database {
                 && TransactionSynchronizationManager.hasResource(dataSource);
     }
 
+    /** Returns whether the connection that the current transaction really has leads to this database. */
+    boolean isInCurrentTransaction() {
+        Connection connection = DataSourceUtils.getConnection(dataSource);
+        try {
+            return identity.equals(identityOf(connection));
+        } catch (SQLException failure) {
+            throw new UncategorizedSQLException("Identifying the database of the transaction", null, failure);
+        } finally {
+            DataSourceUtils.releaseConnection(connection, dataSource);
+        }
+    }
+
+    /** Drivers know these without a query. On PostgreSQL, the user also selects the schema. */
+    private String identityOf(Connection connection) throws SQLException {
+        DatabaseMetaData about = connection.getMetaData();
+        return about.getURL() + "\n" + connection.getCatalog() + "\n" + (isPostgres() ? about.getUserName() : "");
+    }
+
     /** Fails unless the application's own user may update the record table. */
     void checkTable(String operation, String table) {
-        try (Connection connection = dataSource.getConnection();
+        try (Connection connection = pool.getConnection();
                 java.sql.Statement probe = connection.createStatement()) {
             probe.executeUpdate("UPDATE " + quoted(table) + " SET version = version WHERE 1 = 0");
         } catch (SQLException failure) {
@@ -117,15 +143,15 @@ final class Database {
             return "tidb";
         }
         // Druid and Seata parse each statement, and do not know MariaDB's own syntax.
-        boolean parsed = Pools.layers(dataSource).flatMap(Wrappers::types).map(Class::getName)
-                .anyMatch(name -> name.contains(".druid.") || name.contains(".seata."));
+        boolean parsed = Stream.of(dataSource, pool).flatMap(Pools::layers).flatMap(Wrappers::types)
+                .map(Class::getName).anyMatch(name -> name.contains(".druid.") || name.contains(".seata."));
         return mariadb && !parsed && !enabledVariables.contains(TIMEOUT_ROLLS_BACK) ? "mariadb" : "mysql";
     }
 
     /** Fails unless the application's own user may insert into the record table. */
     void checkClaims(String operation, String table) {
         String noRows = " FROM " + quoted(table) + " WHERE trace_id IS NULL";
-        try (Connection connection = dataSource.getConnection();
+        try (Connection connection = pool.getConnection();
                 java.sql.Statement probe = connection.createStatement()) {
             probe.executeUpdate("INSERT INTO " + quoted(table) + " (" + REQUIRED + ") SELECT " + REQUIRED + noRows);
             ResultSetMetaData columns = probe.executeQuery("SELECT *" + noRows).getMetaData();

@@ -2,6 +2,7 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.support.Wrappers;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;

@@ -9,9 +9,7 @@ import io.nebis.spring.effects.Effects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.aopalliance.intercept.MethodInvocation;
-import org.springframework.transaction.NoTransactionException;
 import org.springframework.transaction.TransactionStatus;
-import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
 /** One attempt in execute mode. If the method ran in a transaction, the record is SUCCESS only after its commit. */
 final class ExecuteAttempt {
@@ -32,16 +30,62 @@ final class ExecuteAttempt {
 
     Object run() throws Throwable {
         TransactionWatch.noteCallersTransaction(execution);
-        boolean future = execution.method().returnsFuture();
         Object value;
         try {
             value = execution.proceed();
         } catch (Throwable failure) {
-            Result failed = execution.failure(failure);
-            finish(watch == null || future ? failed : committedDespite(failure, failed), failed);
+            endWithFailure(failure);
             throw failure;
         }
-        if (future && value instanceof CompletionStage<?> stage) {
+        return endWithValue(value);
+    }
+
+    Object runInside(MethodInvocation invocation) throws Throwable {
+        watchTransaction();
+        TransactionStatus status = watch != null && transactional ? DeferredWrites.currentStatus() : null;
+        boolean owns = status != null && status.isNewTransaction();
+        Effects declared = execution.method().effects().isDeclared() ? execution.effects().orElse(null) : null;
+        try {
+            Object value = invocation.proceed();
+            if (owns || declared != null && watch != null) {
+                flush(status, declared != null);
+            }
+            methodReturned(value);
+            return value;
+        } catch (Throwable failure) {
+            if (declared != null && watch != null && !owns) {
+                flushForCaller(failure);
+            }
+            throw failure;
+        } finally {
+            if (declared != null && owns) {
+                DeferredWrites.watchCommit(declared);
+            }
+        }
+    }
+
+    /** Follows the transaction in which the method runs now. */
+    void watchTransaction() {
+        ranBefore |= watch != null && watch.ending() != Ending.ROLLED_BACK;
+        returned = false;
+        watch = TransactionWatch.start();
+    }
+
+    void methodReturned(Object value) {
+        returnedValue = value;
+        returned = true;
+    }
+
+    void endWithFailure(Throwable failure) {
+        leaveCallersTransaction();
+        Result failed = execution.failure(failure);
+        finish(watch == null || execution.method().returnsFuture() ? failed : committedDespite(failure, failed), failed);
+    }
+
+    /** Returns what the caller gets. */
+    Object endWithValue(Object value) {
+        leaveCallersTransaction();
+        if (execution.method().returnsFuture() && value instanceof CompletionStage<?> stage) {
             if (watch == null || watch.ending() == Ending.COMMITTED) {
                 return execution.finishLater(stage);
             }
@@ -49,37 +93,48 @@ final class ExecuteAttempt {
             execution.detach();
             return stage.whenComplete(this::completed);
         }
-        finish(execution.resultToFinish(value), rolledBack());
+        Result result = execution.resultToFinish(value);
+        // A declared method that rolls its own transaction back has still chosen its value.
+        boolean keepsValue = execution.method().effects().isDeclared() && watch != null && watch.ending() != null;
+        finish(result, keepsValue ? result : rolledBack());
         return value;
     }
 
-    Object runInside(MethodInvocation invocation) throws Throwable {
-        ranBefore |= watch != null && watch.ending() != Ending.ROLLED_BACK;
-        returned = false;
-        watch = TransactionWatch.start();
-        returnedValue = invocation.proceed();
-        if (watch != null && transactional) {
-            flush();
+    /** A declared method that has no open write does not wait for its caller's transaction. */
+    private void leaveCallersTransaction() {
+        if (watch != null && watch.ending() == null && execution.method().effects().isDeclared()
+                && execution.effects().filter(effects -> !effects.hasOpenWrites()).isPresent()) {
+            watch = null;
         }
-        returned = true;
-        return returnedValue;
     }
 
     /** If JPA violates a constraint here, that is a rollback. During the commit, the outcome would be unknown. */
-    private static void flush() {
-        TransactionStatus status;
-        try {
-            status = TransactionAspectSupport.currentTransactionStatus();
-        } catch (NoTransactionException none) {
+    private static void flush(TransactionStatus status, boolean allSessions) {
+        if (status != null && status.isRollbackOnly()) {
             return;
         }
-        if (status.isNewTransaction() && !status.isRollbackOnly()) {
-            try {
+        try {
+            if (status != null) {
                 status.flush();
-            } catch (RuntimeException failure) {
-                status.setRollbackOnly();
-                throw failure;
             }
+            if (allSessions) {
+                DeferredWrites.flush();
+            }
+        } catch (RuntimeException failure) {
+            if (status != null) {
+                status.setRollbackOnly();
+            }
+            throw failure;
+        }
+    }
+
+    /** The caller may catch the exception and commit what the method has left in its sessions. */
+    private static void flushForCaller(Throwable failure) {
+        try {
+            DeferredWrites.flush();
+        } catch (RuntimeException again) {
+            // A session that cannot be flushed cannot be committed either.
+            failure.addSuppressed(again);
         }
     }
 
@@ -120,8 +175,7 @@ final class ExecuteAttempt {
             return ifCommitted;
         }
         execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
-        return ending == Ending.ROLLED_BACK && !ranBefore ? ifRolledBack
-                : Result.failed(Certainty.UNKNOWN, "it is not known whether the transaction committed");
+        return ending == Ending.ROLLED_BACK && !ranBefore ? ifRolledBack : execution.undecided();
     }
 
     /** The setting `unlisted` decides, because a rollback does not undo effects in other systems. */

@@ -9,6 +9,8 @@ import io.nebis.spring.boot.Pools;
 import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
+import io.nebis.spring.effects.DeclaredEffects;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,7 +27,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
 
     private final BeanFactory beans;
     private final ObjectProvider<NebisSettings> settings;
-    private final Map<DataSource, Database> databases = new ConcurrentHashMap<>();
+    private final Map<List<DataSource>, Database> databases = new ConcurrentHashMap<>();
 
     LocalTransactionStrategy(BeanFactory beans, ObjectProvider<NebisSettings> settings) {
         this.beans = beans;
@@ -36,13 +38,19 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     public TransactionPlan plan(IdempotentMethod method) {
         DeclaredTransaction transaction = DeclaredTransaction.of(method, beans);
         String mode = method.requestedSetting("mode");
+        boolean declared = method.effects().isDeclared();
+        if (method.effects() == DeclaredEffects.DATABASE && !method.returnsFuture() && transaction != null
+                && transaction.writes() && transaction.dataSource() == null) {
+            throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: its "
+                    + "transaction manager has no JDBC DataSource. Change that, or use effects = \"external\"");
+        }
         if ("atomic".equalsIgnoreCase(mode)) {
             String obstacle = obstacle(method, transaction);
             if (obstacle != null) {
                 throw new IllegalStateException("operation '" + method.name() + "' cannot have `mode: atomic`, because "
                         + obstacle + ". Change that, or set `mode: execute` for this operation.");
             }
-            return new AtomicPlan(transaction, database(transaction));
+            return atomicPlan(method, transaction);
         }
         if (mode == null && method.hasOwnSetting("claim")
                 && "inside".equalsIgnoreCase(method.requestedSetting("claim"))) {
@@ -58,10 +66,10 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
-            return new ExecutePlan(true, true);
+            return new ExecutePlan(true, !declared);
         }
         LOG.info("Operation '{}' commits its record in its transaction", method.name());
-        return new AtomicPlan(transaction, database(transaction));
+        return atomicPlan(method, transaction);
     }
 
     @Override
@@ -78,7 +86,7 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         String obstacle = obstacle(method, transaction);
         if (obstacle == null && method.requestedSetting("shards") != null) {
             obstacle = "its records have `shards`";
-        } else if (obstacle == null && !isOnRecordDatabase(method, transaction)) {
+        } else if (obstacle == null && (routes(transaction) || !isOnRecordDatabase(method, transaction))) {
             obstacle = ELSEWHERE + " (`mode: atomic` says that it is)";
         }
         if (obstacle != null) {
@@ -93,20 +101,32 @@ final class LocalTransactionStrategy implements TransactionStrategy {
                 || method.requestedSetting("transaction-hooks") != null;
     }
 
+    private AtomicPlan atomicPlan(IdempotentMethod method, DeclaredTransaction transaction) {
+        return new AtomicPlan(transaction, database(method, transaction),
+                method.effects().isDeclared() && routes(transaction));
+    }
+
+    /** For a declared method, it is enough that the transaction can be there. Each call checks its connection. */
     private boolean isOnRecordDatabase(IdempotentMethod method, DeclaredTransaction transaction) {
         NebisSettings known = settings.getIfAvailable();
         if (known == null || transaction.dataSource() == null || method.requestedSetting("shards") != null
-                || isRouting(transaction.dataSource())) {
+                || Pools.layers(transaction.dataSource()).anyMatch(Pools::shards)
+                || routes(transaction) && !method.effects().isDeclared()) {
             return false;
         }
-        String name = Objects.requireNonNullElse(method.requestedSetting("datasource-name"), "primary");
+        String name = dataSourceName(method);
         boolean hosted = "host-sql".equals(known.get("datasources." + name + ".driver"));
         String records = hosted ? known.hostLocation("datasources." + name) : recordLocation(name);
         if (records.isEmpty() && !hosted) {
             return false;
         }
-        return known.borrowedDataSource(name) == transaction.dataSource()
-                || !records.isEmpty() && records.equals(database(transaction).location());
+        boolean borrowed = routes(transaction) ? records.isEmpty() && known.borrowedPool(name) != null
+                : known.borrowedDataSource(name) == transaction.dataSource();
+        return borrowed || !records.isEmpty() && records.equals(database(method, transaction).location());
+    }
+
+    private static String dataSourceName(IdempotentMethod method) {
+        return Objects.requireNonNullElse(method.requestedSetting("datasource-name"), "primary");
     }
 
     private String recordLocation(String dataSource) {
@@ -121,9 +141,8 @@ final class LocalTransactionStrategy implements TransactionStrategy {
     }
 
     /** A routing data source chooses its database for each transaction. Several libraries have their own kind. */
-    private static boolean isRouting(DataSource dataSource) {
-        return Pools.layers(dataSource).flatMap(Wrappers::types).map(Class::getSimpleName)
-                .anyMatch(name -> name.contains("Routing") || name.contains("Sharding"));
+    private static boolean routes(DeclaredTransaction transaction) {
+        return Pools.layers(transaction.dataSource()).anyMatch(Pools::choosesTarget);
     }
 
     /** Returns why the method's transaction cannot write a record, or null. */
@@ -140,10 +159,16 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         if (transaction.dataSource() == null) {
             return "its transaction manager has no JDBC DataSource";
         }
-        return database(transaction).obstacle();
+        return database(method, transaction).obstacle();
     }
 
-    private Database database(DeclaredTransaction transaction) {
-        return databases.computeIfAbsent(transaction.dataSource(), Database::inspect);
+    /** Behind a routing data source, this is the database of the records, whichever target is the default. */
+    private Database database(IdempotentMethod method, DeclaredTransaction transaction) {
+        NebisSettings known = settings.getIfAvailable();
+        DataSource pool = known != null && method.effects().isDeclared() && routes(transaction)
+                ? known.borrowedPool(dataSourceName(method)) : null;
+        return databases.computeIfAbsent(
+                List.of(transaction.dataSource(), Objects.requireNonNullElse(pool, transaction.dataSource())),
+                sources -> Database.inspect(sources.get(0), sources.get(1)));
     }
 }

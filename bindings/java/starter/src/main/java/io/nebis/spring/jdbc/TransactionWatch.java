@@ -68,10 +68,14 @@ final class TransactionWatch implements TransactionSynchronization {
     }
 
     /** Calls the listener when the transaction has ended, or at once if it has. */
-    synchronized void whenEnded(Consumer<Ending> newListener) {
-        listener = newListener;
-        if (ending != null) {
-            listener.accept(ending);
+    void whenEnded(Consumer<Ending> newListener) {
+        Ending known;
+        synchronized (this) {
+            listener = newListener;
+            known = ending;
+        }
+        if (known != null) {
+            newListener.accept(known);
         }
     }
 
@@ -102,20 +106,30 @@ final class TransactionWatch implements TransactionSynchronization {
     }
 
     @Override
-    public synchronized void afterCompletion(int status) {
+    public void afterCompletion(int status) {
+        Consumer<Ending> waiting;
+        synchronized (this) {
+            ending = endingOf(status);
+            waiting = listener;
+        }
+        // The listener waits for the store, which a virtual thread must not do inside a monitor.
+        if (waiting != null) {
+            waiting.accept(ending());
+        }
+    }
+
+    private Ending endingOf(int status) {
         if (foreignEnding) {
-            ending = Ending.UNDECIDED;
-        } else if (undone) {
-            ending = Ending.ROLLED_BACK;
-        } else if (status == STATUS_COMMITTED) {
+            return Ending.UNDECIDED;
+        }
+        if (undone) {
+            return Ending.ROLLED_BACK;
+        }
+        if (status == STATUS_COMMITTED) {
             // Without `committing`, the work was done in a callback after the commit.
-            ending = committing && !mayBeUndone ? Ending.COMMITTED : Ending.UNDECIDED;
-        } else {
-            // Spring also reports a rollback after a commit whose reply was lost.
-            ending = committing ? Ending.UNDECIDED : Ending.ROLLED_BACK;
+            return committing && !mayBeUndone ? Ending.COMMITTED : Ending.UNDECIDED;
         }
-        if (listener != null) {
-            listener.accept(ending);
-        }
+        // Spring also reports a rollback after a commit whose reply was lost.
+        return committing ? Ending.UNDECIDED : Ending.ROLLED_BACK;
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.key;
 
-import io.nebis.spring.caller.ReactiveCaller;
-import io.nebis.spring.caller.ReactiveRequest;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.listener.CurrentMessage;
 import io.nebis.spring.web.CurrentRequest;
@@ -62,10 +60,10 @@ public final class HeaderReader {
                 BrokerHeaders.read(message, headers);
             }
             // A service may send such a message for an HTTP request, whose headers then take precedence.
-            visitRequest(names, visitor.andThen((name, value) -> headers.remove(name)));
+            CurrentRequest.get().headers(names, visitor.andThen((name, value) -> headers.remove(name)));
             visit(headers, names, visitor);
         } else {
-            visitRequest(names, visitor);
+            CurrentRequest.get().headers(names, visitor);
         }
     }
 
@@ -74,19 +72,6 @@ public final class HeaderReader {
             Object value = headers.get(name);
             if (value != null) {
                 visitor.accept(name, value instanceof byte[] bytes ? text(bytes) : value.toString());
-            }
-        }
-    }
-
-    private static void visitRequest(List<String> names, BiConsumer<String, String> visitor) {
-        ReactiveRequest reactive = ReactiveCaller.current().request();
-        if (reactive != null) {
-            reactive.headers(names, visitor);
-        } else if (names == null) {
-            CurrentRequest.headers(null, visitor);
-        } else {
-            for (String name : names) {
-                CurrentRequest.headers(name, visitor);
             }
         }
     }

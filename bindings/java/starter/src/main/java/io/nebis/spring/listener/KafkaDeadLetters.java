@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.admin.Admin;
@@ -42,7 +44,8 @@ final class KafkaDeadLetters {
     private final Supplier<Map<String, Object>> consumerProperties;
     private final String group;
     private final String topic;
-    /** Guarded by this object. */
+    /** Guards the two clients. A monitor would pin the carrier of a virtual thread that waits for the broker. */
+    private final Lock lock = new ReentrantLock();
     private KafkaConsumer<byte[], byte[]> source;
     private KafkaProducer<byte[], byte[]> producer;
 
@@ -52,7 +55,8 @@ final class KafkaDeadLetters {
         this.topic = topic;
     }
 
-    synchronized void park(TopicPartition partition, long offset, List<Header> added) throws Exception {
+    void park(TopicPartition partition, long offset, List<Header> added) throws Exception {
+        lock.lock();
         try {
             if (source == null) {
                 source = reader(Map.of("max.partition.fetch.bytes", 1));
@@ -73,6 +77,8 @@ final class KafkaDeadLetters {
         } catch (Exception e) {
             close();
             throw e;
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -86,7 +92,8 @@ final class KafkaDeadLetters {
         }
     }
 
-    synchronized void close() {
+    void close() {
+        lock.lock();
         var reader = source;
         var writer = producer;
         source = null;
@@ -95,6 +102,8 @@ final class KafkaDeadLetters {
             if (writer != null) {
                 writer.close(Subscription.TIMEOUT);
             }
+        } finally {
+            lock.unlock();
         }
     }
 
@@ -137,7 +146,16 @@ final class KafkaDeadLetters {
         }
     }
 
-    private synchronized void append(ConsumerRecord<byte[], byte[]> record) throws Exception {
+    private void append(ConsumerRecord<byte[], byte[]> record) throws Exception {
+        lock.lock();
+        try {
+            send(record);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void send(ConsumerRecord<byte[], byte[]> record) throws Exception {
         if (producer == null) {
             producer = new KafkaProducer<>(connection(Map.of("acks", "all", "enable.idempotence", false, "linger.ms", 0,
                     "compression.type", "gzip", "max.request.size", MAX_BYTES, "buffer.memory", 2L * MAX_BYTES,

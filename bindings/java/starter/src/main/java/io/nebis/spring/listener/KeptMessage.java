@@ -3,7 +3,7 @@ package io.nebis.spring.listener;
 
 import io.nebis.jni.NativeDelivery;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.effects.Causes;
+import io.nebis.spring.support.Causes;
 
 /** Ends a listener's call for a message that Nebis takes care of. It never reaches the application's error handling. */
 final class KeptMessage extends IdempotentException {

@@ -4,7 +4,7 @@ package io.nebis.spring.listener;
 import com.rabbitmq.client.Channel;
 import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.Header;
-import io.nebis.spring.effects.Causes;
+import io.nebis.spring.support.Causes;
 import java.util.List;
 import java.util.Map;
 import org.springframework.amqp.AmqpRejectAndDontRequeueException;

@@ -2,7 +2,7 @@
 package io.nebis.spring.listener;
 
 import io.nebis.jni.Header;
-import io.nebis.spring.effects.Causes;
+import io.nebis.spring.support.Causes;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

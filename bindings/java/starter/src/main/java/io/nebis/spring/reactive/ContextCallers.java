@@ -3,8 +3,8 @@ package io.nebis.spring.reactive;
 
 import io.nebis.spring.caller.Login;
 import io.nebis.spring.caller.ReactiveCaller;
-import io.nebis.spring.caller.ReactiveRequest;
 import io.nebis.spring.caller.SecurityCaller;
+import io.nebis.spring.web.InboundRequest;
 import java.security.Principal;
 import org.springframework.security.core.Authentication;
 import org.springframework.security.core.context.ReactiveSecurityContextHolder;
@@ -22,13 +22,13 @@ public final class ContextCallers {
     public static Mono<ReactiveCaller> find() {
         return Mono.deferContextual(context -> {
             Mono<Login> secured = HAS_SECURITY ? Security.login() : Mono.empty();
-            if (!context.hasKey(ReactiveRequest.class)) {
-                return secured.map(login -> new ReactiveCaller(login, null, null)).defaultIfEmpty(ReactiveCaller.NONE);
+            if (!context.hasKey(InboundRequest.class)) {
+                return secured.map(login -> new ReactiveCaller(login, null)).defaultIfEmpty(ReactiveCaller.NONE);
             }
-            WebFluxRequest request = (WebFluxRequest) context.get(ReactiveRequest.class);
+            WebFluxRequest request = (WebFluxRequest) context.get(InboundRequest.class);
             return secured.switchIfEmpty(request.exchange().<Principal>getPrincipal().mapNotNull(ContextCallers::login))
-                    .singleOptional().zipWith(request.sender(),
-                            (login, sender) -> new ReactiveCaller(login.orElse(null), sender, request));
+                    .singleOptional().delayUntil(login -> request.findSender())
+                    .map(login -> new ReactiveCaller(login.orElse(null), request));
         });
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.reactive;
 
-import io.nebis.spring.caller.ReactiveCaller;
+import io.nebis.spring.web.CurrentRequest;
 import java.util.Optional;
 import org.springframework.web.server.ServerWebExchange;
 
@@ -11,6 +11,6 @@ public final class CurrentExchange {
 
     /** Returns the request for which Nebis is calling the bean, if there is one. */
     public static Optional<ServerWebExchange> get() {
-        return ReactiveCaller.currentRequest().map(request -> (ServerWebExchange) request.exchange());
+        return Optional.ofNullable((ServerWebExchange) CurrentRequest.get().exchange());
     }
 }

@@ -5,7 +5,9 @@ import io.nebis.jni.Response;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.web.BodyUse;
+import io.nebis.spring.web.Handlers;
 import io.nebis.spring.web.HttpValues;
+import io.nebis.spring.web.ProtectedHandler;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -13,10 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInterceptor;
-import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.context.ApplicationContext;
 import org.springframework.core.Ordered;
+import org.springframework.http.HttpStatusCode;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.bind.annotation.RequestBody;
@@ -28,22 +30,24 @@ import org.springframework.web.reactive.HandlerResultHandler;
 import org.springframework.web.reactive.result.method.annotation.RequestMappingHandlerAdapter;
 import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Signal;
 
 /**
  * Calls controller methods through Spring's own adapter. A protected one gets a request that can be hashed and a
  * response that can be stored. If it has a plain value, it blocks, and so runs on a worker thread.
  */
 public final class WebFluxAdapter implements HandlerAdapter, Ordered {
-    private final Function<HandlerMethod, BodyUse> methods;
-    private final UnfinishedErrors unfinished;
+    private final Function<HandlerMethod, ProtectedHandler> methods;
+    private final RefusalErrors refusals;
     private final SingletonSupplier<List<HandlerAdapter>> adapters;
     private final SingletonSupplier<List<HandlerResultHandler>> renderers;
     private final SingletonSupplier<RequestMappingHandlerAdapter> onWorkers;
 
     /** {@code methods} returns null if Nebis is disabled. */
-    public WebFluxAdapter(ApplicationContext context, Executor workers, Function<HandlerMethod, BodyUse> methods) {
+    public WebFluxAdapter(ApplicationContext context, Executor workers,
+                          Function<HandlerMethod, ProtectedHandler> methods) {
         this.methods = methods;
-        unfinished = new UnfinishedErrors(context);
+        refusals = new RefusalErrors(context);
         adapters = SingletonSupplier.of(() -> context.getBeanProvider(HandlerAdapter.class).orderedStream()
                 .filter(adapter -> !(adapter instanceof WebFluxAdapter)).toList());
         renderers = SingletonSupplier.of(() ->
@@ -69,18 +73,19 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
             return adapterFor(method).handle(exchange, method);
         }
         request.update(exchange);
-        BodyUse use = AopUtils.isAopProxy(method.getBean()) && method.hasMethodAnnotation(Idempotent.class)
+        ProtectedHandler protection = AopUtils.isAopProxy(method.getBean()) && method.hasMethodAnnotation(Idempotent.class)
                 ? methods.apply(method) : null;
-        if (use == null) {
+        if (protection == null) {
             return adapterFor(method).handle(exchange, method).map(result -> guard(result, request, method));
         }
-        Function<ReceivedBody, Mono<Void>> call = body -> callProtected(request, method, body);
-        return (use == BodyUse.NONE ? call.apply(ReceivedBody.unread(exchange))
+        Function<ReceivedBody, Mono<Void>> call = body -> callProtected(request, method, protection, body);
+        return (protection.bodyUse() == BodyUse.NONE ? call.apply(ReceivedBody.unread(exchange))
                 : ReceivedBody.read(exchange, takesBody(method), onWorkers.obtain().getMessageReaders(), call))
                 .then(Mono.empty());
     }
 
-    private Mono<Void> callProtected(WebFluxRequest request, HandlerMethod method, ReceivedBody body) {
+    private Mono<Void> callProtected(WebFluxRequest request, HandlerMethod method, ProtectedHandler protection,
+                                     ReceivedBody body) {
         WebFluxExchange response = new WebFluxExchange(method.getMethod(), body);
         ServerWebExchange exchange = body.exchange().mutate().response(response).build();
         request.update(exchange);
@@ -89,8 +94,14 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
         Mono<HandlerResult> called = method.getMethod().getReturnType() == Mono.class
                 ? adapterFor(method).handle(exchange, method) : ContextCallers.find().flatMap(caller -> {
                     request.continueUntil(ended); // cancelling would interrupt the worker
-                    return onWorkers.obtain().handle(exchange, withCaller(method, caller, request, response));
+                    return onWorkers.obtain().handle(exchange,
+                            Handlers.around(method, withCaller(method, caller, request, response)));
                 });
+        if (protection.hasRulesOf04() && body.content() != null && Handlers.validates(method)) {
+            called = called.materialize().flatMap(first -> isRefusedBeforeCall(first, response)
+                    ? replayUnvalidated(request, method, protection, response).switchIfEmpty(resultOf(first))
+                    : resultOf(first));
+        }
         return called.map(result -> guard(result, request, method))
                 .flatMap(result -> render(exchange, result).onErrorResume(failure -> !response.isReplaced(),
                         failure -> response.abandonLater()
@@ -103,10 +114,39 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
                 .doFinally(signal -> ended.complete(null));
     }
 
+    /** The application's exception handlers run inside Spring's adapter, so their result may stand for the refusal. */
+    private static boolean isRefusedBeforeCall(Signal<HandlerResult> signal, WebFluxExchange response) {
+        return !response.wasCalled() && (Handlers.isValidationFailure(signal.getThrowable())
+                || signal.hasValue() && !response.calls(signal.get().getReturnTypeSource().getMethod()));
+    }
+
+    private static Mono<HandlerResult> resultOf(Signal<HandlerResult> signal) {
+        return Mono.just(signal).dematerialize();
+    }
+
+    /** Is empty unless the request has a record; see {@link Handlers}. */
+    private Mono<HandlerResult> replayUnvalidated(WebFluxRequest request, HandlerMethod method,
+                                                  ProtectedHandler protection, WebFluxExchange response) {
+        HttpStatusCode refusalStatus = response.getStatusCode();
+        response.allowOnlyReplay();
+        MethodInterceptor onlyRepeats = call -> {
+            if (!protection.isRepeat(call, response)) {
+                return null;
+            }
+            response.called();
+            response.setStatusCode(null);
+            return call.proceed();
+        };
+        return ContextCallers.find().flatMap(caller -> onWorkers.obtain().handle(request.exchange(),
+                        Handlers.unvalidated(method, withCaller(method, caller, request, response), onlyRepeats)))
+                .onErrorComplete(failure -> !response.wasCalled()).filter(result -> response.wasCalled())
+                .switchIfEmpty(Mono.fromRunnable(() -> response.setStatusCode(refusalStatus)));
+    }
+
     private HandlerResult guard(HandlerResult result, WebFluxRequest request, HandlerMethod method) {
         DispatchExceptionHandler application = result.getExceptionHandler();
         return result.setExceptionHandler((exchange, failure) -> {
-            Response problem = unfinished.intercept(request, method.getBeanType(), failure);
+            Response problem = refusals.intercept(request, method.getBeanType(), failure);
             if (problem != null) {
                 return Messages.send(exchange.getResponse(), problem).then(Mono.empty());
             }
@@ -114,24 +154,19 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
         });
     }
 
-    /** A method with a plain value cannot see the Reactor context, so a proxy puts the caller on its thread. */
-    private HandlerMethod withCaller(HandlerMethod method, ReactiveCaller caller, WebFluxRequest request,
-                                     WebFluxExchange response) {
-        ProxyFactory factory = new ProxyFactory();
-        factory.setTarget(method.getBean());
-        factory.setProxyTargetClass(true);
-        factory.addAdvice((MethodInterceptor) call -> {
+    /** A method with a plain value cannot see the Reactor context, so this advice puts the caller on its thread. */
+    private MethodInterceptor withCaller(HandlerMethod method, ReactiveCaller caller, WebFluxRequest request,
+                                         WebFluxExchange response) {
+        return call -> {
             try {
                 return caller.call(call::proceed);
             } catch (Throwable failure) {
                 response.abandon();
-                Optional.ofNullable(unfinished.intercept(request, method.getBeanType(), failure))
+                Optional.ofNullable(refusals.intercept(request, method.getBeanType(), failure))
                         .ifPresent(response::respondWith);
                 throw failure;
             }
-        });
-        return new HandlerMethod(factory.getProxy(method.getBeanType().getClassLoader()), method.getMethod())
-                .createWithValidateFlags();
+        };
     }
 
     private Mono<Void> render(ServerWebExchange exchange, HandlerResult result) {

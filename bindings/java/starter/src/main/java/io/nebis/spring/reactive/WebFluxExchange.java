@@ -34,6 +34,8 @@ final class WebFluxExchange extends ServerHttpResponseDecorator implements Contr
     /** Null if it was not held back. */
     private volatile byte[] body = {};
     private volatile Response replacement;
+    private volatile boolean called;
+    private volatile boolean mayRun = true;
 
     WebFluxExchange(Method method, ReceivedBody received) {
         super(received.exchange().getResponse());
@@ -48,6 +50,15 @@ final class WebFluxExchange extends ServerHttpResponseDecorator implements Contr
 
     boolean isReplaced() {
         return replacement != null;
+    }
+
+    boolean wasCalled() {
+        return called;
+    }
+
+    /** A validator has refused the request. */
+    void allowOnlyReplay() {
+        mayRun = false;
     }
 
     void respondAfter(CompletableFuture<?> future) {
@@ -82,6 +93,16 @@ final class WebFluxExchange extends ServerHttpResponseDecorator implements Contr
     @Override
     public Request received(String extraParameter) {
         return received.toHash(extraParameter);
+    }
+
+    @Override
+    public void called() {
+        called = true;
+    }
+
+    @Override
+    public boolean mayRun() {
+        return mayRun;
     }
 
     @Override

@@ -4,9 +4,9 @@ package io.nebis.spring.reactive;
 import io.nebis.jni.Header;
 import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.caller.ReactiveRequest;
-import io.nebis.spring.effects.Causes;
+import io.nebis.spring.support.Causes;
 import io.nebis.spring.web.ControllerExchange;
+import io.nebis.spring.web.InboundRequest;
 import java.lang.reflect.Method;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -21,7 +21,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /** What the protected methods of one WebFlux request share. */
-final class WebFluxRequest implements ReactiveRequest {
+final class WebFluxRequest implements InboundRequest {
     static final String ATTRIBUTE = WebFluxRequest.class.getName();
 
     /** The client and the running attempts. The request is cancelled when none of them is left. */
@@ -29,7 +29,8 @@ final class WebFluxRequest implements ReactiveRequest {
     private final Disposable.Swap handling = Disposables.swap();
     private volatile ServerWebExchange exchange;
     private volatile WebFluxExchange controller;
-    private volatile IdempotentException unfinished;
+    private volatile IdempotentException protectedRefusal;
+    private volatile Sender sender;
 
     WebFluxRequest(ServerWebExchange exchange) {
         this.exchange = exchange;
@@ -40,7 +41,7 @@ final class WebFluxRequest implements ReactiveRequest {
         return Mono.create(sink -> {
             sink.onCancel(this::leave);
             handling.update(handler.subscribe(null, sink::error, sink::success,
-                    Context.of(sink.contextView()).put(ReactiveRequest.class, this)));
+                    Context.of(sink.contextView()).put(InboundRequest.class, this)));
         });
     }
 
@@ -53,22 +54,32 @@ final class WebFluxRequest implements ReactiveRequest {
         controller = called;
     }
 
-    /** Returns the cause that means that the request has no outcome yet, or null. */
-    IdempotentException unfinishedIn(Throwable failure) {
-        IdempotentException marked = unfinished;
+    /** Returns the cause that was passed to {@link #protectStatus}, or null. */
+    IdempotentException refusalIn(Throwable failure) {
+        IdempotentException marked = protectedRefusal;
         return marked != null && Causes.of(failure).anyMatch(marked::equals) ? marked : null;
     }
 
-    Mono<Sender> sender() {
+    /** Prepares {@link #sender}, because the session is loaded asynchronously. */
+    Mono<Sender> findSender() {
         InetSocketAddress peer = exchange.getRequest().getRemoteAddress();
-        Sender sender = new Sender(Messages.list(exchange.getRequest().getHeaders()),
+        Sender found = new Sender(Messages.list(exchange.getRequest().getHeaders()),
                 exchange.getRequest().getURI().getRawQuery(), addressOf(peer), null);
-        if (exchange.getRequest().getCookies().isEmpty()) {
-            return Mono.just(sender);
-        }
-        return exchange.getSession().filter(this::wasSent)
-                .map(session -> sender.withSession(session.getId(), session.getAttributes().keySet()))
-                .defaultIfEmpty(sender);
+        Mono<WebSession> sent = exchange.getRequest().getCookies().isEmpty() ? Mono.empty()
+                : exchange.getSession().filter(this::wasSent);
+        return sent.map(session -> found.withSession(session.getId(), session.getAttributes().keySet()))
+                .defaultIfEmpty(found).doOnNext(complete -> sender = complete);
+    }
+
+    @Override
+    public Sender sender() {
+        return sender;
+    }
+
+    /** WebFlux sends an empty value with the status 200. */
+    @Override
+    public boolean keepsStatus() {
+        return false;
     }
 
     /** The host string would be a name once other code has looked that up. */
@@ -106,8 +117,8 @@ final class WebFluxRequest implements ReactiveRequest {
     }
 
     @Override
-    public void markUnfinished(IdempotentException refusal) {
-        unfinished = refusal;
+    public void protectStatus(IdempotentException refusal) {
+        protectedRefusal = refusal;
     }
 
     @Override

@@ -2,10 +2,8 @@
 package io.nebis.spring.seata;
 
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.boot.NebisSettings;
 import io.nebis.spring.core.IdempotentMethod;
 import java.lang.reflect.AnnotatedElement;
-import java.util.Arrays;
 import java.util.List;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -43,22 +41,19 @@ final class GlobalTransactions {
     }
 
     /** Returns the mode that was chosen for this method, or an empty text. Of the general modes only "mark" counts. */
-    static String chosenMode(IdempotentMethod method, NebisSettings settings) {
+    static String chosenMode(IdempotentMethod method) {
         String mode = method.requestedSetting("mode");
-        boolean own = !method.annotation().mode().isEmpty()
-                || Arrays.stream(method.annotation().settings()).anyMatch(setting -> setting.startsWith("mode="))
-                || settings.get("operations." + method.name() + ".mode") != null;
-        return own || "mark".equals(mode) ? mode : "";
+        return method.hasOwnSetting("mode") || "mark".equals(mode) ? mode : "";
     }
 
     /** Refuses a call inside the caller's global transaction if its record would be final before the decision. */
-    static void refuseEarlyRecord(IdempotentMethod method, NebisSettings settings, String remedy) {
+    static void refuseEarlyRecord(IdempotentMethod method, String remedy) {
         boolean atomic = "atomic".equals(method.mode());
-        boolean unintended = "execute".equals(method.mode()) && chosenMode(method, settings).isEmpty();
+        boolean unintended = "execute".equals(method.mode()) && chosenMode(method).isEmpty();
         if ((atomic || unintended) && !"NOT_SUPPORTED".equals(propagation(method))) {
             throw new NotExecutedException(method.name() + " was called inside a global transaction of Seata, but in "
                     + "mode " + method.mode() + " it would replay a result that a global rollback can undo. " + remedy
-                    + " If its effect is not part of that transaction, set mode = \"execute\".");
+                    + " If its effect is not part of that transaction, set effects = \"external\".");
         }
     }
 }

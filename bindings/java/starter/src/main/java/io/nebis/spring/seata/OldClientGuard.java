@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
-import io.nebis.spring.boot.NebisSettings;
 import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
@@ -16,18 +15,16 @@ final class OldClientGuard implements TransactionStrategy {
     static final String ROOT_CONTEXT = "io.seata.core.context.RootContext";
     private static final String REMEDY = "Use Seata's client from the group org.apache.seata instead of io.seata.";
 
-    private final ApplicationContext context;
     private final Method currentXid;
 
     OldClientGuard(ApplicationContext context) {
-        this.context = context;
         this.currentXid = ClassUtils.getMethod(ClassUtils.resolveClassName(ROOT_CONTEXT, context.getClassLoader()),
                 "getXID");
     }
 
     @Override
     public TransactionPlan plan(IdempotentMethod method) {
-        String mode = GlobalTransactions.chosenMode(method, context.getBean(NebisSettings.class));
+        String mode = GlobalTransactions.chosenMode(method);
         if (GlobalTransactions.isGlobal(method) && !List.of("execute", "mark").contains(mode)) {
             throw new IllegalStateException("this client of Seata is too old for @Idempotent. " + REMEDY);
         }
@@ -37,7 +34,7 @@ final class OldClientGuard implements TransactionStrategy {
     @Override
     public void beforeCall(IdempotentMethod method) {
         if (ReflectionUtils.invokeMethod(currentXid, null) != null) {
-            GlobalTransactions.refuseEarlyRecord(method, context.getBean(NebisSettings.class), REMEDY);
+            GlobalTransactions.refuseEarlyRecord(method, REMEDY);
         }
     }
 }

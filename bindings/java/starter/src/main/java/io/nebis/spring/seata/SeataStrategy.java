@@ -3,7 +3,6 @@ package io.nebis.spring.seata;
 
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeOperation;
-import io.nebis.spring.boot.NebisSettings;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
@@ -48,7 +47,7 @@ final class SeataStrategy implements TransactionStrategy, SmartLifecycle, Applic
                 || context.getBeanNamesForType(GlobalTransactionScanner.class, true, false).length == 0) {
             return null;
         }
-        String mode = GlobalTransactions.chosenMode(method, context.getBean(NebisSettings.class));
+        String mode = GlobalTransactions.chosenMode(method);
         if (mode.equals("execute") || mode.equals("mark")) {
             return null;
         }
@@ -68,7 +67,7 @@ final class SeataStrategy implements TransactionStrategy, SmartLifecycle, Applic
     @Override
     public void beforeCall(IdempotentMethod method) {
         if (RootContext.inGlobalTransaction()) {
-            GlobalTransactions.refuseEarlyRecord(method, context.getBean(NebisSettings.class),
+            GlobalTransactions.refuseEarlyRecord(method,
                     "Add @GlobalTransactional to the method; it joins the caller's transaction.");
         }
     }

@@ -11,16 +11,19 @@ import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.ApplicationContext;
 import org.springframework.core.Ordered;
 import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.context.request.RequestAttributes;
 import org.springframework.web.context.request.RequestContextHolder;
 import org.springframework.web.context.request.ServletRequestAttributes;
 import org.springframework.web.context.request.async.WebAsyncUtils;
+import org.springframework.web.method.ControllerAdviceBean;
 import org.springframework.web.method.HandlerMethod;
 import org.springframework.web.servlet.HandlerAdapter;
 import org.springframework.web.servlet.ModelAndView;
+import org.springframework.web.servlet.mvc.method.annotation.RequestBodyAdvice;
+import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
 
 /**
  * Calls protected controller methods through Spring's own adapter, with a request that can be hashed and a response
@@ -30,12 +33,15 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
     private static final Log LOG = LogFactory.getLog(ControllerAdapter.class);
 
     private final SingletonSupplier<List<HandlerAdapter>> others;
-    private final Function<HandlerMethod, BodyUse> methods;
+    private final SingletonSupplier<ServletExchange.ApplicationAdvice> advice;
+    private final Function<HandlerMethod, ProtectedHandler> methods;
 
     /** {@code methods} returns null if Nebis is disabled. */
-    public ControllerAdapter(ObjectProvider<HandlerAdapter> adapters, Function<HandlerMethod, BodyUse> methods) {
-        others = SingletonSupplier.of(() ->
-                adapters.orderedStream().filter(adapter -> !(adapter instanceof ControllerAdapter)).toList());
+    public ControllerAdapter(ApplicationContext context, Function<HandlerMethod, ProtectedHandler> methods) {
+        others = SingletonSupplier.of(() -> context.getBeanProvider(HandlerAdapter.class).orderedStream()
+                .filter(adapter -> !(adapter instanceof ControllerAdapter)).toList());
+        advice = SingletonSupplier.of(() -> new ServletExchange.ApplicationAdvice(
+                hasAdvice(context, RequestBodyAdvice.class), hasAdvice(context, ResponseBodyAdvice.class)));
         this.methods = methods;
     }
 
@@ -53,17 +59,19 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
     @Override
     public ModelAndView handle(HttpServletRequest original, HttpServletResponse real, Object handler) throws Exception {
         HandlerMethod method = (HandlerMethod) handler;
+        ProtectedHandler protection = methods.apply(method);
         HandlerAdapter adapter =
                 others.obtain().stream().filter(one -> one.supports(handler)).findFirst().orElseThrow();
         boolean resumed = WebAsyncUtils.getAsyncManager(original).hasConcurrentResult();
         ServletExchange exchange = resumed ? ServletExchange.of(original, handler) : null;
         HttpServletRequest request = original;
         if (exchange == null) {
-            BodyUse use = resumed ? BodyUse.NONE : methods.apply(method);
+            BodyUse use = resumed ? BodyUse.NONE : protection.bodyUse();
             ReceivedRequest received =
                     use == BodyUse.NONE ? null : new ReceivedRequest(original, use == BodyUse.STREAM);
             request = received == null ? original : received.request();
-            exchange = new ServletExchange(method, adapter, request, received);
+            exchange = new ServletExchange(method, adapter, request, received,
+                    protection.hasRulesOf04() ? advice.obtain() : ServletExchange.ApplicationAdvice.NONE);
             request.setAttribute(ServletExchange.ATTRIBUTE, exchange);
         }
         CapturedResponse response = exchange.dispatch(real);
@@ -71,7 +79,7 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
         RequestContextHolder.setRequestAttributes(new Attributes(request, response, outer));
         ModelAndView view = null;
         try {
-            view = adapter.handle(request, response, handler);
+            view = call(adapter, request, method, protection, exchange);
         } catch (Exception | Error failure) {
             if (!exchange.isReplaced()) {
                 exchange.abandon();
@@ -90,6 +98,34 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
             return null;
         }
         return view;
+    }
+
+    /** A request that a validator refuses still gets its stored response; see {@link Handlers}. */
+    private static ModelAndView call(HandlerAdapter adapter, HttpServletRequest request, HandlerMethod method,
+                                     ProtectedHandler protection, ServletExchange exchange) throws Exception {
+        try {
+            return adapter.handle(request, exchange.response(), method);
+        } catch (Exception invalid) {
+            if (!Handlers.isValidationFailure(invalid) || !protection.hasRulesOf04() || !exchange.restartForReplay()) {
+                throw invalid;
+            }
+            try {
+                return adapter.handle(request, exchange.response(), Handlers.unvalidated(method, call -> {
+                    if (!protection.isRepeat(call, exchange)) {
+                        throw invalid;
+                    }
+                    exchange.called();
+                    return call.proceed();
+                }));
+            } catch (Exception failure) {
+                throw exchange.wasCalled() ? failure : invalid;
+            }
+        }
+    }
+
+    private static boolean hasAdvice(ApplicationContext context, Class<?> kind) {
+        return ControllerAdviceBean.findAnnotatedBeans(context).stream().map(ControllerAdviceBean::getBeanType)
+                .anyMatch(type -> type != null && kind.isAssignableFrom(type));
     }
 
     /** Spring 6 requires this method. */

@@ -14,6 +14,27 @@ public interface ControllerExchange {
     /** Returns what the client sent, with one more query parameter; null if the body is too large or consumed. */
     Request received(String extraParameter) throws IOException;
 
+    /** Like {@link #received}, with the body that the application's advice has made of it; null if that is the same. */
+    default Request receivedAfterAdvice(String extraParameter) {
+        return null;
+    }
+
+    /** Notes that the method is called for the request. */
+    void called();
+
+    /** Returns false if a validator has refused the request, which may then only be answered from its record. */
+    boolean mayRun();
+
+    /** Returns whether the application has advice that can change a response's body. */
+    default boolean hasResponseAdvice() {
+        return false;
+    }
+
+    /** Returns whether that advice has rendered something in place of this body, and not only wrapped it. */
+    default boolean adviceReplaced(Object body) {
+        return false;
+    }
+
     /** Holds the response back until the listener of {@link #whenRendered} has run, unless it exceeds the limit. */
     void capture(int maxBytes);
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.web;
 
-import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
@@ -64,11 +63,6 @@ public final class HttpValues {
     /** Builds a ResponseStatusException for a stored refusal. */
     public static Throwable errorResponse(Response refusal) {
         return Web.errorResponse(refusal);
-    }
-
-    /** Returns what a status says about the effect, by the engine's table. */
-    public static Certainty certaintyOf(int status, boolean hasRetryAfter) {
-        return NativeRules.httpCertainty(status, hasRetryAfter ? List.of(new Header("Retry-After", "1")) : List.of());
     }
 
     private static final class Web {

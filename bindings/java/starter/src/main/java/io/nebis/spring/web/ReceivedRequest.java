@@ -35,7 +35,8 @@ import org.springframework.web.util.WebUtils;
 
 /** Reads what the client sent, and leaves it readable for the application. */
 final class ReceivedRequest {
-    private static final int MAX_BODY_BYTES = 16 << 20;
+    static final int MAX_BODY_BYTES = 16 << 20;
+
     private static final String FORM = "application/x-www-form-urlencoded";
     /** Spring Security masks this token differently on each page. */
     private static final String CSRF_PARAMETER = "_csrf";
@@ -45,6 +46,8 @@ final class ReceivedRequest {
     private final MultipartRequest multipart;
     /** Null if it is too large, or was consumed before. */
     private byte[] body = {};
+    /** Null unless the application's advice has made another body of it. */
+    private byte[] replacedBody;
 
     /** With {@code readsStream}, the method may read even a form's bytes, for example to check a signature. */
     ReceivedRequest(HttpServletRequest original, boolean readsStream) throws IOException {
@@ -61,16 +64,35 @@ final class ReceivedRequest {
         return request;
     }
 
+    /** Lets the application read the body again. */
+    void rewind() {
+        if (request instanceof WithBody once && body != null) {
+            once.setContent(new ByteArrayInputStream(body));
+        }
+    }
+
+    /** Returns whether the content is one body, as opposed to fields or parts. */
+    boolean isOneBody() {
+        return body != null && body.length > 0 && !form && multipart == null;
+    }
+
+    /** Takes the body as the application reads it. */
+    void readAs(byte[] read) {
+        replacedBody = read.length > MAX_BODY_BYTES || Arrays.equals(read, body) ? null : read;
+    }
+
+    /** See {@link ControllerExchange#receivedAfterAdvice}. */
+    Request toHashAfterAdvice(String extraParameter) {
+        return replacedBody == null ? null : withBody(extraParameter, replacedBody);
+    }
+
     /** See {@link ControllerExchange#received}. */
     Request toHash(String extraParameter) throws IOException {
         if (body == null) {
             return null;
         }
-        String path = request.getRequestURI().substring(request.getContextPath().length());
-        Request received = new Request().method(request.getMethod()).path(withoutSessionId(path));
         if (body.length > 0 && !(form && "POST".equals(request.getMethod()) && isOnlyFields())) {
-            return received.query(Objects.toString(request.getQueryString(), "") + "&" + extraParameter)
-                    .contentType(request.getContentType()).body(body);
+            return withBody(extraParameter, body);
         }
         // The server has merged the query with the form's fields.
         StringJoiner fields = new StringJoiner("&").add(extraParameter);
@@ -87,7 +109,17 @@ final class ReceivedRequest {
                 }
             }
         }
-        return received.query(fields.toString());
+        return methodAndPath().query(fields.toString());
+    }
+
+    private Request withBody(String extraParameter, byte[] content) {
+        return methodAndPath().query(Objects.toString(request.getQueryString(), "") + "&" + extraParameter)
+                .contentType(request.getContentType()).body(content);
+    }
+
+    private Request methodAndPath() {
+        String path = request.getRequestURI().substring(request.getContextPath().length());
+        return new Request().method(request.getMethod()).path(withoutSessionId(path));
     }
 
     static String withoutSessionId(String text) {
@@ -207,11 +239,16 @@ final class ReceivedRequest {
     }
 
     private static final class WithBody extends HttpServletRequestWrapper {
-        private final ServletInputStream stream;
+        private ServletInputStream stream;
         private BufferedReader reader;
 
         WithBody(HttpServletRequest request, InputStream content) {
             super(request);
+            setContent(content);
+        }
+
+        void setContent(InputStream content) {
+            reader = null;
             stream = new ServletInputStream() {
                 private boolean finished;
 

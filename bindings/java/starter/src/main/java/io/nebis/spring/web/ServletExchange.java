@@ -4,13 +4,18 @@ package io.nebis.spring.web;
 import io.nebis.jni.Header;
 import io.nebis.jni.Request;
 import io.nebis.jni.Response;
+import io.nebis.spring.json.Supertypes;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
@@ -18,6 +23,7 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.http.HttpEntity;
+import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.web.bind.annotation.ResponseBody;
 import org.springframework.web.bind.annotation.ResponseStatus;
@@ -35,21 +41,33 @@ final class ServletExchange implements ControllerExchange {
     private static final Log LOG = LogFactory.getLog(ServletExchange.class);
     /** A value that is rendered inside a transaction must not reach the client before the commit. */
     private static final int NO_LIMIT = Integer.MAX_VALUE;
+    private static final int MAX_WRAPPERS = 3;
 
     private final HandlerMethod handler;
     private final HandlerAdapter adapter;
     private final HttpServletRequest request;
     private final ReceivedRequest received;
+    private final ApplicationAdvice advice;
     private final CompletableFuture<Response> rendered = new CompletableFuture<>();
     private volatile CapturedResponse response;
     /** The headers from filters and interceptors, which also run for a replay. */
     private List<Header> earlierHeaders = List.of();
     private int maxBytes;
     private volatile Response replacement;
+    private volatile boolean called;
+    private volatile boolean mayRun = true;
+    /** The body after the application's advice; empty until one is written. */
+    private volatile Optional<Object> written = Optional.empty();
+
+    /** Which kinds of body advice the application has, and the method's rules take into account. */
+    record ApplicationAdvice(boolean onRequests, boolean onResponses) {
+        static final ApplicationAdvice NONE = new ApplicationAdvice(false, false);
+    }
 
     /** {@code received} is null unless the method hashes what the client sent. */
     ServletExchange(HandlerMethod handler, HandlerAdapter adapter, HttpServletRequest request,
-                    ReceivedRequest received) {
+                    ReceivedRequest received, ApplicationAdvice advice) {
+        this.advice = advice;
         this.handler = handler;
         this.adapter = adapter;
         this.request = request;
@@ -101,6 +119,67 @@ final class ServletExchange implements ControllerExchange {
     @Override
     public Request received(String extraParameter) throws IOException {
         return received == null ? null : received.toHash(extraParameter);
+    }
+
+    @Override
+    public Request receivedAfterAdvice(String extraParameter) {
+        return received == null ? null : received.toHashAfterAdvice(extraParameter);
+    }
+
+    /** Returns the request if it is hashed and the application's advice may replace its body, and otherwise null. */
+    ReceivedRequest adviceMayReplace() {
+        return advice.onRequests() && received != null && received.isOneBody() ? received : null;
+    }
+
+    /** Prepares a second reading of a request that has not reached the method. Returns false if there can be none. */
+    boolean restartForReplay() {
+        if (called || received == null) {
+            return false;
+        }
+        mayRun = false;
+        received.rewind();
+        return true;
+    }
+
+    boolean wasCalled() {
+        return called;
+    }
+
+    void wrote(Object body) {
+        written = Optional.ofNullable(body);
+    }
+
+    @Override
+    public void called() {
+        called = true;
+    }
+
+    @Override
+    public boolean mayRun() {
+        return mayRun;
+    }
+
+    @Override
+    public boolean hasResponseAdvice() {
+        return advice.onResponses();
+    }
+
+    @Override
+    public boolean adviceReplaced(Object body) {
+        return body != null && written.filter(made -> !contains(made, body, MAX_WRAPPERS)).isPresent();
+    }
+
+    private static boolean contains(Object wrapper, Object body, int depth) {
+        if (wrapper == body || wrapper == null || depth == 0) {
+            return wrapper == body;
+        }
+        List<Object> parts = new ArrayList<>(wrapper instanceof Map<?, ?> map ? map.values()
+                : wrapper instanceof List<?> list ? list
+                : wrapper instanceof Optional<?> optional ? optional.stream().toList() : List.of());
+        ReflectionUtils.doWithFields(wrapper.getClass(), field -> parts.add(field.get(wrapper)),
+                field -> !Modifier.isStatic(field.getModifiers()) && !Supertypes.isJdk(field.getDeclaringClass())
+                        && field.trySetAccessible());
+        return parts.stream().anyMatch(part -> contains(part, body, depth - 1));
     }
 
     @Override

@@ -23,6 +23,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 public final class Applications {
     public static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
     public static final String NEWEST_DEFAULTS = "nebis.idempotent.defaults=0.4";
+    /** The newest defaults that accept a method without effects, a mode or a window. */
+    public static final String GUESSING_DEFAULTS = "nebis.idempotent.defaults=0.3";
+    public static final String EXTERNAL = "nebis.idempotent.effects=external";
+    public static final String UNDECLARED = "nebis.idempotent.effects=undeclared";
     public static final String OLDEST_DEFAULTS = "nebis.idempotent.defaults=0.2";
     public static final String PER_CALLER = "nebis.idempotent.scope=caller";
     public static final String CREATE_SCHEMA = "nebis.idempotent.datasources.primary.create-schema=true";
@@ -46,7 +50,7 @@ public final class Applications {
     public static SpringApplicationBuilder builder(Class<?>... sources) {
         return new SpringApplicationBuilder(sources).sources(Starter.class, Payments.class).web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF).logStartupInfo(false).registerShutdownHook(false)
-                .properties(NEWEST_DEFAULTS);
+                .properties(NEWEST_DEFAULTS, EXTERNAL);
     }
 
     public static ConfigurableApplicationContext start(String... properties) {

@@ -144,7 +144,7 @@ class ControllerTest {
         }
 
         @PostMapping("/entity")
-        @Idempotent(keyFromHeader = "Idempotency-Key")
+        @Idempotent(keyFromHeader = "Idempotency-Key", effects = "undeclared", settings = "defaults=0.3")
         public ResponseEntity<?> entity(@RequestParam int status) {
             return ResponseEntity.status(status).header("Location", "/order/7").header("Set-Cookie", "session=secret")
                     .header("Authorization", "Bearer secret").header("X-Auth-Token", "secret").header("X-Shop", "7")
@@ -159,7 +159,7 @@ class ControllerTest {
         }
 
         @PostMapping("/refuse")
-        @Idempotent(mode = "execute")
+        @Idempotent(effects = "undeclared", mode = "execute")
         public R<OrderVO> refuse(@RequestParam String how) {
             RUNS.incrementAndGet();
             throw switch (how) {

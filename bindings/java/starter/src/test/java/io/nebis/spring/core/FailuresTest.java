@@ -14,6 +14,7 @@ import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.boot.Applications;
 import jakarta.validation.ConstraintViolationException;
 import jakarta.validation.constraints.Positive;
 import java.io.IOException;
@@ -46,7 +47,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.validation.annotation.Validated;
 import org.springframework.web.server.ResponseStatusException;
 
-/** What an exception means for the record, and what duplicates get while there is no value. */
+/** What an undeclared method's exception means for the record, and what duplicates get while there is no value. */
 class FailuresTest {
     private static final AtomicInteger RUNS = new AtomicInteger();
     private static final ThreadLocal<Callable<String>> WORK = new ThreadLocal<>();
@@ -138,6 +139,7 @@ class FailuresTest {
     @BeforeAll
     static void start() {
         context = Contexts.perCaller(Service.class, Beans.class).properties("nebis.idempotent.mode=execute",
+                Applications.UNDECLARED,
                 "forgeadmin.idempotent.retryable-exceptions[0]=org.springframework.dao.DataAccessException",
                 "forgeadmin.idempotent.retryable-exceptions[1]=java.util.concurrent.TimeoutException",
                 "forgeadmin.idempotent.operations.classified.exception-classifier=stateIsRetryable").run();

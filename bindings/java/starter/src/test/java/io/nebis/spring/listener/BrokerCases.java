@@ -11,6 +11,8 @@ import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.boot.Applications;
+import java.io.UncheckedIOException;
+import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -35,6 +38,9 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** What every broker's listeners must do. The containers give up on a failed message at once, as strict ones do. */
 abstract class BrokerCases {
@@ -94,6 +100,7 @@ abstract class BrokerCases {
                     "nebis.idempotent.brokers." + broker + ".retry.max-delay-millis=40");
         }
         return application.sources(Listeners.class).properties(Applications.CREATE_SCHEMA,
+                Applications.GUESSING_DEFAULTS, Applications.UNDECLARED,
                 "destination=" + destination, "nebis.idempotent.duplicate-handler=return",
                 "nebis.connections=application", "spring.datasource.url=" + recordsUrl())
                 .properties(properties)
@@ -248,6 +255,44 @@ abstract class BrokerCases {
         }
         assertThat(effects.givenUp).isEmpty();
         await().atMost(PATIENCE).until(() -> remaining() == 0);
+    }
+
+    @Test
+    void anExternalListenerParksAFailureUnlessNothingHappened() throws Exception {
+        effects.nextRun.put("lost", () -> Integer.parseInt("fails"));
+        effects.nextRun.put("busy", () -> {
+            throw new NotExecutedException("the bank is closed");
+        });
+        try (var context = start(plainApplication(), Applications.NEWEST_DEFAULTS, Applications.EXTERNAL)) {
+            send("lost", "busy");
+            awaitParked("outcome-unknown");
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(effects.done).containsExactly("busy"));
+            assertThat(context.isRunning()).isTrue();
+        }
+    }
+
+    @Test
+    void aDatabaseListenerRunsAgainUnlessItHasCommitted() throws Exception {
+        DataSource database = new DriverManagerDataSource(
+                "jdbc:postgresql://" + Applications.server("POSTGRES") + "/postgres", "app", "app-secret");
+        String table = "t" + UUID.randomUUID().toString().substring(0, 8);
+        new JdbcTemplate(database).execute("CREATE TABLE " + table + " (id INT)");
+        try (var context = start(plainApplication().initializers(starting -> ((GenericApplicationContext) starting)
+                        .registerBean(DataSource.class, () -> database)), Applications.NEWEST_DEFAULTS,
+                "nebis.idempotent.effects=database", "nebis.connections=native",
+                "nebis.idempotent.datasources.primary.url=" + recordsUrl())) {
+            JdbcTemplate jdbc = new JdbcTemplate(context.getBean(DataSource.class));
+            effects.nextRun.put("slow", () -> {
+                throw new UncheckedIOException(new SocketTimeoutException("a price could not be read"));
+            });
+            effects.nextRun.put("half", () -> {
+                jdbc.update("INSERT INTO " + table + " VALUES (1)");
+                throw new IllegalStateException("a bug");
+            });
+            send("half", "slow");
+            awaitParked("rejected");
+            await().atMost(PATIENCE).untilAsserted(() -> assertThat(effects.done).containsExactly("slow"));
+        }
     }
 
     @Test

@@ -13,6 +13,7 @@ import com.rabbitmq.client.GetResponse;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.boot.Applications;
+import io.nebis.spring.effects.Effects;
 import io.nebis.spring.jdbc.LocalTransactionConfiguration;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

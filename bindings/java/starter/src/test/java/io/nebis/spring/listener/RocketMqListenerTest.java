@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.boot.Applications;
+import io.nebis.spring.effects.Effects;
 import io.nebis.spring.json.Accessors;
 import java.io.IOException;
 import java.net.Socket;

@@ -33,7 +33,7 @@ public class WalletController {
     }
 
     @PostMapping("/pay")
-    @Idempotent(bizType = "pay", keyExpression = "#payment.orderId")
+    @Idempotent(bizType = "pay", effects = "database", keyExpression = "#payment.orderId")
     public R<Long> pay(@RequestBody Payment payment) {
         if (payment.cents() <= 0) {
             return R.fail("the amount must be positive");

@@ -38,7 +38,7 @@ public class Orders {
 
     @PostMapping("/orders")
     @Transactional
-    @Idempotent(bizType = "createOrder", keyFromHeader = "Idempotency-Key")
+    @Idempotent(bizType = "createOrder", effects = "database", keyFromHeader = "Idempotency-Key")
     public Receipt create(@RequestBody Cart cart) {
         String row = ledger.write("orders", cart);
         Receipt paid = payments.post().uri("/payments").body(cart).retrieve().body(Receipt.class);

@@ -28,7 +28,7 @@ public class Payments {
 
     @PostMapping("/payments")
     @Transactional
-    @Idempotent(bizType = "pay", keyFromHeader = "Idempotency-Key")
+    @Idempotent(bizType = "pay", effects = "database", keyFromHeader = "Idempotency-Key")
     public Receipt pay(@RequestBody Cart cart) {
         String row = ledger.write("payments", cart);
         ledger.addRevenue(cart);

@@ -45,7 +45,7 @@ public class Shop {
 
     @PostMapping("/checkout")
     @Transactional
-    @Idempotent(bizType = "checkout", keyFromHeader = "Idempotency-Key")
+    @Idempotent(bizType = "checkout", effects = "database", keyFromHeader = "Idempotency-Key")
     public Receipt checkout(@RequestBody Cart cart) {
         String row = ledger.write("shop", cart);
         return orders.create(cart).with("shop", row);

@@ -39,7 +39,7 @@ public class CheckoutController {
 
     @PostMapping("/checkout")
     @GlobalTransactional
-    @Idempotent(bizType = "checkout", keyExpression = "#cart.id")
+    @Idempotent(bizType = "checkout", effects = "database", keyExpression = "#cart.id")
     public Receipt checkout(@RequestBody Cart cart) {
         recordStart();
         String orderId = UUID.randomUUID().toString();

@@ -3,7 +3,7 @@ package io.nebis.spring.web;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.effects.Causes;
+import io.nebis.spring.support.Causes;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.List;
@@ -18,11 +18,11 @@ import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
 
 /**
- * Keeps the status and Retry-After of a request that has no outcome yet. A catch-all exception handler would report it
- * as a final failure. A handler that names a Nebis exception still writes the body.
+ * Keeps the status and Retry-After of a refusal, which a catch-all exception handler would report as a fault of the
+ * server. A handler that names a Nebis exception still writes the body.
  */
-public final class UnfinishedResolver implements HandlerExceptionResolver, Ordered {
-    static final String ATTRIBUTE = "io.nebis.unfinished";
+public final class RefusalResolver implements HandlerExceptionResolver, Ordered {
+    static final String ATTRIBUTE = "io.nebis.refusal";
 
     private static final ClassValue<ExceptionHandlerMethodResolver> HANDLERS = new ClassValue<>() {
         @Override
@@ -34,7 +34,7 @@ public final class UnfinishedResolver implements HandlerExceptionResolver, Order
     private final SingletonSupplier<List<ControllerAdviceBean>> advice;
 
     /** Creates the resolver. */
-    public UnfinishedResolver(ApplicationContext context) {
+    public RefusalResolver(ApplicationContext context) {
         advice = SingletonSupplier.of(() -> ControllerAdviceBean.findAnnotatedBeans(context));
     }
 
@@ -46,14 +46,14 @@ public final class UnfinishedResolver implements HandlerExceptionResolver, Order
     @Override
     public ModelAndView resolveException(HttpServletRequest request, HttpServletResponse response, Object handler,
                                          Exception exception) {
-        if (!(request.getAttribute(ATTRIBUTE) instanceof IdempotentException unfinished)
-                || Causes.of(exception).noneMatch(unfinished::equals)) {
+        if (!(request.getAttribute(ATTRIBUTE) instanceof IdempotentException refusal)
+                || Causes.of(exception).noneMatch(refusal::equals)) {
             return null;
         }
         if (!(handler instanceof HandlerMethod method) || !hasOwnHandler(method.getBeanType(), exception)) {
-            return new ProblemResolver().resolveException(request, response, handler, unfinished);
+            return new ProblemResolver().resolveException(request, response, handler, refusal);
         }
-        Response problem = unfinished.getHttpResponse();
+        Response problem = refusal.getHttpResponse();
         response.setStatus(problem.status());
         if (problem.header("Retry-After") != null) {
             response.setHeader("Retry-After", problem.header("Retry-After"));

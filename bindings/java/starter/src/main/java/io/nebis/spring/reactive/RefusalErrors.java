@@ -14,12 +14,12 @@ import org.springframework.util.function.SingletonSupplier;
 import org.springframework.web.method.ControllerAdviceBean;
 import org.springframework.web.method.annotation.ExceptionHandlerMethodResolver;
 
-/** Keeps a catch-all exception handler from reporting a request that has no outcome yet as a final failure. */
-final class UnfinishedErrors {
+/** Keeps a catch-all exception handler from reporting a refusal as a fault of the server. */
+final class RefusalErrors {
     private final SingletonSupplier<List<ControllerAdviceBean>> advice;
     private final Map<Class<?>, ExceptionHandlerMethodResolver> handlers = new ConcurrentHashMap<>();
 
-    UnfinishedErrors(ApplicationContext context) {
+    RefusalErrors(ApplicationContext context) {
         advice = SingletonSupplier.of(() -> ControllerAdviceBean.findAnnotatedBeans(context));
     }
 
@@ -28,11 +28,11 @@ final class UnfinishedErrors {
      * names a Nebis exception finds the status and Retry-After already set.
      */
     Response intercept(WebFluxRequest request, Class<?> controller, Throwable failure) {
-        IdempotentException unfinished = request.unfinishedIn(failure);
-        if (unfinished == null || request.exchange().getResponse().isCommitted()) {
+        IdempotentException refusal = request.refusalIn(failure);
+        if (refusal == null || request.exchange().getResponse().isCommitted()) {
             return null;
         }
-        Response problem = unfinished.getHttpResponse();
+        Response problem = refusal.getHttpResponse();
         if (!hasOwnHandler(controller, failure)) {
             return problem;
         }

@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.jdbc;
+package io.nebis.spring.support;
 
 import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.util.ReflectionUtils;
 
-/** Looks through objects of optional libraries, which this package must not link against. */
+/** Looks through objects of optional libraries, which the starter must not link against. */
 public final class Wrappers {
     private Wrappers() { }
 
-    static Stream<Class<?>> types(Object object) {
+    /** Returns an object's class and its superclasses. */
+    public static Stream<Class<?>> types(Object object) {
         return Stream.<Class<?>>iterate(object.getClass(), Objects::nonNull, Class::getSuperclass);
     }
 

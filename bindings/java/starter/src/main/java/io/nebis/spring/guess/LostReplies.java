@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.guess;
 
 import io.nebis.spring.OutcomeUnknownException;
+import io.nebis.spring.support.Causes;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.sql.SQLException;
@@ -10,9 +11,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Looks through an exception's causes. */
-public final class Causes {
-    private static final int MAX_CAUSES = 32;
+/** Recognizes time-outs and lost connections by the names and messages of exceptions. */
+final class LostReplies {
     private static final Pattern NO_REPLY = Pattern.compile("Timeout|TimedOut|TimeOut|Deadline|BadGateway"
             + "|NoHttpResponse|PrematureClose|ConnectionClosed|ClosedChannel|StreamReset|\\.EOFException"
             + "|\\.SocketException|OutcomeUnknownException");
@@ -23,16 +23,12 @@ public final class Causes {
     private static final Pattern NO_REPLY_TEXT = Pattern.compile("^DEADLINE_EXCEEDED|^UNAVAILABLE: (io|Network)"
             + "|Connection reset|received no bytes|unexpected end of stream|Read timed out|^timeout$");
 
-    private Causes() { }
+    private LostReplies() { }
 
-    /** Returns the exception and its causes. */
-    public static Stream<Throwable> of(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
-    }
-
-    /** Returns whether another system may have acted without its reply arriving. {@link Effects} covers databases. */
-    public static boolean includeLostReply(Throwable failure) {
-        return of(failure).noneMatch(SQLException.class::isInstance) && of(failure).anyMatch(Causes::isLostReply);
+    /** Returns whether another system may have acted without its reply arriving. Database errors do not count. */
+    static boolean caused(Throwable failure) {
+        return Causes.of(failure).noneMatch(SQLException.class::isInstance)
+                && Causes.of(failure).anyMatch(LostReplies::isLostReply);
     }
 
     private static boolean isLostReply(Throwable cause) {

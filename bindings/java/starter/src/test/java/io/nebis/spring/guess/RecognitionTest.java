@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.guess;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What counts as a write, a returned failure and a lost reply. */
+/** What counts as a returned failure and a lost reply. */
 class RecognitionTest {
     record Coupon(int code, String message) { }
 
@@ -24,16 +24,6 @@ class RecognitionTest {
         public static ApiResult success() {
             return new ApiResult("00000", "ok");
         }
-    }
-
-    @Test
-    void statements() {
-        assertThat(List.of("SELECT count(*) FROM a FOR UPDATE ", "/* x */ -- y\n (select update_time from a);",
-                "WITH b AS (SELECT 1) SELECT * FROM b", "select nextval('ids')"))
-                .allMatch(sql -> SqlKind.of(sql) == SqlKind.READ);
-        assertThat(List.of("{call pay(?)}", "select pay(?)", "select * from pay(?)", "select 1; delete from a",
-                "WITH b AS (UPDATE a SET c = 1 RETURNING c) SELECT * FROM b", "TRUNCATE a"))
-                .allMatch(sql -> SqlKind.of(sql) == SqlKind.OTHER);
     }
 
     @Test
@@ -47,18 +37,18 @@ class RecognitionTest {
     @Test
     void aBrokenChannelIsALostReplyInAnyLanguage() {
         IOException aborted = new IOException("连接已中止");
-        assertThat(Causes.includeLostReply(aborted)).isFalse();
+        assertThat(LostReplies.caused(aborted)).isFalse();
         aborted.setStackTrace(
                 new StackTraceElement[] {new StackTraceElement("sun.nio.ch.SocketDispatcher", "read0", null, -2)});
-        assertThat(Causes.includeLostReply(aborted)).isTrue();
+        assertThat(LostReplies.caused(aborted)).isTrue();
     }
 
     @Test
     void lostReplies() {
         assertThat(List.of(new SocketTimeoutException(), new HttpTimeoutException(""), new SocketException()))
-                .allMatch(cause -> Causes.includeLostReply(new RuntimeException(cause)));
+                .allMatch(cause -> LostReplies.caused(new RuntimeException(cause)));
         assertThat(List.of(new ConnectException(), new HttpConnectTimeoutException(""),
                 new SQLException(new SocketTimeoutException())))
-                .noneMatch(cause -> Causes.includeLostReply(new RuntimeException(cause)));
+                .noneMatch(cause -> LostReplies.caused(new RuntimeException(cause)));
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.guess;
 
-import io.nebis.spring.jdbc.Wrappers;
+import io.nebis.spring.support.Wrappers;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Arrays;

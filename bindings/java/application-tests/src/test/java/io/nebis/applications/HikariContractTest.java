@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.applications;
+
+import java.util.List;
+
+/** On PostgreSQL, and without {@code defaults}, on which the contract does not depend. */
+class HikariContractTest extends ContractCases {
+    @Override
+    List<String> properties() {
+        return List.of();
+    }
+}

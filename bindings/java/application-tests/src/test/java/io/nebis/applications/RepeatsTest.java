@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.applications;
+
+import static io.nebis.applications.App.assertProblem;
+import static io.nebis.applications.App.assertReplays;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.nebis.example.admin.GlobalExceptionHandler;
+import io.nebis.example.admin.R;
+import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentRecords;
+import jakarta.validation.Valid;
+import jakarta.validation.constraints.AssertTrue;
+import java.io.IOException;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.aspectj.lang.ProceedingJoinPoint;
+import org.aspectj.lang.annotation.Around;
+import org.aspectj.lang.annotation.Aspect;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.springframework.core.MethodParameter;
+import org.springframework.http.HttpInputMessage;
+import org.springframework.http.MediaType;
+import org.springframework.http.converter.HttpMessageConverter;
+import org.springframework.http.server.ServerHttpRequest;
+import org.springframework.http.server.ServerHttpResponse;
+import org.springframework.mock.http.MockHttpInputMessage;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestBody;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.bind.annotation.RestControllerAdvice;
+import org.springframework.web.servlet.mvc.method.annotation.RequestBodyAdviceAdapter;
+import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
+
+/** What a repeat of a declared method gets among other requests, aspects, validators and encryption. */
+class RepeatsTest {
+    private static final String KEY = "Idempotency-Key";
+    private static final AtomicInteger RUNS = new AtomicInteger();
+    private static final List<String> AUDIT = new CopyOnWriteArrayList<>();
+    private static final Set<String> NAMES = ConcurrentHashMap.newKeySet();
+    private static volatile boolean allowed;
+    private static volatile String loginCipher;
+    private static App app;
+    private static App otherInstance;
+
+    record Signup(String name) {
+        @AssertTrue
+        public boolean isUnused() {
+            return !NAMES.contains(name);
+        }
+    }
+
+    @RestController
+    static class Users {
+        @PostMapping("/disable")
+        @Idempotent(window = "1h")
+        public R<Integer> disable(@RequestBody Map<String, String> user) {
+            return R.ok(RUNS.incrementAndGet());
+        }
+
+        @PostMapping("/enable")
+        @Idempotent(window = "1h")
+        public R<Integer> enable(@RequestBody Map<String, String> user) {
+            return R.ok(RUNS.incrementAndGet());
+        }
+
+        @PostMapping("/signup")
+        @Idempotent(keyFromHeader = KEY)
+        public R<Integer> signUp(@RequestBody @Valid Signup signup) {
+            NAMES.add(signup.name());
+            return R.ok(RUNS.incrementAndGet());
+        }
+
+        @PostMapping("/secret")
+        @Idempotent(bizType = "secret", window = "1h")
+        public R<Integer> secret(@RequestBody Map<String, String> user) {
+            return R.ok(RUNS.incrementAndGet());
+        }
+    }
+
+    @Aspect
+    static class Audit {
+        @Around("within(io.nebis.applications.RepeatsTest.Users)")
+        Object log(ProceedingJoinPoint call) throws Throwable {
+            if (!allowed) {
+                return R.fail("forbidden");
+            }
+            try {
+                R<?> result = (R<?>) call.proceed();
+                AUDIT.add("success " + result.data());
+                return result;
+            } catch (Throwable failure) {
+                AUDIT.add("failure");
+                throw failure;
+            }
+        }
+    }
+
+    /** A body is "nonce:base64". A response is prefixed with the current login's cipher. */
+    @RestControllerAdvice
+    static class Cipher extends RequestBodyAdviceAdapter implements ResponseBodyAdvice<Object> {
+        @Override
+        public boolean supports(MethodParameter parameter, Type type, Class<? extends HttpMessageConverter<?>> by) {
+            return supports(parameter, by);
+        }
+
+        @Override
+        public boolean supports(MethodParameter parameter, Class<? extends HttpMessageConverter<?>> by) {
+            return parameter.getMethod().getName().equals("secret");
+        }
+
+        @Override
+        public HttpInputMessage beforeBodyRead(HttpInputMessage message, MethodParameter parameter, Type type,
+                                               Class<? extends HttpMessageConverter<?>> by) throws IOException {
+            String sent = new String(message.getBody().readAllBytes(), StandardCharsets.UTF_8);
+            MockHttpInputMessage plain = new MockHttpInputMessage(Base64.getDecoder().decode(sent.split(":")[1]));
+            plain.getHeaders().putAll(message.getHeaders());
+            return plain;
+        }
+
+        @Override
+        public Object beforeBodyWrite(Object body, MethodParameter returnType, MediaType type,
+                                      Class<? extends HttpMessageConverter<?>> by, ServerHttpRequest request,
+                                      ServerHttpResponse response) {
+            return List.of(loginCipher + ":" + ((R<?>) body).data());
+        }
+    }
+
+    private final String user = App.unique();
+    private final String body = "{'name': '" + user + "'}";
+
+    @BeforeAll
+    static void start() {
+        app = start(App.NEW_DEFAULTS, App.EXTERNAL);
+        otherInstance = start(App.NEW_DEFAULTS, App.EXTERNAL);
+    }
+
+    @AfterAll
+    static void stop() {
+        app.close();
+        otherInstance.close();
+    }
+
+    @BeforeEach
+    void reset() {
+        RUNS.set(0);
+        AUDIT.clear();
+        allowed = true;
+    }
+
+    @Test
+    void aRepeatAfterAnotherRequestOfItsCallerIsNoSuccess() {
+        var first = app.post("/disable", body, "X-User-Id", user);
+        app.post("/enable", body, "X-User-Id", "somebody else");
+        assertReplays(first, otherInstance.post("/disable", body, "X-User-Id", user));
+        otherInstance.post("/enable", body, "X-User-Id", user);
+        for (App instance : List.of(app, app, otherInstance)) {
+            var again = instance.post("/disable", body, "X-User-Id", user);
+            assertProblem("duplicate", again);
+            assertThat(again.statusCode()).isEqualTo(409);
+        }
+        assertThat(RUNS).hasValue(3);
+    }
+
+    @Test
+    void anotherValueOfAnUnusedKeyHeaderIsRefusedWithTheRemedy() {
+        var first = app.post("/disable", body, "X-User-Id", user, "X-Idempotency-Key", "k1");
+        assertReplays(first, app.post("/disable", body, "X-User-Id", user, "X-Idempotency-Key", "k1"));
+        assertThat(app.post("/disable", body, "X-User-Id", user, "X-Idempotency-Key", "k2").body())
+                .contains("keyFromHeader");
+    }
+
+    @Test
+    void refusalsKeepTheirStatusBehindACatchAllHandler() {
+        app.post("/signup", body, KEY, user);
+        assertThat(app.post("/signup", "{'name': 'other'}", KEY, user).statusCode()).isEqualTo(422);
+        assertThat(app.post("/signup", "{'name': 'other'}").statusCode()).isEqualTo(400);
+    }
+
+    @Test
+    void anAspectAuthorizesAReplayAndSeesItsValue() {
+        assertReplays(app.post("/disable", body), app.post("/disable", body));
+        assertThat(AUDIT).containsExactly("success 1", "success 1");
+        allowed = false;
+        assertThat(app.post("/disable", body).body()).contains("forbidden");
+    }
+
+    @Test
+    void aRetryGetsItsResponseAlthoughItIsNoLongerValid() {
+        assertReplays(app.post("/signup", body, KEY, user), app.post("/signup", body, KEY, user));
+        AUDIT.clear();
+        String key = App.unique();
+        var invalid = app.post("/signup", body, KEY, key);
+        assertThat(invalid.body()).contains("\"code\":500");
+        assertThat(AUDIT).isEmpty();
+        assertThat(app.post("/signup", "{'name': '" + key + "'}", KEY, key).body()).contains("\"data\":2");
+    }
+
+    @Test
+    void encryptedContentIsComparedAsItIsReadAndEncryptedAgain() {
+        for (String[] key : List.of(new String[] {"X-User-Id", user}, new String[] {KEY, user})) {
+            RUNS.set(0);
+            assertThat(sendSecret(app, encrypt(body), "one", key)).isEqualTo("[\"one:1\"]");
+            assertThat(sendSecret(app, encrypt(body), "two", key)).isEqualTo("[\"two:1\"]");
+        }
+        assertThat(sendSecret(app, encrypt("{}"), "two", KEY, user)).contains("mismatch");
+    }
+
+    @Test
+    void anEncryptedRequestFindsTheRecordOfItsUndeclaredMethod() {
+        String sent = encrypt(body);
+        try (App undeclared = start(App.GUESSING_DEFAULTS)) {
+            for (String[] key : List.of(new String[] {"X-User-Id", user}, new String[] {KEY, user})) {
+                String first = sendSecret(undeclared, sent, "one", key);
+                assertThat(sendSecret(app, sent, "one", key)).isEqualTo(first);
+            }
+        }
+        assertThat(RUNS).hasValue(2);
+    }
+
+    @Test
+    void aTestCanClearTheRecordsAndCountReplays() {
+        IdempotentRecords records = app.bean(IdempotentRecords.class);
+        app.post("/disable", body);
+        records.clear();
+        assertReplays(app.post("/disable", body), app.post("/disable", body));
+        assertThat(records.replays()).isOne();
+        assertThat(RUNS).hasValue(2);
+    }
+
+    private static App start(String... properties) {
+        return App.start(List.of(Users.class, Audit.class, Cipher.class, GlobalExceptionHandler.class), properties);
+    }
+
+    private static String encrypt(String json) {
+        return App.unique() + ":"
+                + Base64.getEncoder().encodeToString(json.replace('\'', '"').getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static String sendSecret(App instance, String encrypted, String cipher, String... header) {
+        loginCipher = cipher;
+        return instance.post("/secret", encrypted, header).body();
+    }
+}

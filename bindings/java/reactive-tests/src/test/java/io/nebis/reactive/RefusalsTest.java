@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.reactive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.http.HttpResponse;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Validators, repeats and a catch-all exception handler in WebFlux. */
+class RefusalsTest {
+    private static final String KEY = "Idempotency-Key";
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/signup", "/plain-signup"})
+    void aRetryGetsItsResponseAlthoughItIsNoLongerValid(String path) {
+        Work work = new Work();
+        HttpResponse<String> first = App.post(path, bodyOf(work), KEY, work.id);
+        HttpResponse<String> retry = App.post(path, bodyOf(work), KEY, work.id);
+        assertThat(List.of(retry.statusCode(), retry.body())).containsExactly(first.statusCode(), first.body());
+        assertThat(retry.headers().firstValue("Idempotency-Replayed")).contains("true");
+
+        HttpResponse<String> other = App.post(path, bodyOf(work), KEY, App.unique());
+        assertThat(other.body()).startsWith("caught").contains("WebExchangeBindException");
+        assertThat(other.statusCode()).isEqualTo(200);
+        assertThat(work.runs).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/signup", "/plain-signup"})
+    void aRefusalKeepsItsStatus(String path) {
+        String key = App.unique();
+        App.post(path, bodyOf(new Work()), KEY, key);
+        assertThat(App.post(path, bodyOf(new Work()), KEY, key).statusCode()).isEqualTo(422);
+        assertThat(App.post(path, bodyOf(new Work())).statusCode()).isEqualTo(400);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/orders", "/plain"})
+    void aRepeatAfterAnotherRequestIsNoSuccess(String path) {
+        String disable = bodyOf(new Work());
+        String[] user = {"Principal", App.unique()};
+        App.post(path, disable, user);
+        App.post(path, bodyOf(new Work()), user);
+        assertThat(App.post(path, disable, user).body()).contains("urn:nebis:problem:duplicate");
+    }
+
+    private static String bodyOf(Work work) {
+        return "{'id': '" + work.id + "', 'count': 1}";
+    }
+}

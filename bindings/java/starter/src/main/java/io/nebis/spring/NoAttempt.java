@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+import io.nebis.jni.Attempt;
+
+/** The context of code that runs without protection. */
+enum NoAttempt implements IdempotentContext {
+    INSTANCE;
+
+    @Override
+    public Attempt attempt() {
+        return new Attempt("", "", "", 0, 1);
+    }
+
+    @Override
+    public boolean holdsLease() {
+        return true;
+    }
+}

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Defaults;
+import io.nebis.spring.effects.DatabaseRules;
+import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.effects.ExternalRules;
+import io.nebis.spring.effects.R2dbcWatcher;
+import io.nebis.spring.effects.ResultRules;
+import io.nebis.spring.guess.GuessedRules;
+import java.util.List;
+
+/**
+ * What is known about one method's effects.
+ *
+ * @param watchesWrites an attempt's writes are watched, and all of them can be seen
+ */
+record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watchesWrites) {
+    /** Throws if the method promises to change only rows, and those cannot be watched. */
+    static void check(IdempotentMethod method, Collaborators shared) {
+        String obstacle = method.effects() == DeclaredEffects.DATABASE ? obstacle(method, shared) : null;
+        if (obstacle != null) {
+            throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: "
+                    + obstacle + ". Change that, or use effects = \"external\"");
+        }
+    }
+
+    static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
+        return switch (policy.effects()) {
+            case DATABASE -> new EffectsContract(policy.effects(), new DatabaseRules(), true);
+            // The watch shows whether a rollback of the caller's transaction would lose rows of this method.
+            case EXTERNAL -> new EffectsContract(policy.effects(), new ExternalRules(),
+                    obstacle(method, shared) == null);
+            case UNDECLARED -> guessed(method, policy, shared);
+        };
+    }
+
+    private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
+        // These settings say that the method has effects which Nebis cannot see.
+        boolean onlyRows = policy.defaults().includes(Defaults.V0_3)
+                && !"execute".equalsIgnoreCase(policy.requested("mode")) && policy.requested("unlisted") == null
+                && !"ask".equals(method.operation().setting("on-unknown"));
+        return new EffectsContract(DeclaredEffects.UNDECLARED, new GuessedRules(method.operation(), onlyRows),
+                onlyRows && List.of("execute", "atomic").contains(method.mode()) && seesAllWrites(method, shared));
+    }
+
+    private static boolean seesAllWrites(IdempotentMethod method, Collaborators shared) {
+        R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
+        return ProtectedMethod.returnsMono(method.method()) ? r2dbc.isComplete()
+                : !method.returnsFuture() && !r2dbc.hasFactories() && shared.dataSources().isComplete();
+    }
+
+    private static String obstacle(IdempotentMethod method, Collaborators shared) {
+        R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
+        if (ProtectedMethod.returnsMono(method.method())) {
+            return r2dbc.obstacle();
+        }
+        if (method.returnsFuture()) {
+            return "its future may be completed by another thread";
+        }
+        return r2dbc.hasFactories() ? "the application has R2DBC, which is watched only through a Mono"
+                : shared.dataSources().obstacle();
+    }
+}

@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Internal. Ties records to Spring's own transactions. */
+package io.nebis.spring.jdbc;

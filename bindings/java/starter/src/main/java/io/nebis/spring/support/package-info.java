@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Internal. Helpers that every other package may use. */
+package io.nebis.spring.support;

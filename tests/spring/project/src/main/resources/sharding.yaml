@@ -1,0 +1,17 @@
+dataSources:
+  shop:
+    dataSourceClassName: com.zaxxer.hikari.HikariDataSource
+    jdbcUrl: jdbc:postgresql://$${NEBIS_TEST_POSTGRES::}/postgres
+    username: app
+rules:
+  - !SHARDING
+    tables:
+      orders:
+        actualDataNodes: shop.orders_${0..1}
+        tableStrategy:
+          standard: {shardingColumn: item, shardingAlgorithmName: byLength}
+    shardingAlgorithms:
+      byLength:
+        type: INLINE
+        props:
+          algorithm-expression: orders_${item.length() % 2}
