@@ -29,8 +29,7 @@ public final class DeclaredOperations {
         List<Idempotent> all = new ArrayList<>();
         for (String bean : beans.getBeanDefinitionNames()) {
             Class<?> found = beans.getBeanDefinition(bean).isAbstract() ? null : beans.getType(bean, false);
-            if (found == null || found.getName().startsWith("org.springframework.")
-                    || !AnnotationUtils.isCandidateClass(found, Idempotent.class)) {
+            if (found == null || !AnnotationUtils.isCandidateClass(found, Idempotent.class)) {
                 continue;
             }
             MethodIntrospector.MetadataLookup<Idempotent> lookup =

@@ -23,7 +23,7 @@ enum WatchLevel {
     NONE,
     /** Those that an attempt opens: {@code defaults} is "0.3" or later. */
     ATTEMPTS,
-    /** Also those that are open before, such as that of a caller's transaction: a method declares its effects. */
+    /** Also those that are open before, such as that of a caller's transaction: methods declare their effects. */
     ALL;
 
     static WatchLevel of(ConfigurableListableBeanFactory beans, Environment environment) {
@@ -35,9 +35,13 @@ enum WatchLevel {
                 || annotations.stream().anyMatch(annotation -> !annotation.effects().isEmpty())) {
             return ALL;
         }
-        Stream<String> defaults = Stream.concat(properties(environment, "defaults"),
-                Stream.ofNullable(Binder.get(environment).bind("nebis.defaults", String.class).orElse(null)));
-        return defaults.anyMatch(text -> includesDefaultsOf03(text, environment)) || hasSetting(annotations, "defaults")
+        List<Defaults> defaults = Stream.concat(properties(environment, "defaults"),
+                Stream.ofNullable(Binder.get(environment).bind("nebis.defaults", String.class).orElse(null)))
+                .map(text -> parse(text, environment)).toList();
+        if (defaults.stream().anyMatch(value -> value.includes(Defaults.V0_4))) {
+            return ALL;
+        }
+        return defaults.stream().anyMatch(value -> value.includes(Defaults.V0_3)) || hasSetting(annotations, "defaults")
                 ? ATTEMPTS : NONE;
     }
 
@@ -55,9 +59,9 @@ enum WatchLevel {
                 .anyMatch(setting -> setting.strip().startsWith(key));
     }
 
-    private static boolean includesDefaultsOf03(String text, Environment environment) {
+    private static Defaults parse(String text, Environment environment) {
         NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
                 environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
-        return Defaults.parse(text).includes(Defaults.V0_3);
+        return Defaults.parse(text);
     }
 }
