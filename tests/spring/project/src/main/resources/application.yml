@@ -23,6 +23,7 @@ spring:
     url: jdbc:shardingsphere:classpath:sharding.yaml?placeholder-type=environment
   sql.init.mode: never
 nebis.idempotent:
+  service: sharded
   table-name: sharded_record
   datasources.primary:
     url: jdbc:postgresql://${NEBIS_TEST_POSTGRES}/postgres

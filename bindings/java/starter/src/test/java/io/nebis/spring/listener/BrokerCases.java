@@ -88,6 +88,20 @@ abstract class BrokerCases {
     /** Marks the waiting message as redelivered, if the broker has such a mark. */
     void redeliver() throws Exception { }
 
+    /** Returns whether a failed message goes back to the broker, even in the plain application. */
+    boolean brokerRetries() {
+        return false;
+    }
+
+    /** Sends messages that fail once. A broker that retries gives up at once here, so they are sent again. */
+    private void sendFailing(String... messages) {
+        send(messages);
+        if (brokerRetries()) {
+            await().atMost(PATIENCE).until(() -> effects.givenUp.size() == messages.length);
+            send(messages);
+        }
+    }
+
     /** The number of messages that the broker would deliver to a new consumer. */
     abstract long remaining() throws Exception;
 
@@ -264,7 +278,7 @@ abstract class BrokerCases {
             throw new NotExecutedException("the bank is closed");
         });
         try (var context = start(plainApplication(), Applications.NEWEST_DEFAULTS, Applications.EXTERNAL)) {
-            send("lost", "busy");
+            sendFailing("lost", "busy");
             awaitParked("outcome-unknown");
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(effects.done).containsExactly("busy"));
             assertThat(context.isRunning()).isTrue();
@@ -289,8 +303,12 @@ abstract class BrokerCases {
                 jdbc.update("INSERT INTO " + table + " VALUES (1)");
                 throw new IllegalStateException("a bug");
             });
-            send("half", "slow");
-            awaitParked("rejected");
+            sendFailing("half", "slow");
+            if (brokerRetries()) {
+                awaitAnswers(context, "replayed", 1);
+            } else {
+                awaitParked("rejected");
+            }
             await().atMost(PATIENCE).untilAsserted(() -> assertThat(effects.done).containsExactly("slow"));
         }
     }

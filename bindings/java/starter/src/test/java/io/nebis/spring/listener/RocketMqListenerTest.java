@@ -234,6 +234,11 @@ class RocketMqListenerTest extends BrokerCases {
     }
 
     @Override
+    boolean brokerRetries() {
+        return true;
+    }
+
+    @Override
     long remaining() throws IOException {
         return administer("backlog " + destination + " " + destination);
     }
