@@ -40,7 +40,8 @@ Result<std::string> Routes::translate(Request& request, bool& verified) const {
     Request translated = engine_request(head, match, std::move(request.body), [](std::string_view) { return false; });
     Identity identity{request.principal, request.tenant};
     if (identity.principal.empty()) {
-        const auto checked = match.route->caller->identify(translated, {"127.0.0.1", true, false, target});
+        const auto checked =
+            match.route->caller_for(translated).check->identify(translated, {"127.0.0.1", true, false, target});
         verified = checked && *checked;
         const std::string credential = std::string(head.value("Authorization")).append(head.value("Cookie"));
         identity = verified ? **checked : Identity{"unverified-" + base::to_hex(base::sha256(credential)).substr(0, 8)};

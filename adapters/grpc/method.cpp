@@ -122,6 +122,7 @@ Handler handler_for(const Body& body, const std::shared_ptr<Exchange>& exchange)
 Request request_of(const MethodState& method, const Message& message) {
     auto forms = std::make_shared<identify::RequestForms>();
     forms->binary_body = canonical_encoder(message);
+    forms->sent_bytes = message.ByteSizeLong();
     forms->scheme_is_pinned = method.scheme_is_pinned;
     return {.method = "POST",
             .path = method.path,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "message_request.hpp"
 
+#include "admin/consumers/origins.hpp"
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
 #include "identify/message_ids.hpp"
@@ -37,8 +38,8 @@ constexpr auto type_headers = std::to_array<std::string_view>({"type",
 constexpr auto event_id_headers =
     std::to_array<std::string_view>({"ce_id", "cloudEvents_id", "cloudEvents:id", "ce-id"});
 
-std::shared_ptr<const identify::RequestForms> forms_of(const Message& message, std::string_view exact_trace_id,
-                                                       bool scheme_is_pinned) {
+std::shared_ptr<identify::RequestForms> forms_of(const Message& message, std::string_view exact_trace_id,
+                                                 bool scheme_is_pinned) {
     std::string framed;
     base::append_framed(framed, exact_trace_id);
     base::append_framed(framed, message.parameter("type"));
@@ -98,6 +99,13 @@ void Message::find_id(std::string_view place) {
     id_kind = found.source == identify::MessageId::Source::position ? IdKind::position : IdKind::convention;
 }
 
+std::shared_ptr<const identify::RequestForms> MessageRequests::forms_for(const Message& message,
+                                                                         std::string_view exact_id) const {
+    auto forms = forms_of(message, exact_id, scheme_is_pinned_);
+    forms->origin = admin::origin_of(operation_, origin_, message.redelivered);
+    return forms;
+}
+
 bool MessageRequests::uses_id(const Message& message, const Request& without_id) const {
     if (message.id_kind == IdKind::own) return !message.id.empty();
     if (message.id_kind == IdKind::position && operation_.defaults() < DefaultsVersion::v0_3) return false;
@@ -112,14 +120,14 @@ MessageRequest MessageRequests::of(const Message& message) const {
                     .headers = message.headers,
                     .principal = group_,
                     .parameters = message.parameters,
-                    .forms = forms_of(message, {}, scheme_is_pinned_)};
+                    .forms = forms_for(message, {})};
     if (uses_id(message, trimmed)) trimmed.parameters.push_back({"id", message.id});
     if (std::ranges::none_of(message.headers, loses_bytes_when_trimmed)) return {std::move(trimmed)};
 
     Request exact = with_exact_headers(trimmed);
     const auto trimmed_id = engine_.trace_id(operation_, trimmed), exact_id = engine_.trace_id(operation_, exact);
     if (!trimmed_id || !exact_id || trimmed_id->empty() || *trimmed_id == *exact_id) return {std::move(trimmed)};
-    trimmed.forms = exact.forms = forms_of(message, *exact_id, scheme_is_pinned_);
+    trimmed.forms = exact.forms = forms_for(message, *exact_id);
 
     // The exact key comes first, because the other message's record may have expired.
     auto record = engine_.inspect(operation_, exact);

@@ -21,8 +21,11 @@ std::array<unsigned char, 16> envelope_of(const Message& message, std::string_vi
 /// Makes the requests of one consumer group. **Threads**: safe.
 class MessageRequests {
 public:
-    MessageRequests(Engine engine, Operation operation, std::string group)
-        : engine_(std::move(engine)), operation_(std::move(operation)), group_(std::move(group)) {}
+    MessageRequests(Engine engine, Operation operation, std::string group, std::string origin = {})
+        : engine_(std::move(engine)),
+          operation_(std::move(operation)),
+          group_(std::move(group)),
+          origin_(std::move(origin)) {}
 
     /// Key rules trim a header, but the bytes of a binary id may look like white space. Such a message uses its trimmed
     /// key, where every release looks for it, unless another message has that record. Then it uses its exact key. Only
@@ -31,11 +34,12 @@ public:
     const std::string& group() const noexcept { return group_; }
 
 private:
+    std::shared_ptr<const identify::RequestForms> forms_for(const Message& message, std::string_view exact_id) const;
     bool uses_id(const Message& message, const Request& without_id) const;
 
     Engine engine_;
     Operation operation_;
-    std::string group_;
+    std::string group_, origin_;
     bool scheme_is_pinned_ = identify::pins_scheme_before_4(engine_.setting("request-hash-scheme"));
 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/consumers/crash_counter.hpp"
+#include "admin/consumers/origins.hpp"
 #include "attempt_limits.hpp"
 #include "base/ascii.hpp"
 #include "base/exception_info.hpp"
@@ -436,6 +437,11 @@ Result<std::string> Message::text(std::string_view json_pointer) const {
 
 Result<Processor> Processor::make(const Engine& engine, std::string group, Policy policy, MessageHandler handler,
                                   RetryRules retry) {
+    return make(engine, std::move(group), std::move(policy), std::move(handler), retry, {});
+}
+
+Result<Processor> Processor::make(const Engine& engine, std::string group, Policy policy, MessageHandler handler,
+                                  RetryRules retry, std::string origin) {
     const auto refuse = [&](const char* what, const char* hint) {
         return Error(ErrorKind::misconfigured, "operation '" + policy.operation + "': " + what, {}, hint);
     };
@@ -449,9 +455,16 @@ Result<Processor> Processor::make(const Engine& engine, std::string group, Polic
     if (!operation) return std::move(operation).error();
     if (operation->mode() == Mode::mark)
         return refuse("`mode: mark` would lose a message whose consumer crashes", "use `execute` or `atomic`");
+    if (!origin.empty() && admin::has_keys_per_caller(*operation))
+        if (auto registered = admin::register_origin(engine, *operation, origin); !registered)
+            return registered.error();
     auto& metrics = telemetry::consumer_metrics(engine, operation->name());
-    return Processor(std::shared_ptr<const State>(
-        new State{engine, *operation, {engine, *operation, std::move(group)}, std::move(handler), retry, metrics}));
+    return Processor(std::shared_ptr<const State>(new State{engine,
+                                                            *operation,
+                                                            {engine, *operation, std::move(group), std::move(origin)},
+                                                            std::move(handler),
+                                                            retry,
+                                                            metrics}));
 }
 
 std::vector<Decision> Processor::process(std::span<const Try> batch) const { return process(batch, {}); }

@@ -257,7 +257,8 @@ Result<messaging::Consumer> consumer(const Engine& engine, Subscription subscrip
     if (subscription.dead_letter.empty()) subscription.dead_letter = subscription.queue + ".dead-letter";
     if (auto valid = check_settings(*settings, subscription); !valid) return std::move(valid).error();
     auto processor =
-        messaging::Processor::make(engine, subscription.queue, std::move(policy), std::move(handler), settings->retry);
+        messaging::Processor::make(engine, subscription.queue, std::move(policy), std::move(handler), settings->retry,
+                                   settings->virtual_host.empty() ? "/" : settings->virtual_host);
     if (!processor) return std::move(processor).error();
     const auto window = std::make_shared<PrefetchWindow>(settings->threads, settings->prefetch);
     return messaging::Consumer(*std::move(processor), *settings, subscription.dead_letter,

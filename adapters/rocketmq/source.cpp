@@ -156,7 +156,8 @@ Result<messaging::Consumer> consumer(const Engine& engine, Subscription subscrip
     if (base::trim(subscription.tags).empty()) subscription.tags = "*";
     if (auto valid = check_settings(*settings, subscription); !valid) return std::move(valid).error();
     auto processor =
-        messaging::Processor::make(engine, subscription.group, std::move(policy), std::move(handler), settings->retry);
+        messaging::Processor::make(engine, subscription.group, std::move(policy), std::move(handler), settings->retry,
+                                   settings->virtual_host.empty() ? "/" : settings->virtual_host);
     if (!processor) return std::move(processor).error();
     auto started = std::make_shared<std::atomic<bool>>(false);
     return messaging::Consumer(*std::move(processor), *settings, subscription.dead_letter,

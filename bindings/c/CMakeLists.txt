@@ -1,7 +1,7 @@
 add_library(nebis_c_objects OBJECT
     async_calls.cpp async_steps.cpp calls.cpp engine.cpp errors.cpp inputs.cpp locations.cpp lock_check.cpp outputs.cpp
     atomic_steps.cpp claim_statements.cpp
-    own_transaction.cpp policy.cpp ready_queue.cpp records.cpp repeats.cpp resolver.cpp rules.cpp steps.cpp
+    logins.cpp own_transaction.cpp policy.cpp ready_queue.cpp records.cpp repeats.cpp resolver.cpp rules.cpp steps.cpp
     host/hosts.cpp host/sql_host.cpp
     consumers/consumer.cpp consumers/delivery.cpp consumers/failures.cpp consumers/functions.cpp consumers/messages.cpp)
 nebis_position_independent_(nebis_c_objects)

@@ -40,6 +40,8 @@ std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std:
                                         const Hosts& hosts) {
     Engine::Parts parts{.drivers = standard_drivers(), .log = sink_of(log)};
     add_host_drivers(parts.drivers, hosts);
+    const auto logins = std::make_shared<Logins>();
+    logins->supply(parts.drivers);
     parts.options.sets = strings_of(options.sets);
     parts.options.use_environment = (options.flags & NEBIS_IGNORE_ENVIRONMENT) == 0;
     config::LoadOptions sources = config::load_options(parts.options, &parts.drivers);
@@ -51,6 +53,7 @@ std::shared_ptr<OpenEngine> open_engine(const nebis_options& options, const std:
     const Engine engine(runtime::Core::make(std::move(parts), configuration.settings()).value());
     auto open = std::make_shared<OpenEngine>(configuration, engine);
     open->hosts = hosts;
+    open->logins = logins;
     http::ServerOptions server;
     server.documentation_path.clear();
     open->presentation = std::make_shared<const http::Presentation>(http::presentation_from(engine, server));

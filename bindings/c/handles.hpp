@@ -5,6 +5,7 @@
 #include "claim_statements.hpp"
 #include "host/hosts.hpp"
 #include "identify/request_forms.hpp"
+#include "logins.hpp"
 #include "nebis/configuration.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/http.hpp"
@@ -60,6 +61,7 @@ struct OpenEngine {
     bool scheme_is_pinned = identify::pins_scheme_before_4(engine.setting("request-hash-scheme"));
     ConsumerList consumers;
     Hosts hosts;
+    std::shared_ptr<Logins> logins;
 };
 
 }  // namespace nebis::c

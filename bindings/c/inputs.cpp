@@ -66,7 +66,8 @@ nebis_status copy_sized(const char* function, const char* name, std::size_t firs
 nebis_status check_message(const char* function, const nebis_message* given) {
     constexpr std::uint64_t flags = NEBIS_ID_IS_KEY | NEBIS_ANY_ADDRESS | NEBIS_REDELIVERED | NEBIS_NEAR_DELIVERY_LIMIT;
     nebis_message known{};
-    if (const nebis_status status = copy_sized(function, "request.message", sizeof known, given, known)) return status;
+    constexpr std::size_t first_size = offsetof(nebis_message, origin);
+    if (const nebis_status status = copy_sized(function, "request.message", first_size, given, known)) return status;
     if ((known.flags & ~flags) != 0 || known.broker > NEBIS_ROCKETMQ)
         return misuse(std::string(function) + ": request.message has an unknown flag or broker; zero the struct first");
     return NEBIS_OK;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "callers/caller.hpp"
 
+#include "callers/fetch.hpp"
 #include "callers/fields.hpp"
 #include "callers/openssl_support.hpp"
 #include "callers/types.hpp"
@@ -23,9 +24,11 @@ std::vector<CallerType> caller_types() {
         {"credential-bound", {"header", "cookie"}, make_credential_bound},
         {"jwt",
          {"header", "cookie", "issuer", "audience", "algorithms", "key-file", "jwks-url", "subject-claim",
-          "tenant-claim", "ca-file", "audience-claim", "allow-http"},
+          "tenant-claim", "ca-file", "audience-claim", "allow-http", "proxy"},
          [](const CallerSettings& settings) { return make_jwt(settings, {}); }},
-        {"forward-auth", {"header", "tenant-header", "url", "ca-file", "copy-headers"}, make_forward_auth},
+        {"forward-auth",
+         {"header", "tenant-header", "url", "ca-file", "copy-headers", "subject-claim", "tenant-claim", "proxy"},
+         make_forward_auth},
         {"trusted-header", {"header", "tenant-header"}, make_trusted_header},
         {"api-key", {"header"}, make_api_key},
         {"public", {}, make_public},
@@ -49,6 +52,7 @@ Result<void> check_keys(const CallerSettings& settings, const CallerType& type) 
         {"copy-headers", !settings.copy_headers.empty()},
         {"url", !settings.url.empty()},
         {"ca-file", !settings.ca_file.empty()},
+        {"proxy", !settings.proxy.empty()},
     };
     for (const auto& [key, is_set] : given) {
         if (is_set && std::ranges::find(type.keys, key) == type.keys.end())
@@ -60,6 +64,9 @@ Result<void> check_keys(const CallerSettings& settings, const CallerType& type) 
         if (!name.empty() && !is_field_name(name))
             return bad_setting(key, "`" + key + "` is not a valid name", "write the name alone, without a value");
     }
+    if (!settings.proxy.empty() && !is_proxy_url(settings.proxy))
+        return bad_setting("proxy", "`proxy` is not the URL of an HTTP proxy",
+                           "write http://host:port or http://user:password@host:port");
     if (!settings.ca_file.empty()) {
         const ClearOpensslErrors clear;
         const Owned<X509_STORE, X509_STORE_free> store(X509_STORE_new());

@@ -23,7 +23,7 @@ struct CallerSettings {
     std::vector<std::string> issuers, audiences, jwks_urls, algorithms, copy_headers;
     bool allow_http = false;
     DefaultsVersion defaults = DefaultsVersion::v0_2;
-    std::string url, ca_file;
+    std::string url, ca_file, proxy;
     std::chrono::milliseconds timeout{3000};
     std::string credential_secret;  ///< `gateway.credential-secret`
 };
@@ -42,6 +42,7 @@ struct Identity {
     std::string binding = {};          ///< for `Request::binding`; only `credential-bound` sets it
     std::string shown = {};            ///< the verified name for `headers.caller`; empty if there is none
     std::vector<Header> headers = {};  ///< `forward-auth`: the identity headers of its response, for the service
+    std::string subscription = {};     ///< for a webhook: what tells this copy of an event from another subscriber's
 };
 
 /// The result of a check, and what an authentication service has for the client.
@@ -65,6 +66,9 @@ public:
     virtual CallerCheck check_blocking(const Request& request, const Origin& origin) const {
         return {identify_blocking(request, origin)};
     }
+    /// Whether the request has the kind of credential that this check reads, valid or not.
+    virtual bool is_presented(const Request&) const { return true; }
+
     /// The `WWW-Authenticate` value for a request that was refused as "unauthenticated".
     virtual std::string challenge(const Request&) const { return "Bearer"; }
     /// For `Policy::caller_rule`: changes whenever the same client would get another principal or tenant.

@@ -36,7 +36,7 @@ Result<std::string> resolve_url(const std::string& url, std::chrono::steady_cloc
 
 Result<Response> fetch(const Fetch& request, std::chrono::steady_clock::time_point deadline) {
     const auto failed = [](std::string why) { return Error(ErrorKind::unavailable, std::move(why)); };
-    auto addresses = resolve_url(request.url, deadline);
+    auto addresses = request.proxy.empty() ? resolve_url(request.url, deadline) : std::string();
     if (!addresses) return addresses.error();
     const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     if (timeout.count() <= 0) return failed("the time limit passed before the request was sent");
@@ -52,9 +52,15 @@ Result<Response> fetch(const Fetch& request, std::chrono::steady_clock::time_poi
                                  .timeout = timeout,
                                  .max_body_bytes = request.max_body_bytes,
                                  .may_resend = request.reuse_connection,
-                                 .reuse_connection = request.reuse_connection});
+                                 .reuse_connection = request.reuse_connection,
+                                 .proxy = request.proxy});
     if (!response) return failed(response.error().detail());
     return response;
+}
+
+bool is_proxy_url(const std::string& url) {
+    const auto parsed = http_client::parse_url(url);
+    return parsed && (parsed->scheme == "http" || parsed->scheme == "https");
 }
 
 Result<UrlParts> inspect_url(const std::string& url) {

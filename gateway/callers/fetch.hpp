@@ -23,6 +23,7 @@ struct Fetch {
     /// Each thread keeps its connections. libcurl sends a request again if a kept connection was closed, so turn this
     /// off for a request that must be sent once.
     bool reuse_connection = true;
+    std::string proxy = {};  ///< empty: none
 };
 
 /// **Errors**: `unavailable` if there was no complete response by `deadline`. The message says why and does not contain
@@ -34,6 +35,8 @@ struct UrlParts {
     bool loopback = false;
     std::string host = {}, port = {};
 };
+
+bool is_proxy_url(const std::string& url);
 
 /// **Errors**: `misconfigured` unless `url` is an http or https URL without a user name.
 Result<UrlParts> inspect_url(const std::string& url);

@@ -5,6 +5,7 @@
 #include "callers/fetch.hpp"
 #include "callers/fields.hpp"
 #include "callers/identity_headers.hpp"
+#include "callers/json_members.hpp"
 #include "callers/types.hpp"
 
 #include <algorithm>
@@ -28,6 +29,9 @@ public:
     explicit ForwardAuthCaller(const CallerSettings& settings)
         : url_(settings.url),
           ca_file_(settings.ca_file),
+          proxy_(settings.proxy),
+          subject_claim_(settings.subject_claim),
+          tenant_claim_(settings.tenant_claim),
           timeout_(settings.timeout),
           headers_(settings),
           copied_(settings.copy_headers),
@@ -41,14 +45,15 @@ public:
 
     CallerCheck check_blocking(const Request& request, const Origin& origin) const override {
         auto response =
-            fetch({url_, ca_file_, question_headers(request, origin)}, std::chrono::steady_clock::now() + timeout_);
+            fetch({.url = url_, .ca_file = ca_file_, .headers = question_headers(request, origin), .proxy = proxy_},
+                  std::chrono::steady_clock::now() + timeout_);
         if (!response) return {check_unavailable("forward-auth: " + response.error().message())};
         CallerCheck check{identity_in(*response)};
         std::erase_if(response->headers, [](const Header& header) {
             return !is_field_name(header.name) || !is_field_value(header.value);
         });
         if (!check.identity) {
-            if (speaks_to_client_ && check.identity.error().code() != "unavailable")
+            if (speaks_to_client_ && check.identity.error().code() != "unavailable" && response->status / 100 != 2)
                 check.refusal = *std::move(response);
             return check;
         }
@@ -61,7 +66,10 @@ public:
         return check;
     }
 
-    std::string rule() const override { return "forward-auth" + headers_.rule(); }
+    std::string rule() const override {
+        if (subject_claim_.empty()) return "forward-auth" + headers_.rule();
+        return "forward-auth json " + std::to_string(subject_claim_.size()) + ":" + subject_claim_ + tenant_claim_;
+    }
     std::vector<std::string> identity_headers() const override {
         auto names = headers_.names();
         names.insert(names.end(), copied_.begin(), copied_.end());
@@ -78,10 +86,27 @@ private:
         if (status == 401 || (status / 100 == 3 && status != 304))
             return unauthenticated("the credentials are missing or were not accepted", detail);
         if (status / 100 != 2) return check_unavailable(detail);
+        if (!subject_claim_.empty()) return identity_in_body(response.body, detail);
         auto identity = headers_.read(response.headers);
         if (identity) return identity;
         return check_unavailable(detail + ", but in its response " + identity.error().message() +
                                  "; set the caller's `header` and `tenant-header` to the names that the service uses");
+    }
+
+    /// Many applications answer an anonymous request with 200 and no user.
+    Result<Identity> identity_in_body(std::string_view body, const std::string& detail) const {
+        const auto json = parse_object(body);
+        if (!json && base::trim(body) != "null") return check_unavailable(detail + ", but not a JSON object");
+        const auto read = [&](const std::string& claim) -> Result<std::string> {
+            if (std::string name = json ? name_at(*json, claim) : ""; is_identity_text(name)) return name;
+            return unauthenticated("the request is not logged in: the answer of the login check has no `" + claim +
+                                   "`");
+        };
+        const auto subject = read(subject_claim_);
+        if (!subject) return subject.error();
+        const auto tenant = tenant_claim_.empty() ? Result(std::string()) : read(tenant_claim_);
+        if (!tenant) return tenant.error();
+        return Identity{*subject, *tenant, {}, *subject};
     }
 
     std::vector<Header> question_headers(const Request& request, const Origin& origin) const {
@@ -89,6 +114,9 @@ private:
         removed.insert(removed.end(), request_descriptions.begin(), request_descriptions.end());
         removed.insert(removed.end(), headers_.names().begin(), headers_.names().end());
         removed.insert(removed.end(), copied_.begin(), copied_.end());
+        if (!subject_claim_.empty())
+            removed.insert(removed.end(), {"Accept", "Accept-Encoding", "Range", "If-Match", "If-None-Match",
+                                           "If-Modified-Since", "If-Unmodified-Since"});
         for (auto names : header_values(request.headers, "Connection"))
             while (!names.empty()) removed.push_back(base::trim(base::next_piece(names, ',')));
 
@@ -109,6 +137,7 @@ private:
         const auto hosts = header_values(request.headers, "Host");
         const auto host = from_proxy("X-Forwarded-Host");
         const auto chain = from_proxy("X-Forwarded-For");
+        if (!subject_claim_.empty()) out.push_back({"Accept", "application/json"});
         out.push_back({"X-Forwarded-Method", request.method});
         out.push_back({"X-Forwarded-Uri", origin.target});
         out.push_back({"X-Forwarded-Host", host.empty() && !hosts.empty() ? std::string(hosts[0]) : host});
@@ -118,7 +147,8 @@ private:
         return out;
     }
 
-    std::string url_, ca_file_;
+    std::string url_, ca_file_, proxy_;
+    std::string subject_claim_, tenant_claim_;  ///< empty: the identity is in the response's headers
     std::chrono::milliseconds timeout_;
     IdentityHeaders headers_;
     std::vector<std::string> copied_;
@@ -131,6 +161,11 @@ MadeCaller make_forward_auth(const CallerSettings& settings) {
     if (settings.url.empty())
         return bad_setting("url", "a forward-auth caller needs `url`", "set it to the authentication service");
     if (auto url = inspect_url(settings.url); !url) return std::move(url).error().with_code("url");
+    if (settings.subject_claim.empty() && !settings.tenant_claim.empty())
+        return bad_setting("tenant-claim", "`tenant-claim` needs `subject-claim`", "set it, or use `tenant-header`");
+    if (!settings.subject_claim.empty() && !(settings.header.empty() && settings.tenant_header.empty()))
+        return bad_setting("subject-claim", "the identity cannot be in both the body and the headers",
+                           "remove `header` and `tenant-header`, or the claims");
     const IdentityHeaders identity(settings);
     for (const std::string& name : settings.copy_headers) {
         const auto is = [&](std::string_view other) { return is_spelling_of(name, other); };

@@ -117,6 +117,10 @@ public:
         return Identity{short_digest(values[0])};
     }
 
+    bool is_presented(const Request& request) const override {
+        return std::ranges::any_of(header_values(request.headers, header_), [](auto value) { return !value.empty(); });
+    }
+
     /// No header value contains a line feed, so this fingerprint of the secret is nobody's principal.
     std::string rule() const override { return "api-key " + lowered(header_) + " " + short_digest("\nfingerprint"); }
 
@@ -142,6 +146,10 @@ public:
         auto identity = headers_.read(request.headers);
         if (identity) identity->headers.clear();  // the proxy's own are forwarded
         return identity;
+    }
+
+    bool is_presented(const Request& request) const override {
+        return !header_values(request.headers, headers_.names().front()).empty();
     }
 
     std::string rule() const override { return "trusted-header" + headers_.rule(); }

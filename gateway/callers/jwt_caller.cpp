@@ -35,7 +35,8 @@ public:
           algorithms_(std::move(algorithms)),
           sources_(std::move(sources)),
           clocks_(std::move(clocks)),
-          requires_proof_(settings.defaults >= DefaultsVersion::v0_3) {}
+          requires_proof_(settings.defaults >= DefaultsVersion::v0_3),
+          needs_scheme_(settings.key_file.empty()) {}
 
     std::optional<Result<Identity>> identify(const Request& request, const Origin&) const override {
         const auto token = find_token(request);
@@ -53,6 +54,11 @@ public:
         return *check(token, request, state);
     }
 
+    bool is_presented(const Request& request) const override {
+        return find_token(request) || header_values(request.headers, header_).size() > 1 ||
+               (!cookie_.empty() && !cookie_values(request.headers, cookie_).empty());
+    }
+
     std::string challenge(const Request& request) const override {
         const auto token = find_token(request);
         if (!token) return "Bearer";  // RFC 6750, 3.1: no error code without a token
@@ -61,13 +67,14 @@ public:
 
     std::string rule() const override {
         std::string text = "jwt";
-        for (const auto& part : {rules_.issuers.front(), rules_.subject_claim, rules_.tenant_claim})
+        for (const auto& part : {rules_.issuers.empty() ? std::string() : rules_.issuers.front(), rules_.subject_claim,
+                                 rules_.tenant_claim})
             text += " " + std::to_string(part.size()) + ":" + part;
         return text;
     }
 
 private:
-    /// The header comes before the cookie. `Authorization` needs a scheme; in other headers it is optional.
+    /// The header comes before the cookie. Outside `Authorization`, the scheme is always optional.
     Result<PresentedToken> find_token(const Request& request) const {
         const auto values = header_values(request.headers, header_);
         if (values.size() > 1) return unauthenticated("the header " + header_ + " occurs more than once");
@@ -75,7 +82,10 @@ private:
             for (const std::string_view scheme : {"Bearer ", "DPoP "})
                 if (base::equal_ignoring_case(values[0].substr(0, scheme.size()), scheme))
                     return PresentedToken{base::trim(values[0].substr(scheme.size())), scheme == "DPoP "};
-            if (!base::equal_ignoring_case(header_, "Authorization")) return PresentedToken{values[0]};
+            const bool is_bare_token =
+                values[0].find(' ') == std::string_view::npos && std::ranges::count(values[0], '.') == 2;
+            if (!base::equal_ignoring_case(header_, "Authorization") || (is_bare_token && !needs_scheme_))
+                return PresentedToken{values[0]};
         }
         if (cookie_.empty()) return unauthenticated("the request has no bearer token in the header " + header_);
         const auto cookies = cookie_values(request.headers, cookie_);
@@ -149,6 +159,7 @@ private:
     KeySources sources_;
     Clocks clocks_;
     bool requires_proof_;
+    bool needs_scheme_;  ///< the clients of an application's own login may send the token alone
 };
 
 Result<Algorithms> accepted_algorithms(const CallerSettings& settings) {
@@ -195,9 +206,12 @@ Result<std::vector<JwsKey>> load_key_file(const std::string& path, const Algorit
 }  // namespace
 
 MadeCaller make_jwt(const CallerSettings& settings, Clocks clocks) {
-    if (settings.issuers.empty() || std::ranges::count(settings.issuers, "") > 0)
+    // Anybody can get a token from a public issuer.
+    const bool needs_claims = settings.key_file.empty();
+    if ((settings.issuers.empty() && needs_claims) || std::ranges::count(settings.issuers, "") > 0)
         return bad_setting("issuer", "a jwt caller needs `issuer`", "set it to the `iss` claim of your tokens");
-    if (settings.audiences.empty() || std::ranges::count(settings.audiences, "") > 0)
+    if ((settings.audiences.empty() && (needs_claims || !settings.audience_claim.empty())) ||
+        std::ranges::count(settings.audiences, "") > 0)
         return bad_setting("audience", "a jwt caller needs `audience`",
                            "set it to the `aud` claim of your tokens, or to `client_id` for Amazon Cognito");
     if (settings.key_file.empty() == settings.jwks_urls.empty())
@@ -212,6 +226,7 @@ MadeCaller make_jwt(const CallerSettings& settings, Clocks clocks) {
     if (settings.jwks_urls.empty()) {
         if (!settings.ca_file.empty())
             return bad_setting("ca-file", "`ca-file` is not used with `key-file`", "remove it");
+        if (!settings.proxy.empty()) return bad_setting("proxy", "`proxy` is not used with `key-file`", "remove it");
         auto keys = load_key_file(settings.key_file, *algorithms);
         if (!keys) return keys.error();
         sources.push_back(std::make_unique<KeySource>(std::move(*keys)));

@@ -15,15 +15,6 @@ namespace {
 constexpr std::size_t max_token_bytes = 32 * 1024;
 constexpr double clock_skew_seconds = 60;
 
-/// The name itself comes first, because names such as "https://shop.example/org" contain dots.
-const boost::json::value* find_claim(const boost::json::object& claims, std::string_view path) {
-    if (const auto* value = claims.if_contains(path)) return value;
-    for (auto dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1))
-        if (const auto* parent = claims.if_contains(path.substr(0, dot)); parent != nullptr && parent->is_object())
-            return find_claim(parent->get_object(), path.substr(dot + 1));
-    return nullptr;
-}
-
 bool has_audience(const boost::json::object& claims, const ClaimRules& rules) {
     // An access token of Amazon Cognito names only the client.
     const bool names_client = !claims.contains("aud") && string_member(claims, "token_use") == "access";
@@ -35,6 +26,7 @@ bool has_audience(const boost::json::object& claims, const ClaimRules& rules) {
 /// Two issuers may give one subject to different people. Those of the first stay plain, so that adding an issuer
 /// hides no record.
 Result<std::string> qualified_subject(std::string subject, std::string_view issuer, const ClaimRules& rules) {
+    if (rules.issuers.empty()) return subject;
     if (issuer != rules.issuers.front()) return std::string(issuer) + "#" + subject;
     const auto mark = subject.find('#');
     const auto named = mark == std::string::npos ? 0 : rules.find_issuer(std::string_view(subject).substr(0, mark));
@@ -43,12 +35,7 @@ Result<std::string> qualified_subject(std::string subject, std::string_view issu
 }
 
 Result<std::string> name_claim(const boost::json::object& claims, const std::string& name) {
-    std::string text;
-    if (const auto* value = find_claim(claims, name)) {
-        if (value->is_string()) text = std::string_view(value->get_string());
-        if (value->is_int64()) text = std::to_string(value->get_int64());
-        if (value->is_uint64()) text = std::to_string(value->get_uint64());
-    }
+    std::string text = name_at(claims, name);
     if (!is_identity_text(text)) return unauthenticated("the token's claim `" + name + "` is missing or unusable");
     return text;
 }
@@ -104,8 +91,13 @@ Result<Claims> read_claims(std::string_view payload, const ClaimRules& rules) {
     const auto claims = parse_object(payload);
     if (!claims) return unauthenticated("the token's claims are not a JSON object");
     const std::string_view issuer = string_member(*claims, "iss");
-    if (rules.find_issuer(issuer) == rules.issuers.size()) return unauthenticated("the token has another issuer");
-    if (!has_audience(*claims, rules)) return unauthenticated("the token is for another audience");
+    // The same key may sign tokens for other services, and these say so.
+    if (rules.issuers.empty() ? claims->contains("iss") : rules.find_issuer(issuer) == rules.issuers.size())
+        return unauthenticated(rules.issuers.empty() ? "the token has an issuer, but the caller has no `issuer`"
+                                                     : "the token has another issuer");
+    if (rules.audiences.empty() ? claims->contains("aud") : !has_audience(*claims, rules))
+        return unauthenticated(rules.audiences.empty() ? "the token has an audience, but the caller has no `audience`"
+                                                       : "the token is for another audience");
     const auto expires = time_claim(*claims, "exp");
     if (!expires) return unauthenticated("the token's claim `exp` is missing or not a number");
     const auto not_before = time_claim(*claims, "nbf");

@@ -28,8 +28,8 @@ bool issuer_matches(std::string_view pattern, std::string_view issuer) noexcept;
 
 /// A claim is given by its name, or by a path such as "org.id".
 struct ClaimRules {
-    std::vector<std::string> issuers, audiences;
-    std::string audience_claim;  ///< empty: `aud`
+    std::vector<std::string> issuers, audiences;  ///< empty: a token must not have the claim
+    std::string audience_claim;                   ///< empty: `aud`
     std::string subject_claim;
     std::string tenant_claim;  ///< empty: there are no tenants
 

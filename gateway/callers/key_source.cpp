@@ -29,7 +29,11 @@ void KeySet::make_room() {
 KeySource::KeySource(std::vector<JwsKey> fixed) : keys_(std::make_shared<KeySet>(std::move(fixed))) {}
 
 KeySource::KeySource(std::string url, const CallerSettings& settings, Clocks clocks)
-    : url_(std::move(url)), ca_file_(settings.ca_file), timeout_(settings.timeout), clocks_(std::move(clocks)) {}
+    : url_(std::move(url)),
+      ca_file_(settings.ca_file),
+      proxy_(settings.proxy),
+      timeout_(settings.timeout),
+      clocks_(std::move(clocks)) {}
 
 KeySource::State KeySource::state() const {
     if (url_.empty()) return {keys_};
@@ -62,7 +66,10 @@ void KeySource::refresh() {
 }
 
 Result<std::shared_ptr<KeySet>> KeySource::download() try {
-    auto response = fetch({url_, ca_file_, {{"Accept", "application/jwk-set+json, application/json"}}},
+    auto response = fetch({.url = url_,
+                           .ca_file = ca_file_,
+                           .headers = {{"Accept", "application/jwk-set+json, application/json"}},
+                           .proxy = proxy_},
                           std::chrono::steady_clock::now() + timeout_);
     if (!response) return response.error();
     if (response->status != 200)

@@ -66,7 +66,7 @@ private:
 
     Result<std::shared_ptr<KeySet>> download();
 
-    const std::string url_ = {}, ca_file_ = {};
+    const std::string url_ = {}, ca_file_ = {}, proxy_ = {};
     const std::chrono::milliseconds timeout_{};
     const Clocks clocks_ = {};
 

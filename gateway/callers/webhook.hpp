@@ -15,7 +15,7 @@ namespace nebis::gateway::callers {
 /// The keys under `gateway.routes.<name>.webhook`.
 struct WebhookSettings {
     std::string secrets;                         ///< one on each line, or PEM blocks
-    std::string header, algorithm, signed_text;  ///< only for the provider "hmac"
+    std::string header, algorithm, signed_text;  ///< for the provider "hmac"; `header` also for "token"
 };
 
 /// A delivery's signatures, before they are checked.
@@ -26,12 +26,12 @@ struct SignedDelivery {
         std::string after = {};
     };
     std::vector<Text> texts;                         ///< the provider has signed one of these
-    std::vector<std::string> signatures;             ///< in hex or base64
+    std::vector<std::string> signatures;             ///< in hex or base64, or the token itself
     std::optional<std::string_view> timestamp = {};  ///< seconds since 1970, if the provider signs the time
 };
 
 struct WebhookProvider {
-    enum class Keys : std::uint8_t { text, standard, rsa };
+    enum class Keys : std::uint8_t { text, standard, rsa, token };
 
     std::string_view name;
     Keys keys;
@@ -40,6 +40,9 @@ struct WebhookProvider {
     /// **Errors**: "unauthenticated".
     Result<SignedDelivery> (*read)(const Request& request, const WebhookSettings& settings);
     bool (*is_success)(int status, std::string_view body);
+    /// Tells apart the copies of one event that go to one path. It is the same in every redelivery, and may be empty.
+    /// Null if the provider sends nothing of the kind.
+    std::string (*subscription)(const Request& request) = nullptr;
 };
 
 std::span<const WebhookProvider> webhook_providers() noexcept;

@@ -37,11 +37,23 @@ Result<SignedDelivery> read_stripe(const Request& request, const WebhookSettings
     return delivery;
 }
 
+/// The parts of a signature header are separated by commas or semicolons.
+std::string_view next_part(std::string_view& rest) {
+    return base::trim(base::next_piece(rest, rest.find(';') < rest.find(',') ? ';' : ','));
+}
+
+/// Returns the value of `name=value` in a signature header; empty if there is none.
+std::string_view signature_part(std::string_view header, std::string_view name) {
+    while (!header.empty())
+        if (auto value = next_part(header); base::next_piece(value, '=') == name) return value;
+    return {};
+}
+
 /// The header has one signature or a list, each with an optional label such as "sha256=".
 Result<SignedDelivery> read_body_signature(const Request& request, std::string_view header) {
     SignedDelivery delivery;
     for (auto rest = single_header(request, header); !rest.empty();) {
-        auto item = base::trim(base::next_piece(rest, ','));
+        auto item = next_part(rest);
         if (const auto mark = item.find('='); mark != std::string_view::npos && mark + 2 < item.size())
             item.remove_prefix(mark + 1);  // not the padding of base64
         delivery.signatures.emplace_back(item);
@@ -69,9 +81,22 @@ Result<SignedDelivery> read_generic(const Request& request, const WebhookSetting
         *part += base::next_piece(rest, '{');
         if (const auto name = base::next_piece(rest, '}'); name == "body")
             part = &text.after;
-        else
-            *part += single_header(request, name);
+        else if (const auto value = single_header(request, name); !value.empty())
+            *part += value;
+        else if (!name.empty())
+            *part += signature_part(single_header(request, settings.header), name);
     }
+    return delivery;
+}
+
+Result<SignedDelivery> read_token(const Request& request, const WebhookSettings& settings) {
+    const std::string header = or_default(settings.header, "Authorization");
+    const std::string_view value = single_header(request, header);
+    if (value.empty()) return unauthenticated("the header " + header + " is missing or repeated");
+    SignedDelivery delivery{.texts = {{}}, .signatures = {std::string(value)}};
+    if (constexpr std::string_view scheme = "Bearer ";
+        base::equal_ignoring_case(value.substr(0, scheme.size()), scheme))
+        delivery.signatures.emplace_back(base::trim(value.substr(scheme.size())));
     return delivery;
 }
 
@@ -147,22 +172,39 @@ bool is_alipay_success(int status, std::string_view body) {
     return status / 100 == 2 && (base::equal_ignoring_case(body, "success") || body == R"("success")");
 }
 
+/// An event is rendered once for each endpoint's API version. Thin events have none.
+std::string stripe_subscription(const Request& request) {
+    const auto version = request.text("/api_version");
+    return version ? *version : std::string();
+}
+
+std::string github_subscription(const Request& request) {
+    return std::string(single_header(request, "X-GitHub-Hook-ID"));
+}
+
+/// Each subscription's copy has its own webhook id. Without an event id, that is the key already.
+std::string shopify_subscription(const Request& request) {
+    const bool has_event_id = !single_header(request, "X-Shopify-Event-Id").empty();
+    return has_event_id ? std::string(single_header(request, "X-Shopify-Webhook-Id")) : std::string();
+}
+
 using WebhookKeys = WebhookProvider::Keys;
 constexpr std::chrono::days one_week(7);
 
 constexpr auto all_webhook_providers = std::to_array<WebhookProvider>({
-    {"stripe", WebhookKeys::text, "#request.id", std::chrono::days(30), read_stripe, is_2xx},
-    {"github", WebhookKeys::text, "#headers['X-GitHub-Delivery']", one_week, read_github, is_2xx},
+    {"stripe", WebhookKeys::text, "#request.id", std::chrono::days(30), read_stripe, is_2xx, stripe_subscription},
+    {"github", WebhookKeys::text, "#headers['X-GitHub-Delivery']", one_week, read_github, is_2xx, github_subscription},
     // One action in a shop may cause deliveries for several topics.
     {"shopify", WebhookKeys::text,
      "(#headers['X-Shopify-Shop-Domain'] ?: '-') + ':' + (#headers['X-Shopify-Topic'] ?: '-') + ':' + "
      "(#headers['X-Shopify-Event-Id'] ?: #headers['X-Shopify-Webhook-Id'] ?: #headers['Shopify-Webhook-Id'])",
-     one_week, read_shopify, is_2xx},
+     one_week, read_shopify, is_2xx, shopify_subscription},
     {"standard-webhooks", WebhookKeys::standard, "#headers['webhook-id'] ?: #headers['svix-id']", one_week,
      read_standard, is_2xx},
     {"wechat-pay", WebhookKeys::rsa, "#request.id", one_week, read_wechat_pay, is_wechat_pay_success},
     {"alipay", WebhookKeys::rsa, "#request.notify_id", one_week, read_alipay, is_alipay_success},
     {"hmac", WebhookKeys::text, "", one_week, read_generic, is_2xx},
+    {"token", WebhookKeys::token, "", one_week, read_token, is_2xx},
 });
 
 }  // namespace

@@ -17,7 +17,7 @@ namespace nebis::gateway::callers {
 namespace {
 
 constexpr std::int64_t max_delivery_age_seconds = 300;
-constexpr std::size_t max_webhook_keys = 8, max_webhook_signatures = 8;
+constexpr std::size_t max_webhook_keys = 8, max_webhook_signatures = 8, max_subscription_bytes = 64;
 /// A public key needs a copy of the text, and one pass over it for each signature.
 constexpr std::size_t max_public_key_body_bytes = 2 << 20;
 
@@ -100,20 +100,35 @@ public:
             return unauthenticated("the delivery has more than 8 signatures");
         if (delivery->timestamp && !is_recent(*delivery->timestamp))
             return unauthenticated("the delivery's time differs from the gateway's by more than five minutes");
-        // A provider sends one event to each endpoint that subscribed to it, so each path has its own keys.
-        const std::string name(provider_.name);
         for (const auto& text : delivery->texts)
             for (const JwsKey& key : keys_)
-                if (verifies(key, text, delivery->signatures)) return Identity{name + request.path, {}, {}, name};
-        return unauthenticated("the signature does not match the route's secret");
+                if (verifies(key, text, delivery->signatures)) return identity_of(request);
+        return unauthenticated(provider_.keys == WebhookProvider::Keys::token
+                                   ? "the token is not the route's secret"
+                                   : "the signature does not match the route's secret");
     }
 
     std::string challenge(const Request&) const override { return "Signature"; }
     std::string rule() const override { return "webhook " + std::string(provider_.name); }
 
 private:
+    /// A provider sends one event to each endpoint that subscribed to it, so each path has its own keys.
+    Identity identity_of(const Request& request) const {
+        const std::string name(provider_.name);
+        Identity identity{name + request.path, {}, {}, name};
+        if (provider_.subscription) identity.subscription = provider_.subscription(request);
+        if (identity.subscription.size() > max_subscription_bytes || !base::is_printable(identity.subscription))
+            identity.subscription = base::to_hex(base::sha256(identity.subscription));
+        return identity;
+    }
+
     bool verifies(const JwsKey& key, const SignedDelivery::Text& text,
                   const std::vector<std::string>& signatures) const {
+        if (provider_.keys == WebhookProvider::Keys::token)  // digests hide the secret's length
+            return std::ranges::any_of(signatures, [&](const std::string& one) {
+                return base::constant_time_equal(base::as_text(base::sha256(one)),
+                                                 base::as_text(base::sha256(key.secret)));
+            });
         if (key.public_key) {
             if (text.body.size() > max_public_key_body_bytes) return false;
             const auto& algorithm =
@@ -140,7 +155,7 @@ private:
 }  // namespace
 
 MadeCaller make_webhook_caller(const WebhookProvider& provider, const WebhookSettings& settings) {
-    if (provider.name == "hmac" && !is_field_name(settings.header))
+    if ((provider.name == "hmac" || !settings.header.empty()) && !is_field_name(settings.header))
         return bad_setting("header", "is missing or not a header name", "name the header that carries the signature");
     const auto body = settings.signed_text.find("{body}");
     if (body == std::string::npos || body != settings.signed_text.rfind("{body}"))

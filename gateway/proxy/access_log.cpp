@@ -60,6 +60,7 @@ std::string access_line(const AccessEntry& entry) {
     line.append(",\"status\":").append(std::to_string(entry.status));
     append_member(line, "route", entry.route);
     append_member(line, "outcome", entry.outcome);
+    append_member(line, "would", entry.would);
     append_member(line, "reason", entry.reason);
     append_member(line, "upstream", entry.upstream);
     append_member(line, "request_id", entry.request_id);

@@ -17,6 +17,7 @@ struct AccessEntry {
     int status = 0;
     Clock::duration duration{};
     std::uint64_t sent_bytes = 0;
+    std::string_view would = {};  ///< in observe mode
 };
 
 /// Writes JSON lines on its own thread. Lines are dropped and counted if the receiver is too slow. **Threads**: safe.

@@ -37,7 +37,7 @@ void Client::reset() noexcept {
     setup.reset();
     keep_alive = forwarded = answered = is_unenforced = false;
     status = 0;
-    outcome = {};
+    outcome = would = {};
     request_id.clear();
     instance.clear();
     reason.clear();

@@ -69,7 +69,7 @@ public:
 
     // For the access log.
     int status = 0;
-    std::string_view outcome;
+    std::string_view outcome, would;
     std::string request_id, instance, reason;
 
 private:

@@ -53,9 +53,10 @@ Request request_of(const Client& client, const Match& match) {
 }
 
 std::function<CallerCheck()> identify_job(const Route& route, Request request, Origin origin) {
+    const auto check = route.caller_for(request).check;
     std::string().swap(request.body);
     request.method.resize(std::min(request.method.find(' '), request.method.size()));  // without the override
-    return [caller = route.caller, request = std::move(request), origin = std::move(origin)] {
+    return [caller = check, request = std::move(request), origin = std::move(origin)] {
         return caller->check_blocking(request, origin);
     };
 }
@@ -69,7 +70,8 @@ void refuse_caller(Client& client, const Request& request, std::optional<CallerC
             response = *std::move(check->refusal);
             response.headers = http::end_to_end(std::move(response.headers));
         } else if (error.code() == "unauthenticated") {
-            response.headers.push_back({"WWW-Authenticate", client.route->caller->challenge(request)});
+            response.headers.push_back(
+                {"WWW-Authenticate", client.route->caller_for(request).check->challenge(request)});
         }
         if (client.route->webhook)
             client.worker.shared.webhook_log.write(client.route->name, client.request_id, error.message());
@@ -124,6 +126,28 @@ std::function<Mismatch()> mismatch_job(const Client& client, Request request) {
     };
 }
 
+const Field* find_key_like_header(const Head& request) {
+    const auto found = std::ranges::find_if(request.fields, [](const Field& field) {
+        return !std::ranges::search(field.name, std::string_view("idempoten"), {}, base::lower).empty();
+    });
+    return found == request.fields.end() ? nullptr : &*found;
+}
+
+/// During a roll-out, a request with a key and a credential may be the retry of one that was enforced.
+bool may_be_rolled_out(const Client& client, const Request& request) {
+    const Route& route = *client.route;
+    if (route.enforce_percent == 100 || route.webhook) return true;
+    return route.caller_for(request).check->is_presented(request) &&
+           (route.key_header.empty() || client.request.find(route.key_header));
+}
+
+std::function<bool()> handshake_job(const Client& client, Request request) {
+    return [engine = *client.setup->engine, operation = client.route->operation, request = std::move(request)] {
+        const auto id = engine.trace_id(operation, request);
+        return id ? id->empty() : id.error().code() == "key-missing";
+    };
+}
+
 bool has_unquoted_key(const Client& client) {
     const Field* key = client.request.find(client.route->key_header);
     return key && !key->value.starts_with('"');
@@ -155,21 +179,43 @@ Request repeated_request(const Client& client, const Match& match, const Identit
 
 void report_unrouted_key(const Client& client) {
     const Head& request = client.request;
-    if ((request.method == "POST" || request.method == "PATCH") && request.find("Idempotency-Key"))
+    if ((request.method == "POST" || request.method == "PATCH") && find_key_like_header(request))
         warn_once(client, client.setup->reported_unrouted_key, "a request with an idempotency key matched no route",
                   "its retries run again; add a route for it, with `protect: false` if that is intended");
 }
 
+void report_keyless(const Client& client) {
+    telemetry::metrics_of(client.route->operation).keyless.add();
+    if (const Field* other = find_key_like_header(client.request))
+        warn_once(client, *client.route->reported_other_header,
+                  "a request has an idempotency key in a header that its route does not read",
+                  "its retries run again; set `key-from-header: " + std::string(other->name.substr(0, 64)) +
+                      "` on the route '" + client.route->name + "'");
+}
+
+void count_would(Client& client, telemetry::Would would) {
+    telemetry::OperationMetrics& metrics = telemetry::metrics_of(client.route->operation);
+    metrics.observed[would].add();
+    metrics.observed_elsewhere.add();
+    client.would = telemetry::word_of(would);
+}
+
 Task<bool> protect(Client& client, const Match& match) {
+    using telemetry::Would;
     const Route& route = *client.route;
     const bool never_refuses = route.observes && !match.issues_token;
     auto fault = take_body(client, route.operation.max_request_bytes());
     if (!fault && !client.upload.done())
         fault = co_await read_rest_of_body(client, route.operation.max_request_bytes());
     if (fault) {
-        if (never_refuses &&
-            (fault->word == "body-too-large" || fault->word == "overloaded" || fault->word == "request-timeout"))
+        // Such a body has never had a record, so it is outside any roll-out.
+        if (fault->word == "body-too-large" && route.enforce_percent < 100 && !route.webhook && !match.issues_token)
             co_return false;
+        if (never_refuses &&
+            (fault->word == "body-too-large" || fault->word == "overloaded" || fault->word == "request-timeout")) {
+            count_would(client, fault->word == "overloaded" ? Would::refuse_unavailable : Would::refuse_request);
+            co_return false;
+        }
         client.keep_alive = false;
         if (!fault->word.empty()) client.refuse(fault->word, std::move(fault->detail));
         co_return true;
@@ -178,14 +224,19 @@ Task<bool> protect(Client& client, const Match& match) {
     Request request = request_of(client, match);
     const Origin origin{client.peer, client.trusted, client.socket.secure(), std::string(client.request.target)};
     std::optional<CallerCheck> check;
-    if (auto identity = route.caller->identify(request, origin)) {
+    if (auto identity = route.caller_for(request).check->identify(request, origin)) {
         check = CallerCheck{*std::move(identity)};
     } else {
         auto job = client.run_blocking(identify_job(route, request, origin));
         check = co_await job;
     }
     if (!check || !check->identity) {
-        if (!never_refuses) refuse_caller(client, request, std::move(check));
+        if (!match.issues_token && !may_be_rolled_out(client, request)) co_return false;
+        if (never_refuses)
+            count_would(client, !check || check->identity.error().code() == "unavailable" ? Would::refuse_unavailable
+                                                                                          : Would::refuse_caller);
+        else
+            refuse_caller(client, request, std::move(check));
         co_return !never_refuses;
     }
     const Identity& caller = *check->identity;
@@ -201,6 +252,17 @@ Task<bool> protect(Client& client, const Match& match) {
         issue_token(client, request);
         co_return true;
     }
+    if (route.passes_handshakes) {
+        auto job = client.run_blocking(handshake_job(client, request));
+        const std::optional<bool> has_no_id = co_await job;
+        if (has_no_id.value_or(false)) {
+            telemetry::metrics_of(route.operation).keyless.add();
+            client.worker.shared.handshake_log.write(
+                route.name, request.request_id,
+                "this is normal for a handshake; otherwise correct the route's key rule");
+            co_return false;
+        }
+    }
     if (route.enforce_percent < 100 && is_slow_to_hash(client)) {
         auto job = client.run_blocking(roll_out_job(client, request));
         const std::optional<bool> rolled_out = co_await job;
@@ -208,7 +270,11 @@ Task<bool> protect(Client& client, const Match& match) {
     } else if (!is_rolled_out(*client.setup, route, request)) {
         co_return false;
     }
-    if (route.needs_quoted_key && !never_refuses && has_unquoted_key(client)) {
+    if (route.needs_quoted_key && has_unquoted_key(client)) {
+        if (never_refuses) {
+            count_would(client, Would::refuse_key);
+            co_return false;
+        }
         const Error error =
             Error(ErrorKind::rejected_input, "header " + route.key_header + ": the key must be in double quotes")
                 .with_code("key-invalid");
@@ -247,6 +313,7 @@ Task<bool> protect(Client& client, const Match& match) {
         client.keep_alive = false;
         co_return true;
     }
+    client.would = answer->would;
     if (never_refuses && !call.was_granted()) co_return false;
     call.respond(*std::move(answer));
     co_return true;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "proxy/client.hpp"
+#include "telemetry/metrics.hpp"
 
 namespace nebis::gateway {
 
@@ -11,5 +12,9 @@ Task<bool> protect(Client& client, const Match& match);
 
 /// For a request that matched no route: warns, once for each configuration, if its client expects protection.
 void report_unrouted_key(const Client& client);
+/// The same for a request that lacks its route's optional key header. It is counted too.
+void report_keyless(const Client& client);
+/// In observe mode: counts a refusal that enforcement would have given before the engine saw the request.
+void count_would(Client& client, telemetry::Would would);
 
 }  // namespace nebis::gateway

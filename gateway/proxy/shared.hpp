@@ -36,6 +36,8 @@ struct Shared {
     http::FailureLog upstream_log{log_engine, telemetry::Level::warn, "the upstream failed"};
     http::FailureLog caller_log{log_engine, telemetry::Level::error, "the caller could not be checked"};
     http::FailureLog webhook_log{log_engine, telemetry::Level::warn, "a webhook delivery was refused"};
+    http::FailureLog handshake_log{log_engine, telemetry::Level::warn,
+                                   "a webhook delivery without an event id was passed on unprotected"};
     http::FailureLog connection_log{log_engine, telemetry::Level::warn, "an HTTP connection failed"};
 
     std::atomic<bool> stopping{false};

@@ -94,15 +94,16 @@ bool answer_as_last_hop(Client& client) {
 }
 
 bool enforces_any_route(const Setup& setup) {
-    return std::ranges::any_of(setup.routes,
-                               [](const Route& route) { return route.protects && route.enabled && !route.observes; });
+    return std::ranges::any_of(setup.routes, [](const Route& route) {
+        return route.protects && route.enabled && !route.observes && route.enforce_percent > 0;
+    });
 }
 
 bool needs_protection(const Match& match, const Head& request) {
     const Route* route = match.route;
     if (!route || !route->protects) return false;
     if (route->observes && !match.issues_token && !request.upgrade.empty() && request.method == "GET") return false;
-    return match.issues_token || (route->enabled && (!route->skips_keyless || request.find(route->key_header)));
+    return match.issues_token || (route->enabled && route->enforce_percent > 0);
 }
 
 Task<bool> dispatch(Client& client) {
@@ -120,9 +121,15 @@ Task<bool> dispatch(Client& client) {
         client.refuse("bad-request", "the path must not have a '..' segment");
         co_return true;
     }
-    if (needs_protection(match, client.request)) {
-        const bool served = co_await protect(client, match);
-        if (served) co_return true;
+    if (match.ambiguous && match.route && match.route->protects && match.route->observes) {
+        count_would(client, telemetry::Would::refuse_request);
+    } else if (needs_protection(match, client.request)) {
+        if (!match.issues_token && match.route->skips_keyless && !client.request.find(match.route->key_header)) {
+            report_keyless(client);
+        } else {
+            const bool served = co_await protect(client, match);
+            if (served) co_return true;
+        }
     }
     if (!upstream) {
         client.refuse("not-found");
@@ -191,7 +198,8 @@ void log_request(Client& client, Time started, std::uint64_t written_before) {
                              .reason = client.reason,
                              .status = client.status,
                              .duration = Clock::now() - started,
-                             .sent_bytes = client.socket.bytes_written() - written_before});
+                             .sent_bytes = client.socket.bytes_written() - written_before,
+                             .would = client.would});
 }
 
 Task<bool> close_gently(Client& client, bool more_may_come) {

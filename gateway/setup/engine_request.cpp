@@ -5,7 +5,21 @@
 #include "identify/request_forms.hpp"
 #include "identify/senders/sender.hpp"
 
+#include <algorithm>
+
 namespace nebis::gateway {
+namespace {
+
+/// Two kinds of caller may give one name to different people. Those of the first stay plain, so that adding a kind
+/// hides no record, unless they look like another kind's.
+std::string qualified_principal(const Route& route, const RouteCaller& caller, const std::string& principal) {
+    const auto looks_qualified = [&](const RouteCaller& one) { return principal.starts_with(one.name + "#"); };
+    const bool is_plain = route.callers.size() == 1 ||
+                          (&caller == route.callers.data() && std::ranges::none_of(route.callers, looks_qualified));
+    return is_plain ? principal : caller.name + "#" + principal;
+}
+
+}  // namespace
 
 Request engine_request(const Head& head, const Match& match, std::string body,
                        const std::function<bool(std::string_view name)>& withheld) {
@@ -33,24 +47,33 @@ Request engine_request(const Head& head, const Match& match, std::string body,
 }
 
 bool apply_identity(Request& request, const Identity& identity, const Route& route, std::string_view host) {
-    request.principal = identity.principal;
+    const RouteCaller& caller = route.caller_for(request);
+    request.principal = qualified_principal(route, caller, identity.principal);
     request.binding = identity.binding;
     request.tenant = route.hosts.empty() ? identity.tenant : host_name(host) + "/" + identity.tenant;
-    const auto binding = route.binding.of(request);
+    const auto binding = caller.binding.of(request);
     auto forms = std::make_shared<identify::RequestForms>();
     forms->proxied = identify::RequestForms::Proxied{binding.digest, route.writes_scheme_4};
+    if (!identity.subscription.empty()) {
+        forms->previous_caller = {request.principal, request.tenant};
+        request.principal += "?" + identity.subscription;
+    }
     request.forms = std::move(forms);
     return !binding.lacks_credential;
 }
 
 void set_sender(Request& request, const Route& route, bool has_credential, const std::string& peer) {
-    const bool is_named = !route.binding.header.empty() || !route.binding.cookie.empty();
-    if (!route.binds_sender || (is_named && has_credential)) return;
+    const RouteCaller& caller = route.caller_for(request);
+    // dtm retries a branch from any of its servers.
+    if (caller.type != "credential-bound" || route.dtm) return;
+    const bool is_named = !caller.binding.header.empty() || !caller.binding.cookie.empty();
+    if (is_named ? has_credential : !route.key_header.empty()) return;  // the request hash binds enough
     request.sender =
         std::make_shared<identify::Sender>(identify::Sender{.entry_point = identify::Sender::EntryPoint::gateway,
                                                             .address = peer,
-                                                            .unbound = route.binding.unbound,
-                                                            .secret = route.binding.secret});
+                                                            .unbound = caller.binding.unbound,
+                                                            .secret = caller.binding.secret,
+                                                            .lacks_named_credential = is_named});
 }
 
 void set_redirects(Request& request, unsigned count) {

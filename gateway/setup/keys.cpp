@@ -158,8 +158,9 @@ std::vector<DriverKey> caller_keys() {
             "`forward-auth`: further headers of its response that the service receives. Clients' copies are removed."),
         list_key("callers.<name>.issuer", "",
                  "`jwt`: the accepted values of `iss`. One `*` matches a label of the host or a segment of the path. "
-                 "Add new issuers at the end."),
-        list_key("callers.<name>.audience", "", "`jwt`: the accepted audiences."),
+                 "Add new issuers at the end. With `key-file`, leave it out if the tokens have no `iss`."),
+        list_key("callers.<name>.audience", "",
+                 "`jwt`: the accepted audiences. With `key-file`, leave it out if the tokens have no `aud`."),
         text_key("callers.<name>.audience-claim", "",
                  "`jwt`: the claim with the audience, such as `azp`. If not set: `aud`, or `client_id` in an access "
                  "token of Amazon Cognito."),
@@ -173,11 +174,14 @@ std::vector<DriverKey> caller_keys() {
             "`jwt`: allows a `jwks-url` without HTTPS that is not on loopback. Whoever can alter that traffic can "
             "forge tokens."),
         text_key("callers.<name>.subject-claim", "sub",
-                 "`jwt`: the claim that names the caller. Write a nested one as `user.id`."),
-        text_key("callers.<name>.tenant-claim", "", "`jwt`: the claim that names the tenant."),
+                 "`jwt`: the claim that names the caller. Write a nested one as `user.id`. `forward-auth`: if it is "
+                 "set, the member of the JSON response that names the caller."),
+        text_key("callers.<name>.tenant-claim", "", "The same for the tenant."),
         text_key("callers.<name>.url", "", "`forward-auth`: the address that is asked before each protected request."),
         text_key("callers.<name>.ca-file", "",
                  "PEM file with the CA certificates for `jwks-url` and `url`. If not set, the system's are used."),
+        key(Kind::secret, "callers.<name>.proxy", "",
+            "An HTTP proxy for `jwks-url` and `url`, as `http://host:port`. It may have a login.", 1, 2048),
         millis_key("callers.<name>.timeout-millis", "3000",
                    "The time limit for a request to `jwks-url` or `url`. Then: 503.", 1, 60'000),
     };
@@ -199,10 +203,10 @@ std::vector<DriverKey> route_keys() {
                  "all hosts share their keys, but not their responses."),
         text_key("routes.<name>.upstream", "default", "A name under `upstreams`."),
         key(Kind::flag, "routes.<name>.protect", "true", "`false` only forwards the requests."),
-        text_key("routes.<name>.caller", "",
+        list_key("routes.<name>.caller", "",
                  "Required for a protected route without `webhook`: a name under `callers`, or `credential-bound`, "
                  "`api-key`, "
-                 "`trusted-header` or `public`."),
+                 "`trusted-header` or `public`. Of several, the first whose credential the request has decides."),
         choice_key("routes.<name>.wire-profile", "standard", {"standard", "ietf", "stripe", "dtm"},
                    "`ietf` accepts only quoted keys. `dtm` is for a branch that dtm calls. `stripe` uses Stripe's "
                    "statuses, headers and error bodies, and "
@@ -242,14 +246,17 @@ std::vector<DriverKey> webhook_keys() {
                    "Makes this a webhook route. The provider decides the signature check, the key, the retention and "
                    "which responses are final."),
         key(Kind::secret, "routes.<name>.webhook.secret", "",
-            "The signing secret, or the provider's public key for `wechat-pay` and `alipay`.", 1, 65536),
+            "The signing secret or token, or the provider's public key for `wechat-pay` and `alipay`.", 1, 65536),
         text_key("routes.<name>.webhook.secret-file", "",
                  "A file with up to 8 secrets, one on each line, or with PEM public keys and certificates."),
-        text_key("routes.<name>.webhook.header", "", "`hmac`: the header with the signature, in hex or base64."),
+        text_key("routes.<name>.webhook.header", "",
+                 "`hmac`: the header with the signature, in hex or base64. `token`: the header with the token, "
+                 "`Authorization` if not set."),
         choice_key("routes.<name>.webhook.algorithm", "sha256", {"sha1", "sha256", "sha512"},
                    "`hmac`: the hash function."),
         text_key("routes.<name>.webhook.signed-text", "{body}",
-                 "`hmac`: what is signed. `{body}` is the body, and any other `{name}` is that header's value."),
+                 "`hmac`: what is signed. `{body}` is the body, and any other `{name}` is that header's value, or else "
+                 "that part of the signature header."),
     };
 }
 

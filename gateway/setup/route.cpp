@@ -7,6 +7,7 @@
 #include "identify/request_forms.hpp"
 #include "nebis/admin.hpp"
 #include "net/head.hpp"
+#include "setup/route_callers.hpp"
 #include "setup/section.hpp"
 #include "setup/webhook_route.hpp"
 
@@ -17,7 +18,6 @@ namespace nebis::gateway {
 namespace {
 
 constexpr const char* draft_url = "https://datatracker.ietf.org/doc/draft-ietf-httpapi-idempotency-key-header/";
-constexpr std::array<std::string_view, 4> plain_callers{"credential-bound", "api-key", "trusted-header", "public"};
 
 /// Asks the service about an UNKNOWN record, for a duplicate or for an operator.
 class HttpResolver final : public OutcomeResolver, public RecordResolver {
@@ -101,6 +101,11 @@ void read_matching(const Section& section, Route& route) {
     }
 }
 
+bool asks_stripe_client_to_retry(const http::Reply& reply) {
+    const Header* const header = http::find_header(reply.headers, "Stripe-Should-Retry");
+    return header != nullptr && base::equal_ignoring_case(header->value, "true");
+}
+
 /// The service's own statement comes first. Single statuses override classes, whichever list they are in.
 std::function<Certainty(const http::Reply&)> read_statuses(const Section& section, const Route& route) {
     std::map<int, Certainty> listed;  // a class is listed as its digit
@@ -119,17 +124,20 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
     // For dtm, 409 is a final failure whatever its headers are.
     const auto by_status =
         route.defaults >= DefaultsVersion::v0_3 && !route.dtm ? http::certainty_with_retry_after : http::certainty_of;
-    return [listed, dtm = route.dtm, webhook = route.webhook, by_status](const http::Reply& reply) {
-        if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
-        auto found = listed.find(reply.status);
-        if (found == listed.end()) found = listed.find(reply.status / 100);
-        if (found != listed.end()) return found->second;
-        if (webhook) return webhook_certainty(*webhook, reply);
-        const Certainty certainty = by_status(reply);
-        if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
-        // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
-        return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
-    };
+    return
+        [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook, by_status](const http::Reply& reply) {
+            if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
+            auto found = listed.find(reply.status);
+            if (found == listed.end()) found = listed.find(reply.status / 100);
+            if (found != listed.end()) return found->second;
+            if (webhook) return webhook_certainty(*webhook, reply);
+            if (stripe && asks_stripe_client_to_retry(reply))
+                return by_status({reply.status, {}, {{"Retry-After", "1"}}});
+            const Certainty certainty = by_status(reply);
+            if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
+            // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
+            return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
+        };
 }
 
 std::shared_ptr<const http::Presentation> route_presentation(const Section& section, const Route& route) {
@@ -152,45 +160,9 @@ std::shared_ptr<const http::Presentation> route_presentation(const Section& sect
     return std::make_shared<const http::Presentation>(std::move(presentation));
 }
 
-/// Returns the caller's type.
-std::string choose_caller(const Section& gateway, const Section& section, Route& route, RouteParts& parts,
-                          bool implicit) {
-    const std::string name = implicit ? "credential-bound" : section.text("caller");
-    if (!parts.callers.contains(name) && std::ranges::count(plain_callers, name) > 0)
-        parts.callers[name] = read_caller(gateway, name);
-    const auto found = parts.callers.find(name);
-    if (found == parts.callers.end())
-        section.refuse(
-            "caller",
-            name.empty() ? "a protected route must say who may see its responses" : "there is no caller '" + name + "'",
-            "write credential-bound, api-key, trusted-header, public, or a name that is set up under gateway.callers");
-    route.caller = found->second;
-    const std::string type = gateway.text("callers." + name + ".type");
-    return type.empty() ? name : type;
-}
-
-void choose_binding(const Section& gateway, const std::string& caller, std::string_view type, Route& route) {
-    identify::HashBinding& rule = route.binding;
-    rule.named_may_be_shared = type == "api-key";
-    rule.finds_credentials = type == "credential-bound" || type == "api-key";
-    if (rule.finds_credentials) {
-        rule.header =
-            callers::or_default(gateway.text("callers." + caller + ".header"), type == "api-key" ? "X-Api-Key" : "");
-        rule.cookie = gateway.text("callers." + caller + ".cookie");
-        rule.secret = gateway.text("credential-secret");
-    }
-    rule.unbound = gateway.list("unbound-names");
-    const std::string general = gateway.configuration().text("http.unbound-names");
-    for (const std::string_view name : http::list_items(general)) rule.unbound.emplace_back(name);
-    if (!route.key_header.empty()) rule.unbound.push_back(route.key_header);
-    // dtm retries a branch from any of its servers.
-    route.binds_sender = type == "credential-bound" && route.key_header.empty() && !route.dtm;
-    route.writes_scheme_4 = !identify::pins_scheme_before_4(gateway.configuration().text("request-hash-scheme"));
-}
-
-void read_replay_settings(const Section& section, std::string_view caller_type, Route& route) {
+void read_replay_settings(const Section& section, Route& route) {
     route.replays_cookies = section.flag("replay-cookies");
-    if (route.replays_cookies && (caller_type == "public" || route.webhook))
+    if (route.replays_cookies && (route.has_caller("public") || route.webhook))
         section.refuse("replay-cookies", "would give one client's cookies to every other",
                        "use another caller, such as credential-bound");
     const std::string encoding = section.text("accept-encoding");
@@ -205,9 +177,14 @@ void choose_key(const Section& section, const OperationKeys& keys, Route& route,
                                  "key-fields",     "key-generator",   "key-rule"};
     const bool chosen = std::ranges::any_of(sources, [&](const char* key) { return keys.written(key); });
     if (route.webhook) {
-        route.policy.key_required = true;
-        if (!route.webhook->event_id.empty())
+        // The named providers put an id into every delivery.
+        const bool knows_id = !route.webhook->event_id.empty();
+        route.policy.key_required = knows_id;
+        route.passes_handshakes = keys.text("key-required") == "false";
+        if (knows_id)
             route.policy.key = std::string(route.webhook->event_id);
+        else if (!chosen && route.webhook->name == "token")
+            route.policy.key = header("Idempotency-Key");
         else if (!chosen)
             section.refuse("webhook.provider", "hmac does not know where the event id is",
                            "set key-from-header or key-expression on the route");
@@ -236,9 +213,9 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
         route.methods = route.stripe ? std::vector<std::string>{"POST"} : std::vector<std::string>{"POST", "PATCH"};
     if (!keys.written("max-request-bytes")) policy.max_request_bytes = 16 << 20;
     read_webhook(section, route);
-    const std::string caller_type = route.webhook ? "webhook" : choose_caller(gateway, section, route, parts, implicit);
-    const bool bound = caller_type == "credential-bound";
-    policy.caller_rule = route.caller->rule() + (route.hosts.empty() ? "" : " by host");
+    if (!route.webhook) choose_callers(gateway, section, route, parts, implicit);
+    const bool bound = route.has_caller("credential-bound");
+    policy.caller_rule = caller_rule_of(route);
     if (!keys.written("max-response-bytes")) policy.max_response_bytes = 1 << 20;
     if (!keys.written("lock-renew.max-expire-millis")) policy.lease_max = std::chrono::hours(1);
     // After a 401, the retry has another credential and so another request hash.
@@ -273,8 +250,9 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     route.observes = keys.text("enforcement") == "observe";
     route.enforce_percent = section.number("enforce-percent");
     route.defaults = section.configuration().defaults(policy).value();
-    choose_binding(gateway, implicit ? "credential-bound" : section.text("caller"), caller_type, route);
-    read_replay_settings(section, caller_type, route);
+    choose_bindings(gateway, route);
+    route.writes_scheme_4 = !identify::pins_scheme_before_4(gateway.configuration().text("request-hash-scheme"));
+    read_replay_settings(section, route);
     route.presentation = route_presentation(section, route);
 }
 
@@ -283,6 +261,17 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
 bool Route::allows(std::string_view method) const noexcept {
     return methods.empty() ||
            std::ranges::any_of(methods, [&](const std::string& one) { return base::equal_ignoring_case(one, method); });
+}
+
+const RouteCaller& Route::caller_for(const Request& request) const {
+    if (callers.size() == 1) return callers.front();
+    const auto found =
+        std::ranges::find_if(callers, [&](const RouteCaller& one) { return one.check->is_presented(request); });
+    return found == callers.end() ? callers.front() : *found;
+}
+
+bool Route::has_caller(std::string_view type) const {
+    return std::ranges::count(callers, type, &RouteCaller::type) > 0;
 }
 
 http::Presentation read_presentation(const Configuration& configuration) {
@@ -296,37 +285,6 @@ http::Presentation read_presentation(const Configuration& configuration) {
     presentation.in_progress_status = static_cast<int>(http.number("in-progress-status"));
     presentation.mismatch_status = static_cast<int>(http.number("mismatch-status"));
     return presentation;
-}
-
-std::shared_ptr<const Caller> read_caller(const Section& gateway, const std::string& name) {
-    const Section section = gateway.below("callers." + name);
-    CallerSettings settings;
-    settings.type = section.has("type") ? section.text("type") : name;
-    if (!section.has("type") && std::ranges::count(plain_callers, name) == 0 && name != "jwt" && name != "forward-auth")
-        section.refuse("type", "is missing",
-                       "write credential-bound, jwt, forward-auth, trusted-header, api-key or public");
-    if (settings.type == "trusted-header" && gateway.list("trusted-proxies").empty())
-        gateway.refuse("trusted-proxies", "the caller '" + name + "' believes a header, but no proxy is trusted",
-                       "list the addresses of the proxies that set it");
-    settings.header = section.text("header");
-    settings.cookie = section.text("cookie");
-    settings.tenant_header = section.text("tenant-header");
-    settings.issuers = section.list("issuer");
-    settings.audiences = section.list("audience");
-    settings.audience_claim = section.text("audience-claim");
-    settings.allow_http = section.flag("allow-http");
-    settings.copy_headers = section.list("copy-headers");
-    settings.defaults = gateway.defaults();
-    settings.key_file = section.file("key-file");
-    settings.jwks_urls = section.list("jwks-url");
-    if (settings.type == "jwt" || section.has("subject-claim")) settings.subject_claim = section.text("subject-claim");
-    settings.tenant_claim = section.text("tenant-claim");
-    settings.algorithms = section.list("algorithms");
-    settings.url = section.text("url");
-    settings.ca_file = section.file("ca-file");
-    settings.timeout = section.millis("timeout-millis");
-    settings.credential_secret = gateway.text("credential-secret");
-    return section.checked(make_caller(settings));
 }
 
 Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, bool implicit) {

@@ -20,8 +20,18 @@ namespace nebis::gateway {
 /// The `Accept-Encoding` that the service gets with a protected request.
 enum class AcceptEncoding : std::uint8_t { identity, gzip, keep };
 
+/// One kind of caller on a route.
+struct RouteCaller {
+    std::string name = {}, type;
+    std::shared_ptr<const Caller> check;
+    identify::HashBinding binding = {};
+};
+
 struct Route {
     bool allows(std::string_view method) const noexcept;
+    /// The first caller whose credential the request has, or else the first.
+    const RouteCaller& caller_for(const Request& request) const;
+    bool has_caller(std::string_view type) const;
 
     std::string name;
     std::vector<std::string> hosts, methods;  ///< empty: all
@@ -32,7 +42,7 @@ struct Route {
 
     // The rest is set only if `protects` is.
     Policy policy;
-    std::shared_ptr<const Caller> caller;
+    std::vector<RouteCaller> callers;  ///< at least one
     std::shared_ptr<const http::Presentation> presentation;
     std::optional<PathPattern> token_path;
     std::string key_header;              ///< empty if the key has another source
@@ -47,14 +57,15 @@ struct Route {
     bool stripe = false;
     bool dtm = false;
     const callers::WebhookProvider* webhook = nullptr;
-    identify::HashBinding binding;
-    bool binds_sender = false;  ///< the caller is `credential-bound`, and the key may come from the content
+    bool passes_handshakes = false;  ///< a verified delivery without an event id is only forwarded
     bool writes_scheme_4 = true;
     DefaultsVersion defaults = DefaultsVersion::v0_2;
     bool replays_cookies = false;
     AcceptEncoding accept_encoding = AcceptEncoding::identity;
     /// Whether the log has said that a request had no recognized credential.
     std::shared_ptr<std::atomic_flag> reported_no_credential = std::make_shared<std::atomic_flag>();
+    /// Whether it has said that a request had its key in another header.
+    std::shared_ptr<std::atomic_flag> reported_other_header = std::make_shared<std::atomic_flag>();
     // These need the engine.
     Operation operation;
     std::optional<http::Cors> cors;
@@ -66,7 +77,6 @@ struct RouteParts {
     std::map<std::string, std::shared_ptr<const Caller>> callers;
 };
 
-std::shared_ptr<const Caller> read_caller(const Section& gateway, const std::string& name);
 /// Reads `routes.<name>`. `implicit` makes the route of a configuration that has none. A caller that is named by its
 /// type is added to `parts`.
 Route read_route(const Section& gateway, const std::string& name, RouteParts& parts, bool implicit);

@@ -23,9 +23,7 @@ public:
                 "it when no gateway of 0.2.0 remains");
         for (const std::string& name : gateway_.below("callers").names()) {
             const auto uses = [&](const Route& route) {
-                return route.protects && !route.webhook &&
-                       callers::or_default(gateway_.text("routes." + route.name + ".caller"), "credential-bound") ==
-                           name;
+                return std::ranges::count(route.callers, name, &RouteCaller::name) > 0;
             };
             if (std::ranges::none_of(routes, uses))
                 warn("callers." + name, "no route uses this caller, so it checks no request",
@@ -55,7 +53,7 @@ private:
 
     void review_protection(const Route& route) {
         const std::string key = "routes." + route.name;
-        const bool is_public = route.caller->rule() == "public";
+        const bool is_public = route.has_caller("public");
         const bool keeps_failures = route.presentation->certainty({.status = 500}) == Certainty::done;
         if (!route.webhook && !route.dtm && (is_public || keeps_failures) && looks_like_webhook(route))
             warn(key,
@@ -63,12 +61,20 @@ private:
                      (keeps_failures ? "a 500 would be replayed to every redelivery"
                                      : "a forged request could claim an event id"),
                  "set webhook.provider and webhook.secret; see docs/guide/webhooks.md");
-        if (route.webhook && (!route.enabled || route.observes))
+        if (route.webhook && (!route.enabled || route.observes || route.enforce_percent == 0))
             warn(key, "the route is not enforced, so deliveries with a wrong signature reach the service",
                  "set `enforcement: enforce`, or check signatures in the service");
         if (route.replays_cookies && !configuration_.has_section("seal.keys"))
             warn(key + ".replay-cookies", "cookies are stored without encryption", "set seal.keys");
-        if (!is_public && !route.webhook && !route.binding.finds_credentials && setting(route, "scope") == "public")
+        if (route.has_caller("credential-bound") && setting(route, "key-rule") == "all-parameters")
+            warn(key,
+                 "all users share the keys of `credential-bound`, so a second user who sends the same content is "
+                 "refused",
+                 "identify users with a jwt or forward-auth caller, or let clients send an Idempotency-Key");
+        const bool binds_nothing = std::ranges::any_of(route.callers, [](const RouteCaller& one) {
+            return one.type != "public" && !one.binding.finds_credentials;
+        });
+        if (binds_nothing && !route.webhook && setting(route, "scope") == "public")
             warn(key, "`scope: public` replays a response to every caller", "set `scope: caller` on the route");
     }
 

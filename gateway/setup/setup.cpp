@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "nebis/gateway.hpp"
+#include "setup/route_callers.hpp"
 #include "setup/route_moves.hpp"
 #include "setup/route_warnings.hpp"
 #include "setup/section.hpp"

@@ -49,15 +49,18 @@ void read_webhook(const Section& section, Route& route) {
     const auto providers = callers::webhook_providers();
     const auto provider = std::ranges::find(providers, name, &callers::WebhookProvider::name);
     if (provider == providers.end())
-        webhook.refuse("provider", "is missing", "name one, such as stripe, or hmac for any other");
+        webhook.refuse("provider", "is missing", "name one, such as stripe, or hmac or token for any other");
     for (const char* key : {"caller", "token-path", "wire-profile", "accept-encoding"})
         if (section.has(key)) section.refuse(key, "does not apply to a webhook route", "remove it");
-    for (const char* key : {"header", "algorithm", "signed-text"})
+    if (name != "hmac" && name != "token" && webhook.has("header"))
+        webhook.refuse("header", "applies only to the provider hmac or token", "remove it");
+    for (const char* key : {"algorithm", "signed-text"})
         if (name != "hmac" && webhook.has(key)) webhook.refuse(key, "applies only to the provider hmac", "remove it");
     auto caller = callers::make_webhook_caller(*provider, {read_webhook_secrets(webhook), webhook.text("header"),
                                                            webhook.text("algorithm"), webhook.text("signed-text")});
     const bool blames_file = !caller && caller.error().code() == "secret" && webhook.has("secret-file");
-    route.caller = webhook.checked(std::move(caller), blames_file ? "secret-file" : "");
+    route.callers.push_back(
+        {.type = "webhook", .check = webhook.checked(std::move(caller), blames_file ? "secret-file" : "")});
     route.webhook = &*provider;
     set_webhook_policy(section.configuration(), *provider, route.policy);
 }

@@ -59,6 +59,13 @@ struct Stats {
         std::uint64_t duplicates = 0;
     };
 
+    /// Requests in observe mode. The other figures count them as what they would have been.
+    struct Observed {
+        std::string operation;
+        std::string would;  ///< as in the label `would` of `nebis_observed_total`
+        std::uint64_t requests = 0;
+    };
+
     StoreMillis from = 0, to = 0;
     std::chrono::milliseconds step{};  ///< a minute, an hour or a day
     RequestCounts totals;
@@ -68,6 +75,7 @@ struct Stats {
     std::vector<Key> keys;                    ///< likewise
     std::vector<Anomaly> anomalies;
     bool truncated = false;  ///< there were too many summaries to read them all
+    std::vector<Observed> observed = {};
 };
 
 /// An operation as the instance that last announced it has registered it.

@@ -58,6 +58,8 @@ struct Answer {
     std::string message;                       ///< the configured text for the caller of a refused duplicate
     std::string request_id;                    ///< the request's own id, or one that Nebis derived
     std::optional<Error> error;                ///< for `unavailable` and `refused`: the reason
+    /// In observe mode: what enforcement would have done, as in the label `would` of `nebis_observed_total`.
+    std::string_view would = {};
 };
 
 }  // namespace nebis

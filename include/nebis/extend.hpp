@@ -4,6 +4,7 @@
 #include "nebis/answer.hpp"
 #include "nebis/execution.hpp"
 #include "nebis/gate.hpp"
+#include "nebis/login.hpp"
 #include "nebis/request.hpp"
 #include "nebis/standard.hpp"
 #include "nebis/store.hpp"
@@ -187,6 +188,7 @@ struct DriverSettings {
     std::string data_source;  ///< the data source's name, such as "primary"
     std::string table = "idempotent_record";
     std::map<std::string, std::string> values;
+    LoginSource current_login = {};  ///< empty unless the program changes this login while it runs
 };
 
 /// Declares one setting of a driver or an adapter, so that the loader can check it and the reference page can list it.

@@ -4,7 +4,7 @@ nebis_core_part(admin
     SOURCES actions.cpp admin_state.cpp by_request.cpp checkup.cpp configured_tables.cpp drain.cpp inputs.cpp json.cpp
             key_explainer.cpp listing.cpp migrate.cpp reseal.cpp search.cpp split.cpp stats.cpp status.cpp
             detail_filter.cpp listed_record.cpp
-            consumers/crash_counter.cpp consumers/history.cpp consumers/parked.cpp consumers/parked_index.cpp
+            consumers/crash_counter.cpp consumers/history.cpp consumers/origins.cpp consumers/parked.cpp consumers/parked_index.cpp
             consumers/parked_notes.cpp trial.cpp)
 nebis_core_part(bulk
     SOURCES action_rules.cpp bulk/apply.cpp bulk/asking.cpp bulk/candidates.cpp bulk/file_plan.cpp bulk/plan.cpp bulk/planner.cpp)

@@ -4,6 +4,8 @@
 #include "admin/configured_tables.hpp"
 #include "nebis/backlog.hpp"
 #include "nebis/extend.hpp"
+#include "nebis/transfer_store.hpp"
+#include "runtime/backend/admin_client.hpp"
 #include "runtime/engine/startup_advice.hpp"
 
 #include <algorithm>
@@ -38,6 +40,30 @@ Result<std::optional<std::size_t>> count_unknown(Store& store, Deadline deadline
     std::size_t unknown = 0;
     for (const Backlog::Open& open : backlog->open) unknown += open.status == RecordStatus::unknown ? open.records : 0;
     return std::optional(unknown);
+}
+
+/// Makes one read of each kind that the operator's commands need.
+Result<void> try_admin_reads(AdminSession& session, Checkup& found, Deadline deadline) {
+    const auto first = session.list({.limit = 1}, deadline);
+    if (!first) return first.error();
+    found.empty = first->empty();
+    if (auto* const transfer = dynamic_cast<TransferSession*>(&session))
+        if (const auto page = transfer->scan_records(RecordArea::table, {}, 1, deadline); !page) return page.error();
+    if (const auto notes = session.notes("doctor", "a", "b", 1, deadline); !notes) return notes.error();
+    if (const auto audit = session.audit({.limit = 1}, deadline); !audit) return audit.error();
+    return {};
+}
+
+/// Requests need neither the admin tables nor the right to read them, so their lack is only a caution.
+Result<void> check_admin_reads(Store& store, Checkup& found, bool needs_admin_tables, Deadline deadline) {
+    auto* const admin = dynamic_cast<AdminStore*>(&store);
+    if (!admin) return {};
+    const auto session = admin->open_admin(deadline);
+    auto tried = session ? try_admin_reads(**session, found, deadline) : session.error();
+    if (tried || (!runtime::lacks_admin_tables(tried.error()) && !runtime::is_denied(tried.error()))) return tried;
+    if (needs_admin_tables)
+        found.cautions.push_back("`nebis stats`, `erase` and `copy` will not work: " + tried.error().text());
+    return {};
 }
 
 Error damaged(const std::string& table, const KeyReport& key) {
@@ -123,7 +149,11 @@ Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& dr
     for (const auto& [name, store] : *stores) {
         Checkup& found = all.emplace_back();
         found.table = name;
-        if (auto well = look(*store, found, deadline); !well) {
+        const config::Settings& settings = configured->settings;
+        auto well = look(*store, found, deadline);
+        if (well && settings.reporting.admin_tables)
+            well = check_admin_reads(*store, found, data_source == settings.defaults.data_source, deadline);
+        if (!well) {
             found.trouble = std::move(well).error();
             continue;
         }

@@ -207,6 +207,14 @@ std::string to_json(const Stats& stats) {
         .array("callers", stats.callers, [&](const Stats::Caller& one) { return duplicates(one).str(); })
         .array("keys", stats.keys, key)
         .array("anomalies", stats.anomalies, anomaly)
+        .array("observed", stats.observed,
+               [](const Stats::Observed& one) {
+                   return JsonObject()
+                       .text("operation", one.operation)
+                       .text("would", one.would)
+                       .number("requests", one.requests)
+                       .str();
+               })
         .flag("truncated", stats.truncated)
         .str();
 }

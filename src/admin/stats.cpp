@@ -137,6 +137,7 @@ Result<Stats> Admin::stats(std::chrono::milliseconds range, std::string_view ope
         stats.totals += summary.counts;
         stats.operations.push_back({name, summary.counts});
         for (const auto& [caller, count] : summary.callers) stats.callers.push_back({name, caller, count});
+        for (const auto& [would, count] : summary.observed) stats.observed.push_back({name, would, count});
         for (const auto& [key, count] : summary.keys)
             if (key.size() >= 16) stats.keys.push_back({name, key.substr(16), key.substr(0, 16), {}, count});
     }

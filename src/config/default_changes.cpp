@@ -249,7 +249,8 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
      .to_override = "`effects`"},
     {.subject = "Spring: a method with only `mode` or `window`",
      .level = DefaultChange::Level::operation,
-     .before = "It has the [earlier rules](../guide/spring-undeclared.md#repeats-and-refusals) for repeats and refusals.",
+     .before =
+         "It has the [earlier rules](../guide/spring-undeclared.md#repeats-and-refusals) for repeats and refusals.",
      .after = "It has those of a method that declares its effects.",
      .to_override = "the operation's `defaults`"},
 });

@@ -56,8 +56,9 @@ std::vector<Row> operation_rows() {
          .field = [](T& t) -> Field { return choice(t.operation.enforcement); },
          .kind = Kind::choice,
          .choices = {"enforce", "observe", "off"},
-         .about = "`observe` runs every request, stores nothing, and counts the requests that would have been rejected "
-                  "or replayed. `off` passes requests through unchanged."},
+         .about =
+             "`observe` runs every request, stores no record, and counts the requests that would have been refused "
+             "or replayed. `off` passes requests through unchanged."},
 
         // ---- identifying a request
         {.path = "key-expression",

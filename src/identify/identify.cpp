@@ -212,7 +212,10 @@ Result<void> Identifier::State::check_caller(const Request& request) const {
 }
 
 Result<std::string> Identifier::State::trace_id(const Request& request, std::string_view key) const {
-    const std::string_view tenant = rules.scope == Scope::shared ? std::string_view() : request.tenant;
+    std::string_view tenant = rules.scope == Scope::shared ? std::string_view() : request.tenant;
+    std::string with_origin;
+    if (has_further_origin(request))
+        tenant = with_origin.append(request.forms->origin->name).append("/").append(tenant);
     if (!rules.scope_header.empty() && rules.scope == Scope::caller && request.principal.empty()) {
         auto header = request.header(rules.scope_header);
         if (!header) return std::move(header).error();
@@ -342,7 +345,8 @@ Result<CanonicalHash> Identification::canonical(std::uint8_t scheme) {
                              .path = request_.path,
                              .content_type = "application/octet-stream",
                              .body = request_.forms->binary_body(state_.body_noise),
-                             .headers = request_.headers};
+                             .headers = request_.headers,
+                             .forms = std::make_shared<RequestForms>(RequestForms{.sent_bytes = sent_size(request_)})};
         auto result = Identification(state_, binary, key_scheme_).canonical(current_scheme);
         if (!result) return result;
         result->hash.scheme = received_scheme;

@@ -2,8 +2,10 @@
 #pragma once
 
 #include "base/number.hpp"
+#include "nebis/answer.hpp"
 #include "nebis/request.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <functional>
@@ -37,6 +39,12 @@ struct RequestForms {
         /// How many stored redirects led to this request. Each step has its own record under the one key.
         unsigned redirects = 0;
     };
+    /// For a message from a broker that has virtual hosts or namespaces. See admin/consumers/origins.hpp.
+    struct Origin {
+        std::string name;  ///< part of the trace id; empty for the operation's first origin
+        bool redelivered = false;
+    };
+
     std::optional<Proxied> proxied = {};
 
     /// The request from which a framework made the arguments. It is hashed in their place. Key rules still read the
@@ -61,7 +69,25 @@ struct RequestForms {
     bool scheme_is_pinned = false;
     /// Business fields that the program has computed itself.
     std::vector<Header> fields = {};
+    /// For a body that is an encoded copy: the size of the original, to which the limit applies.
+    std::optional<std::size_t> sent_bytes = {};
+    std::optional<Origin> origin = {};
 };
+
+/// Stored with the responses of an operation's first origin, to tell them from those of a release without origins.
+inline constexpr std::string_view first_origin_header = "Nebis-First-Origin";
+
+inline std::size_t sent_size(const Request& request) noexcept {
+    return request.forms ? request.forms->sent_bytes.value_or(request.body.size()) : request.body.size();
+}
+
+inline bool has_further_origin(const Request& request) noexcept {
+    return request.forms && request.forms->origin && !request.forms->origin->name.empty();
+}
+
+inline bool is_of_first_origin(const Response& stored) noexcept {
+    return std::ranges::find(stored.headers, first_origin_header, &Header::name) != stored.headers.end();
+}
 
 inline const RequestForms::Proxied* proxied_form(const Request& request) noexcept {
     return request.forms && request.forms->proxied ? &*request.forms->proxied : nullptr;

@@ -148,7 +148,8 @@ std::optional<RequestHash> Identifier::hash_under_previous_key(const Request& re
     // Such a record has another caller's current key, unless a listener made it before its keys became message ids.
     const bool was_content_key =
         request.forms && !request.forms->message_key.empty() && !request.forms->previous_caller;
-    if (record.request_hash.scheme == received_scheme && !was_content_key) return std::nullopt;
+    if (record.request_hash.scheme == received_scheme && !was_content_key && !proxied_form(request))
+        return std::nullopt;
     const auto made = hash_like(request, record.request_hash);
     if (!made || ((made->scheme == current_scheme || made->scheme == received_scheme) && *made != record.request_hash))
         return std::nullopt;
@@ -181,8 +182,11 @@ std::vector<Identity> Identification::identities_of_older_forms(const Identity& 
 }
 
 std::vector<Identity> Identification::previous_identities(const Identity& current) const {
-    if (request_.forms && !request_.forms->proxied && (request_.forms->from_binding || !has_envelope(request_)))
-        return identities_of_older_forms(current);  // release 0.1.0 had no C API
+    if (has_further_origin(request_)) return {};  // a reserved key would block the first origin's message
+    // Release 0.1.0 had no C API and no webhooks.
+    if (const auto& forms = request_.forms;
+        forms && (forms->proxied ? forms->previous_caller.has_value() : forms->from_binding || !has_envelope(request_)))
+        return identities_of_older_forms(current);
     using Kind = KeyRule::Kind;
     std::vector<Identity> all;
     const IdentifyRules& rules = state_.rules;

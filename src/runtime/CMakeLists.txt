@@ -1,5 +1,6 @@
 nebis_core_part(runtime
     SOURCES admission/caller_quota.cpp admission/dry_run_table.cpp admission/key_filter.cpp
+            admission/shared_observations.cpp
             attempt/classify_exception.cpp attempt/coordinator.cpp attempt/execution.cpp attempt/lease_renewer.cpp
             attempt/stored_response.cpp
             backend/admin_client.cpp backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
@@ -9,7 +10,7 @@ nebis_core_part(runtime
             call/wait_steps.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
             call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp
             call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/parts/request_snapshot.cpp
-            call/parts/unprotected.cpp
+            call/parts/observer.cpp call/parts/unprotected.cpp
             context/defaults_notice.cpp context/handler_checks.cpp context/operation_state.cpp context/previous_key.cpp context/shard_map.cpp
             duplicates/local_cache.cpp duplicates/remote_waiters.cpp duplicates/single_flight.cpp
             engine/backends.cpp engine/core.cpp engine/engine.cpp engine/extension_lookup.cpp engine/fleet_checks.cpp

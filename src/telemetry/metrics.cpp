@@ -48,8 +48,18 @@ constexpr Words<RecoveredTo> recovered_words{"unknown", "retry"};
 constexpr Words<Resolved> resolved_words{"applied", "not_applied", "unresolved"};
 constexpr Words<Renewal> renewal_words{"renewed", "locked", "lost", "failed"};
 constexpr Words<CacheResult> cache_words{"hit", "miss", "other_request", "unreadable"};
-constexpr Words<Would> would_words{
-    "run", "replay", "refuse_in_progress", "refuse_mismatch", "refuse_unknown", "refuse_duplicate", "refuse_key"};
+constexpr Words<Would> would_words{"run",
+                                   "replay",
+                                   "refuse_in_progress",
+                                   "refuse_mismatch",
+                                   "refuse_unknown",
+                                   "refuse_duplicate",
+                                   "refuse_key",
+                                   "refuse_credential",
+                                   "refuse_caller",
+                                   "refuse_request",
+                                   "refuse_quota",
+                                   "refuse_unavailable"};
 constexpr Words<QuotaDecision> quota_words{"counted", "known", "refused"};
 constexpr Words<FilterDecision> filter_words{"skipped", "asked"};
 constexpr Words<StoreOp> op_words{"begin", "finish", "renew", "find", "recover", "clean", "enter", "leave", "other"};
@@ -458,5 +468,7 @@ std::string Metrics::text() const {
     }
     return prometheus::TextSerializer().Serialize(families);
 }
+
+std::string_view word_of(Would would) noexcept { return would_words[static_cast<std::size_t>(would)]; }
 
 }  // namespace nebis::telemetry

@@ -13,6 +13,10 @@
 #include <string_view>
 
 /// The metrics of Nebis. Their names, labels and help texts are in the table in metrics.cpp.
+namespace nebis {
+class Operation;
+}
+
 namespace nebis::telemetry {
 
 /// Label `outcome`: those of `Outcome` in the same order, and `unprotected` for requests that ran without protection.
@@ -48,8 +52,14 @@ enum class Would : std::uint8_t {
     refuse_unknown,
     refuse_duplicate,
     refuse_key,
+    refuse_credential,
+    refuse_caller,
+    refuse_request,
+    refuse_quota,
+    refuse_unavailable,
     count_
 };
+std::string_view word_of(Would would) noexcept;
 /// Label `decision` of the quota on new keys. `known` means that the key was not new, and so was not counted.
 enum class QuotaDecision : std::uint8_t { counted, known, refused, count_ };
 /// Label `decision` of the filter in front of the lock service.
@@ -89,7 +99,8 @@ struct OperationMetrics {
     Reading oldest_processing_millis;
     Reading oldest_unknown_millis;
     // For summaries only.
-    Counter fresh_unknown;  ///< `fresh` requests whose attempt ended without a known outcome.
+    Counter fresh_unknown;       ///< `fresh` requests whose attempt ended without a known outcome.
+    Counter observed_elsewhere;  ///< Those of `observed` that never reached the engine.
     DuplicateCounter duplicates;
 
     /// Counts one answered request. Omit the duration where reading the clock would cost more than the answer.
@@ -103,6 +114,9 @@ struct OperationMetrics {
         return answer.unprotected ? RequestOutcome::unprotected : static_cast<RequestOutcome>(answer.outcome);
     }
 };
+
+/// Defined in runtime/engine/engine.cpp.
+OperationMetrics& metrics_of(const Operation& operation) noexcept;
 
 /// Everything counted for one store or lock service.
 struct StoreMetrics {

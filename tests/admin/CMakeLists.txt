@@ -4,7 +4,7 @@ if(TARGET nebis)
         nebis_script_test(admin.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
-    foreach(topic backup copy erase mongodb)
+    foreach(topic backup copy erase mongodb restore)
         nebis_script_test(admin.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
     endforeach()

@@ -55,6 +55,8 @@ class SearchTest(StoresTest):
 class OneNode(SearchTest):
     def test_life_of_a_store(self) -> None:
         self.start_nodes("opensearch")
+        self.assertEqual(rest(self.address, "PUT", "/_cluster/settings",
+                              b'{"persistent": {"search.allow_expensive_queries": false}}')[0], 200)
         self.config = self.use(url=f"opensearch://{self.address}")
         self.move_in()
         self.operate()
@@ -85,6 +87,9 @@ class OneNode(SearchTest):
         self.act(self.config, "settle", "lost", "--did-not-happen")
         self.assert_fresh(self.send("lost"))
         self.assertIn("did-not-happen", json.dumps(api.read("audit")))
+        wait_for(lambda: self.nebis("stats", "--config", self.config)["totals"]["replays"], "the figures")
+        self.nebis("erase", "--caller", "user-2", "--reason", "asked", "--yes", "--config", self.config)
+        self.assert_fresh(self.send("first", user="user-2"))
 
     def survive_outages(self) -> None:
         for begin, end in ("pause", "resume"), ("kill", "start"):
@@ -101,6 +106,12 @@ class OneNode(SearchTest):
         last = self.served("last")
         self.gateway.stop()
         new = self.write("new", SQLITE | {"path": "new.db"}, seal=SEAL)
+        settings = "/nebis-idempotent_record-v1/_settings"
+        rest(self.address, "PUT", settings, b'{"index.blocks.write": true}')
+        blocked = self.run_program(NEBIS, "copy", "--config", self.config, "--to", new,
+                                   "--set", "limits.start-timeout-millis=3000")
+        self.assertIn("the index accepts no writes", blocked.stderr)
+        rest(self.address, "PUT", settings, b'{"index.blocks.write": false}')
         self.nebis("copy", "--config", self.config, "--to", new)
         self.launch("--config", new)
         self.assert_replay(self.send("last"), last)

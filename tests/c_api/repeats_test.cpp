@@ -45,6 +45,12 @@ TEST(CRepeats, a_series_ends_when_its_caller_sends_something_else) {
     EXPECT_EQ(series_of(disable, "7", "ann"), later);
 }
 
+TEST(CLogins, a_section_without_a_login_is_refused) {
+    const Program program;
+    for (const char* section : {"datasources.primary", "datasources.other", "lock", ""})
+        EXPECT_EQ(nebis_set_login(program.get(), section, "app", "secret"), NEBIS_MISUSE) << section;
+}
+
 TEST(CRepeats, clearing_frees_every_key_of_one_operation) {
     const Program program;
     nebis_operation* const pay = program.add();

@@ -45,6 +45,16 @@ class Pages(PageTest):
         self.open_record = self.unknown("pay-3-" + "w" * 110)
         eventually(lambda: self.api.read("stats")["totals"]["requests"] == 8, "the figures")
 
+    def test_observe_mode_shows_what_enforcement_would_do(self):
+        self.start_admin(top={"enforcement": "observe"})
+        for key in ("pay-1", "pay-1", None):
+            self.pay(key)
+        eventually(lambda: len(self.api.read("stats")["observed"]) == 3, "the figures")
+        self.visit()
+        self.find(".card", "Observe mode")
+        for verdict in ("Run it", "Replay the first response", "Refuse it: missing or invalid key"):
+            self.find("td", verdict)
+
     def tour(self):
         """Shows each page and each dialog in turn."""
         for route in (*ROUTES, "nowhere", "records/" + "0" * 16, "records/" + self.settled_record["id"]):

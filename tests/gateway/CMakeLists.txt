@@ -6,7 +6,7 @@ if(TARGET nebis)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
-    foreach(topic IN ITEMS binding fields identity_providers outcomes route_checks webhooks)
+    foreach(topic IN ITEMS binding fields identity_providers outcomes own_logins rehearsal route_checks subscriptions webhooks)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
@@ -29,8 +29,8 @@ if(TARGET nebis)
         nebis_script_test(gateway.${topic}_with_0_2 COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 NEBIS_TEST_DEFAULTS=0.2 TIER 3)
     endforeach()
-    # These also need Chromium, Go, a JDK, nginx, zsh or fish.
-    foreach(topic IN ITEMS browser clients guide key_tools)
+    # These also need Chromium, Go, a JDK, nginx, PHP-FPM, zsh or fish.
+    foreach(topic IN ITEMS browser clients guide key_tools php)
         nebis_script_test(gateway.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
     endforeach()

@@ -59,7 +59,8 @@ class WebhookTest(GatewayTest):
         return body.encode(), {
             "stripe": {"Stripe-Signature": f"t={now},v1={'0' * 64},v1={mac(f'{now}.{body}').hex()},v0=00"},
             "github": {"X-GitHub-Delivery": event, "X-Hub-Signature-256": "sha256=" + mac(body).hex()},
-            "shopify": {"X-Shopify-Event-Id": event, "X-Shopify-Webhook-Id": now, "X-Shopify-Topic": "orders/paid",
+            "shopify": {"X-Shopify-Event-Id": event, "X-Shopify-Webhook-Id": f"w-{event}",
+                        "X-Shopify-Triggered-At": now, "X-Shopify-Topic": "orders/paid",
                         "X-Shopify-Shop-Domain": "tea.test", "X-Shopify-Hmac-Sha256": encoded(mac(body))},
             "standard-webhooks": {"webhook-id": event, "webhook-timestamp": now,
                                   "webhook-signature": f"v1,AAAA v1,{standard}"},

@@ -37,6 +37,13 @@ class Pages(GatewayTest):
         self.assertEqual(result.stdout, "201\n", result.stderr)
         self.assertEqual(*(message.get("Idempotency-Key") for message in self.service.requests))
 
+    def test_client_keeps_its_back_off_during_an_outage(self) -> None:
+        self.start(upstream=self.serve(listening=False).url)
+        [code] = examples("guide/clients.md", "python")
+        code = "import time\ntime.sleep = print\n" + code.replace("http://127.0.0.1:8080", self.gateway.url)
+        self.assertEqual(self.run_program("/usr/bin/python3", "-c", code).stdout.split(),
+                         ["1.0", "2.0", "4.0", "8.0", "16.0", "502"])
+
 
 if __name__ == "__main__":
     main()

@@ -58,6 +58,31 @@ TEST_F(MessageProcessor, a_redelivery_matches_whatever_the_broker_adds_or_the_pr
     EXPECT_THAT(ran_, ElementsAre("订单-1"));
 }
 
+TEST_F(MessageProcessor, each_origin_has_its_own_keys_and_finds_the_records_from_before_origins) {
+    const auto from = [this](const char* origin) {
+        return Processor::make(engine_, "group", {.operation = "points"}, recorder(), {}, origin).value();
+    };
+    const Message old{.id = "1", .body = "{}"}, fresh{.id = "2", .body = "{}"};
+    const Processor before = make(recorder()), north = from("north"), south = from("south");
+    EXPECT_EQ(word(before.process(old)), "ack");
+    for (const Processor* processor : {&north, &south, &north, &south})
+        EXPECT_THAT(words(*processor, {old, fresh}), ElementsAre("ack", "ack"));
+    EXPECT_EQ(word(before.process(fresh)), "ack") << "an older release finds the first origin's records";
+    EXPECT_EQ(word(south.process({.id = "1", .body = R"({"other":1})"})), "ack");
+    EXPECT_THAT(ran_, ElementsAre("1", "2", "2", "1"));
+}
+
+TEST_F(MessageProcessor, an_unknown_outcome_from_before_origins_holds_only_a_redelivery) {
+    const Message first{.id = "1", .body = "{}"}, again{.id = "1", .body = "{}", .redelivered = true};
+    make([](const Message&) { throw OutcomeUnknown("no reply"); }).process(first);
+    Processor::make(engine_, "group", {.operation = "points"}, recorder(), {}, "north").value();
+    const auto south = Processor::make(engine_, "group", {.operation = "points"}, recorder(), {}, "south").value();
+    EXPECT_EQ(word(south.process(again)), "park outcome-unknown");
+    EXPECT_EQ(word(south.process(first)), "ack");
+    EXPECT_EQ(word(south.process(again)), "ack");
+    EXPECT_THAT(ran_, ElementsAre("1"));
+}
+
 TEST_F(MessageProcessor, any_bytes_are_a_body_and_a_bad_key_is_parked) {
     EXPECT_THAT(words(make(recorder()), {{.id = "a"},
                                          {.id = "b", .body = std::string("{\0\xff", 3)},

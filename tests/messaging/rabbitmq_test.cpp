@@ -69,6 +69,30 @@ TEST_F(RabbitMq, connects_with_tls_and_a_password_or_a_certificate) {
     EXPECT_EQ(broker().backlog({route_.topic, route_.group + ".dead-letter"}), 2U);
 }
 
+TEST_F(RabbitMq, equal_messages_of_two_virtual_hosts_both_run) {
+    const std::string address = rabbitmq_broker().server().address();
+    std::size_t runs = 0;
+    for (const std::string host : {"/", "tenant"}) {
+        const auto admin =
+            rabbitmq::Connection::open(
+                {.servers = {address}, .user = "admin", .password = "admin-secret", .virtual_host = host}, false)
+                .value();
+        admin->ensure_queue(route_.group).value();
+        amqp_basic_properties_t properties{};
+        properties._flags = AMQP_BASIC_MESSAGE_ID_FLAG;
+        properties.message_id = bytes_of("1");
+        for (int copy = 0; copy < 2; ++copy)
+            amqp_basic_publish(admin->get(), channel, amqp_empty_bytes, bytes_of(route_.group), 0, 0, &properties,
+                               bytes_of(R"({"order":"1"})"));
+        engine_ = open_engine(write_configuration(
+            folder_,
+            "servers: ['" + address + "'], user: admin, password: admin-secret, virtual-host: '" + host + "'"));
+        const Running running(consumer(effects_.handler()));
+        ASSERT_TRUE(reaches("acknowledged", 2)) << host;
+        EXPECT_EQ(effects_.all().size(), ++runs) << host;
+    }
+}
+
 TEST_F(RabbitMq, a_wrong_setting_ends_the_first_connection_with_its_remedy) {
     const std::string plain = "servers: ['" + rabbitmq_broker().server().address() + "'], user: app";
     const std::string refused = refusal(plain + ", password: not-this-one");

@@ -65,6 +65,12 @@ nebis_script_test(spring.orders
 # The lock keeps Maven from rewriting the classes while an instance starts.
 set_tests_properties(spring.orders PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
+nebis_script_test(spring.hosts
+    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" hosts --short --library $<TARGET_FILE:nebis_jni>
+            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/hosts"
+    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set_tests_properties(spring.hosts PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
 nebis_script_test(spring.chain
     COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" chain --short --library $<TARGET_FILE:nebis_jni>
             --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/chain"

@@ -39,9 +39,10 @@ class RabbitMq(Broker):
             raise Failure("RabbitMQ is missing: package rabbitmq-server; `make deps` installs it", 3)
         super().__init__(name, base, quick)
         definitions = self.write("definitions.json", json.dumps({
-            "vhosts": [{"name": "/"}],
+            "vhosts": [{"name": "/"}, {"name": "tenant"}],
             "users": [{"name": user, "password": f"{user}-secret", "tags": ""} for user in ("admin", "app")],
             "permissions": [{"user": "admin", "vhost": "/", "configure": ".*", "write": ".*", "read": ".*"},
+                            {"user": "admin", "vhost": "tenant", "configure": ".*", "write": ".*", "read": ".*"},
                             {"user": "app", "vhost": "/", "configure": r"\.dead-letter$", "write": r"^amq\.default$",
                              "read": ".*"}]}))
         cluster = free_port()

@@ -31,6 +31,7 @@ class OpenSearch(Server):
 
     def command(self) -> list[str]:
         settings = {"path.home": self.dir, "node.name": self.name, "network.host": HOST, "http.port": self.port,
+                    "path.repo": f"{self.dir}/snapshots",
                     "transport.port": self.transport_port, "indices.breaker.total.use_real_memory": "false",
                     "cluster.routing.allocation.disk.threshold_enabled": "false"}
         if len(self.group) == 1:

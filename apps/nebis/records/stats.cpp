@@ -48,6 +48,10 @@ ExitCode show_stats(const Admin& admin, const StatsFlags& flags) {
         rows.push_back({operation, to_string(n.requests()), to_string(n.replays), to_string(n.in_progress),
                         to_string(n.mismatches), to_string(n.unknown), percent(n.duplicate_rate())});
     print_section(rows);
+    rows = {{"OBSERVED", "OPERATION", "ENFORCEMENT WOULD"}};
+    for (const Stats::Observed& one : stats->observed)
+        rows.push_back({to_string(one.requests), one.operation, one.would});
+    print_section(rows);
     const auto or_dash = [](const std::string& text) { return text.empty() ? "-" : text; };
     rows = {{"DUPLICATES", "OPERATION", "CALLER"}};
     for (const Stats::Caller& one : stats->callers)

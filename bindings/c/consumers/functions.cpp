@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The C functions for a program's own message consumer.
+#include "admin/consumers/origins.hpp"
 #include "attempt_limits.hpp"
 #include "consumers/delivery.hpp"
 #include "errors.hpp"
@@ -35,6 +36,15 @@ nebis_status nebis_register_consumer(nebis_operation* operation, nebis_broker br
         list.all.push_back(std::make_shared<nebis_consumer>(*operation, std::move(settings), group, dead_letter, flags,
                                                             failures->second));
         *consumer = list.all.back().get();
+        return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_register_origin(nebis_operation* operation, const char* origin) {
+    if (!operation || !origin || *origin == 0)
+        return api::misuse("nebis_register_origin: an argument is null or empty");
+    return api::guarded([&] {
+        nebis::admin::register_origin(operation->open->engine, operation->operation, origin).value();
         return NEBIS_OK;
     });
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consumers/messages.hpp"
 
+#include "admin/consumers/origins.hpp"
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
 #include "errors.hpp"
@@ -65,6 +66,8 @@ void add_message_forms(Request& request, const nebis_message& from, const nebis_
             message, untrimmed_key(message, operation.operation.state()->identifier.rules().key));
     }
     if ((from.flags & NEBIS_ID_IS_KEY) != 0) forms->message_key = key_of_message(from, message);
+    if (!forms->message_key.empty() && from.size >= sizeof from)
+        forms->origin = admin::origin_of(operation.operation, view(from.origin), message.redelivered);
     request.forms = std::move(forms);
 }
 

@@ -10,6 +10,7 @@ struct nebis_sql_reply {
     nebis::plain_sql::Replies result;
     std::vector<nebis::plain_sql::Row> rows;  ///< of the current statement
     bool damaged = false;                     ///< a part could not be kept, so none is trusted
+    nebis_sql_phase phase = NEBIS_SQL_AUTO_COMMIT;
 };
 
 namespace nebis::c {
@@ -34,6 +35,18 @@ public:
     HostSqlConnection& operator=(const HostSqlConnection&) = delete;
 
     plain_sql::Replies run(std::span<const SqlStatement> statements, Deadline deadline) override {
+        return send(statements, NEBIS_SQL_AUTO_COMMIT, deadline);
+    }
+
+    plain_sql::Replies run_in_transaction(std::span<const SqlStatement> statements, bool ends,
+                                          Deadline deadline) override {
+        return send(statements, ends ? NEBIS_SQL_ENDS_TRANSACTION : NEBIS_SQL_IN_TRANSACTION, deadline);
+    }
+
+    void discard() noexcept override { discard_ = true; }
+
+private:
+    plain_sql::Replies send(std::span<const SqlStatement> statements, nebis_sql_phase phase, Deadline deadline) {
         const std::int64_t timeout = sql_timeout_millis(deadline);
         if (timeout == 0) return {{}, plain_sql::Failure{{}, 0, "the time limit passed", false}};
         std::vector<std::vector<nebis_parameter>> parameters(statements.size());
@@ -48,6 +61,7 @@ public:
             list[i] = &views[i];
         }
         nebis_sql_reply reply;
+        reply.phase = phase;
         host_->sql()->run(host_->context(), handle_, list.data(), list.size(), timeout, &reply);
         const std::size_t done = reply.result.replies.size();
         if (!reply.damaged && (reply.result.failure ? done < list.size() : done == list.size()))
@@ -56,9 +70,6 @@ public:
         return {{}, plain_sql::Failure{"08006", 0, "the program did not report one result for each statement", true}};
     }
 
-    void discard() noexcept override { discard_ = true; }
-
-private:
     std::shared_ptr<Host> host_;
     void* handle_;
     bool discard_ = false;
@@ -119,6 +130,10 @@ void add_host_sql(Drivers& drivers, const Hosts& hosts) {
 }
 
 }  // namespace nebis::c
+
+nebis_sql_phase nebis_sql_phase_of(const nebis_sql_reply* reply) {
+    return reply ? reply->phase : NEBIS_SQL_AUTO_COMMIT;
+}
 
 void nebis_sql_add_row(nebis_sql_reply* reply, const nebis_parameter* values, size_t count) {
     nebis::c::change_sql_reply(reply, [&] {

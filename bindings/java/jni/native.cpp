@@ -117,7 +117,7 @@ void resolve(void* context, const nebis_question* question, nebis_resolution* re
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
 
-JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 6; }
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 7; }
 
 JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
 
@@ -295,6 +295,19 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_noteRequest(JNIEnv* env, jclass, jlong 
 
 JNIEXPORT void Java_io_nebis_jni_Native_clearRecords(JNIEnv* env, jclass, jlong operation) {
     guarded(env, [&] { check(env, nebis_clear_records(as_operation(operation))); });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_setLogin(JNIEnv* env, jclass, jlong engine, jbyteArray packed) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        const char* section = in.name();
+        const char* username = in.name();
+        check(env, nebis_set_login(as_engine(engine), section, username, in.name()));
+    });
+}
+
+JNIEXPORT void Java_io_nebis_jni_Native_registerOrigin(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    guarded(env, [&] { check(env, nebis_register_origin(as_operation(operation), Reader(env, packed).name())); });
 }
 
 JNIEXPORT void Java_io_nebis_jni_Native_leaveTransaction(JNIEnv* env, jclass, jlong call) {

@@ -51,7 +51,7 @@ public:
         message_.size = sizeof message_;
         message_.broker = static_cast<nebis_broker>(number());
         for (nebis_bytes* part : {&message_.id, &message_.topic, &message_.routing, &message_.type, &message_.body,
-                                  &message_.position, &message_.partition})
+                                  &message_.position, &message_.partition, &message_.origin})
             *part = bytes();
         message_.offset = number();
         message_.timestamp = number();

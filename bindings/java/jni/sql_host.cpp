@@ -53,7 +53,7 @@ void run_sql(void* context, void* connection, const nebis_statement* const* stat
              std::int64_t timeout_millis, nebis_sql_reply* reply) {
     const auto write = [&](Writer& out) {
         out.number(reinterpret_cast<std::int64_t>(connection)).number(timeout_millis);
-        out.number(static_cast<std::int64_t>(count));
+        out.number(nebis_sql_phase_of(reply)).number(static_cast<std::int64_t>(count));
         for (std::size_t i = 0; i < count; ++i) out.statement(*statements[i]);
     };
     call_sql_host(context, sql_run, reply, write, [&](Reader& in) {

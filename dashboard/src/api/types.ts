@@ -139,6 +139,7 @@ export interface Stats {
   callers: { operation: string; caller: string; duplicates: number }[];
   keys: { operation: string; caller: string; record_id: string; key: string | null; duplicates: number }[];
   anomalies: Anomaly[];
+  observed: { operation: string; would: string; requests: number }[];
   truncated: boolean;
 }
 

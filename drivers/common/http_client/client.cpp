@@ -89,7 +89,9 @@ void configure(CURL* curl, const Request& request) {
     curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, request.method);
     curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
     curl_easy_setopt(curl, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-    curl_easy_setopt(curl, CURLOPT_PROXY, "");
+    curl_easy_setopt(curl, CURLOPT_PROXY, request.proxy.c_str());
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "");         // ignores the variable no_proxy
+    curl_easy_setopt(curl, CURLOPT_USERAGENT, "nebis");  // firewalls refuse a request without one
     curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
     curl_easy_setopt(curl, CURLOPT_QUICK_EXIT, 1L);  // do not wait for a name lookup after the timeout
     curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);

@@ -46,6 +46,7 @@ struct Request {
     std::size_t max_body_bytes = 1 << 20;          ///< of the response
     bool may_resend = false;                       ///< if a kept connection turns out to be closed
     bool reuse_connection = true;
+    std::string proxy = {};  ///< the URL of an HTTP proxy; empty: none
 };
 
 /// A blocking HTTP/1.1 client on libcurl that keeps connections open. It follows no redirect, ignores proxy variables,

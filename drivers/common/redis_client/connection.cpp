@@ -10,11 +10,6 @@
 namespace nebis::redis {
 namespace {
 
-Result<std::string> password_of(const Credentials& who) {
-    if (who.password_file.empty()) return who.password;
-    return driver::read_password(who.password_file, "Redis", "redis-password-file");
-}
-
 /// Turns `unavailable` into `maybe_applied` and keeps the message, detail, hint and code.
 Error as_lost(Error why) {
     if (why.kind() != ErrorKind::unavailable) return why;
@@ -57,15 +52,15 @@ Result<std::unique_ptr<Connection>> Connection::open(const Address& address, con
 }
 
 Result<void> Connection::log_in(const Opening& how, Deadline deadline) {
-    auto password = password_of(how.credentials);
-    if (!password) return std::move(password).error();
+    auto login = driver::login_of(how.credentials, "Redis", "redis-password-file");
+    if (!login) return std::move(login).error();
     Commands all;
-    const bool authenticates = !password->empty();
+    const bool authenticates = !login->password.empty();
     if (authenticates) {
-        if (how.credentials.username.empty())
-            all.add({"AUTH", *password});
+        if (login->username.empty())
+            all.add({"AUTH", login->password});
         else
-            all.add({"AUTH", how.credentials.username, *password});
+            all.add({"AUTH", login->username, login->password});
     }
     if (how.set_name)
         all.add({"CLIENT", "SETNAME", "nebis"});

@@ -33,6 +33,8 @@ public:
         text(prefix + "username", into.username);
         text(prefix + "password", into.password);
         text(prefix + "password-file", into.password_file);
+        if constexpr (requires { into.current_login; })
+            if (prefix.empty()) into.current_login = settings_.current_login;
         if (!into.password.empty() && !into.password_file.empty())
             refuse(prefix + "password-file", "omitted when `password` is set");
     }

@@ -10,6 +10,19 @@ namespace {
 
 constexpr std::int64_t max_keep_millis = std::int64_t{200} * 365 * 86'400'000;
 
+/// A page may reach beyond the last name that is wanted.
+constexpr std::size_t notes_per_page = 200;
+
+/// Returns a valid text that sorts shortly before `text`, or an empty one.
+std::string text_before(std::string_view text) {
+    const auto is_plain = [](unsigned char c) { return c > 0 && c < 0x80; };
+    while (!text.empty() && !is_plain(text.back())) text.remove_suffix(1);
+    if (text.empty()) return {};
+    std::string before(text);
+    --before.back();
+    return before + "\U0010FFFF";
+}
+
 /// 0 has passed on the clock of every node.
 StoreMillis end_of_keep(StoreMillis now, std::int64_t keep_millis) {
     return keep_millis > 0 ? now + std::min(keep_millis, max_keep_millis) : 0;
@@ -148,9 +161,13 @@ Result<std::vector<Note>> OperatorSession::notes(std::string_view topic, std::st
                                                  std::size_t limit, Deadline deadline) {
     Search search;
     search.order = {"name"};
-    search.equal("topic", topic).compare("name", "gte", first).compare("name", "lte", last);
-    search.compare("expire_time", "gt", "now");
-    const auto read = [](const Json& document) { return std::optional(read_note(document)); };
+    search.equal("topic", topic).compare("expire_time", "gt", "now").start_after(text_before(first));
+    search.last = last;
+    search.page_size = notes_per_page;
+    if (first == last) search.equal("name", first);
+    const auto read = [&](const Json& document) {
+        return text_at(document, "name") < first ? std::nullopt : std::optional(read_note(document));
+    };
     return collect<Note>(notes_, std::move(search), limit, read, deadline);
 }
 
@@ -162,7 +179,7 @@ Result<std::vector<AuditEntry>> OperatorSession::audit(const AuditQuery& query, 
     Search search;
     search.descending = true;
     if (!query.record_id.empty()) search.equal("record_id", query.record_id);
-    if (!query.before.empty()) search.compare("id", "lt", query.before);
+    search.start_after(query.before);
     return collect<AuditEntry>(audit_, std::move(search), query.limit, read_audit, deadline);
 }
 

@@ -59,6 +59,11 @@ Search& Search::any_of(std::string_view field, std::span<const std::int64_t> num
     return *this;
 }
 
+Search& Search::start_after(std::string_view text) {
+    if (!text.empty()) after = "[" + base::json_string(text) + "]";
+    return *this;
+}
+
 Search& Search::compare(std::string_view field, std::string_view relation, std::string_view text) {
     filters.push_back(nested("range", nested(field, JsonObject().text(relation, text).str())));
     return *this;
@@ -199,7 +204,10 @@ Result<void> Index::search(Search search, std::size_t limit, const Visitor& visi
         if (!reply) return reply.error();
         const auto hits = items_at(*reply, "hits", "hits");
         if (!member(*reply, "hits", "hits").is_array() || hits.size() > size) return of_a_read(unexpected_reply());
-        for (const Json& hit : hits) limit -= visit(hit) ? 1 : 0;
+        for (const Json& hit : hits) {
+            if (search.last && text_at(hit, "_source", search.order.front()) > *search.last) return {};
+            limit -= visit(hit) ? 1 : 0;
+        }
         if (hits.size() < size) break;
         search.after = boost::json::serialize(member(hits.back(), "sort"));
     }

@@ -4,6 +4,7 @@
 #include "cluster.hpp"
 
 #include <functional>
+#include <optional>
 
 namespace nebis::elasticsearch {
 
@@ -38,13 +39,17 @@ struct Search {
     std::vector<std::string> filters = {};
     std::vector<std::string> order = {"id"};  ///< fields that together are unique
     bool descending = false;
-    std::string after = {};       ///< the values of `order` to start after, as a JSON array
-    std::string source = "true";  ///< which fields to return, as JSON
+    std::string after = {};                ///< the values of `order` to start after, as a JSON array
+    std::optional<std::string> last = {};  ///< in ascending order by one text: the value to end with
+    std::string source = "true";           ///< which fields to return, as JSON
     std::size_t page_size = 1000;
 
     Search& equal(std::string_view field, std::string_view text);
     Search& any_of(std::string_view field, std::span<const std::int64_t> numbers);
-    /// `relation` is "gt", "gte", "lt" or "lte".
+    /// For an order by one text.
+    Search& start_after(std::string_view text);
+    /// `relation` is "gt", "gte", "lt" or "lte". Only for numbers and dates, because a cluster without
+    /// `search.allow_expensive_queries` refuses a range of texts.
     Search& compare(std::string_view field, std::string_view relation, std::string_view text);
     Search& compare(std::string_view field, std::string_view relation, std::int64_t number);
     std::string query() const;

@@ -74,7 +74,7 @@ template <class Item, class Read>
 Result<ScanPage<Item>> scan_page(const Index& index, Search search, std::string_view cursor, std::size_t limit,
                                  Read read, Deadline deadline) {
     const std::string field = search.order.front();
-    search.compare(field, "gt", cursor);
+    search.start_after(cursor);
     ScanPage<Item> page;
     const auto visit = [&](const Json& hit) {
         if (auto item = read(member(hit, "_source")))

@@ -35,6 +35,7 @@ public:
         if (!warnings) return warnings.error();
         // This changes nothing, but fails without the right to write or on a server without a journal.
         if (auto wrote = raise_floor(connection, 0, deadline); !wrote) return wrote;
+        if (auto swapped = try_swap(connection, deadline); !swapped) return swapped;
         const std::lock_guard lock(mutex_);
         warnings_ = *std::move(warnings);
         return {};

@@ -115,6 +115,22 @@ std::vector<Result<bool>> run_swaps(Connection& connection, std::span<const Doc>
     return results;
 }
 
+Result<void> try_swap(Connection& connection, Deadline deadline) {
+    const auto explained = [](const Error& error) {
+        if (error.code() != "mongodb-command") return error;
+        return setup_error("unsupported", "the server cannot run an update with a pipeline and $$NOW",
+                           "use MongoDB itself; Amazon DocumentDB is not supported", error.detail());
+    };
+    const auto seen = read_snapshot(connection, {}, Freshness::recent, deadline);
+    if (!seen) return explained(seen.error());
+    Record record;
+    record.trace_id = "#start-up check";
+    constexpr StoreMillis long_ago = 1;
+    const Doc statement = swap_statement(*seen, record, long_ago);
+    const auto swapped = run_swaps(connection, {&statement, 1}, deadline).front();
+    return swapped ? Result<void>() : explained(as_read_error(swapped.error()));
+}
+
 Result<std::size_t> delete_records(Connection& connection, std::span<const Record> seen, Doc (*filter)(const Record&),
                                    Deadline deadline) {
     if (seen.empty()) return std::size_t{0};

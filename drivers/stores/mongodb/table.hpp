@@ -38,6 +38,9 @@ Doc swap_statement(const Snapshot& seen, const Record& record, StoreMillis not_a
 /// Runs such statements, and returns for each whether its condition held.
 std::vector<Result<bool>> run_swaps(Connection& connection, std::span<const Doc> statements, Deadline deadline);
 
+/// Tries a snapshot and a swap that changes nothing. Servers that imitate MongoDB may lack what they need.
+Result<void> try_swap(Connection& connection, Deadline deadline);
+
 /// Deletes each record that still matches its `filter`, and returns their number.
 Result<std::size_t> delete_records(Connection& connection, std::span<const Record> seen, Doc (*filter)(const Record&),
                                    Deadline deadline);

@@ -43,8 +43,10 @@ std::string Dialect::millis() const { return "(" + micros() + (mysql_family() ? 
 std::string Dialect::read_only() const {
     if (is(Product::postgres)) return as_number("current_setting('transaction_read_only') = 'on'");
     if (is(Product::h2)) return as_number("READONLY()");
-    return std::string("CONCAT(@@global.") + (innodb() ? "read_only" : "tidb_super_read_only") +
-           ") NOT IN ('0', 'OFF')";
+    const auto is_on = [](const std::string& name) { return "CONCAT(@@global." + name + ") NOT IN ('0', 'OFF')"; };
+    // The readers of Amazon Aurora set only the second.
+    return innodb() ? "(" + is_on("read_only") + " OR " + is_on("innodb_read_only") + ")"
+                    : is_on("tidb_super_read_only");
 }
 
 std::string_view Dialect::hold_mark() const noexcept {

@@ -103,6 +103,12 @@ Error error_of(const Dialect& dialect, const Failure& failure) {
         .with_code(dialect.code("lost"));
 }
 
+Error unproven_commit(const Dialect& dialect) {
+    return Error(ErrorKind::maybe_applied,
+                 "the connection to " + dialect.title() + " failed or changed during a commit")
+        .with_code(dialect.code("lost"));
+}
+
 Error too_big(const Dialect& dialect) { return refusal(dialect, rule_with("toobig"), "it exceeds max_allowed_packet"); }
 Error read_only_server(const Dialect& dialect) { return refusal(dialect, rule_with("readonly")); }
 Error locked_row(const Dialect& dialect) { return refusal(dialect, rule_with("lock-timeout")); }

@@ -31,6 +31,7 @@ Result<std::invoke_result_t<Work>> catching(Work work) {
 Error error_of(const Dialect& dialect, const Failure& failure);
 Error too_big(const Dialect& dialect);
 Error locked_row(const Dialect& dialect);
+Error unproven_commit(const Dialect& dialect);
 Error read_only_server(const Dialect& dialect);
 
 /// Another transaction holds a lock.

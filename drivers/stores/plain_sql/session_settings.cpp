@@ -73,6 +73,12 @@ Statements opening_statements(const Dialect& dialect, Purpose purpose, Deadline 
     return dialect.is(Product::postgres) ? open_postgres(purpose, deadline, parameters) : open_h2(purpose);
 }
 
+std::string same_session_check(const Dialect& dialect) {
+    if (dialect.is(Product::mariadb) && !dialect.galera)
+        return "IF @nebis_sql_mode IS NULL THEN SIGNAL SQLSTATE '25000' SET MYSQL_ERRNO = 30903; END IF";
+    return "SELECT (SELECT 1 UNION ALL SELECT 2 FROM DUAL WHERE @nebis_sql_mode IS NULL)";
+}
+
 Statements closing_statements(const Dialect& dialect, const std::string& end, std::span<const std::string> lock_names) {
     if (dialect.is(Product::postgres)) return {end};
     if (dialect.is(Product::h2))

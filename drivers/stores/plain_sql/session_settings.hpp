@@ -20,4 +20,7 @@ Statements opening_statements(const Dialect& dialect, Purpose purpose, Deadline 
 /// Starts with `end`, which is COMMIT or ROLLBACK. Also releases the named locks.
 Statements closing_statements(const Dialect& dialect, const std::string& end, std::span<const std::string> lock_names);
 
+/// For the MySQL family: fails unless the opening statements ran in this session.
+std::string same_session_check(const Dialect& dialect);
+
 }  // namespace nebis::plain_sql

@@ -60,7 +60,7 @@ Transaction::Transaction(Database& database, Purpose purpose, Deadline deadline)
 Transaction::~Transaction() {
     if (state_ == State::open) {
         const Deadline until = std::max<Deadline>(deadline_, std::chrono::steady_clock::now() + rollback_grace);
-        if (connection_->run(encode(closing_statements(dialect_, "ROLLBACK", lock_names_)), until).failure)
+        if (run(encode(closing_statements(dialect_, "ROLLBACK", lock_names_)), true, until).failure)
             state_ = State::broken;
     }
     if (state_ == State::broken) connection_->discard();
@@ -124,11 +124,16 @@ std::vector<SqlStatement> Transaction::encode(Statements statements) const {
     std::string joined;
     // MariaDB restores sql_mode at the end of each block.
     if (dialect_.is(Product::mariadb) && state_ == State::open)
-        joined = std::string("SET SESSION sql_mode = ") + strict_mode;
+        joined = same_session_check(dialect_) + "; SET SESSION sql_mode = " + strict_mode;
     for (const std::string& sql : statements) append_item(joined, sql, "; ");
     if (dialect_.is(Product::mariadb)) joined = "BEGIN NOT ATOMIC " + joined + "; END";
     encoded.push_back(parameters_.bind(std::move(joined)));
     return encoded;
+}
+
+Replies Transaction::run(std::span<const SqlStatement> statements, bool ends, Deadline deadline) {
+    return dialect_.mysql_family() ? connection_->run_in_transaction(statements, ends, deadline)
+                                   : connection_->run(statements, deadline);
 }
 
 Reply Transaction::send(bool then_commit) {
@@ -137,6 +142,9 @@ Reply Transaction::send(bool then_commit) {
     if (state_ == State::unopened)
         statements = opening_statements(dialect_, purpose_, deadline_, first_locks_, parameters_);
     for (std::string& sql : std::exchange(queue_, {})) statements.push_back(std::move(sql));
+    const std::size_t queued = statements.size();
+    const bool needs_proof = then_commit && wrote_ && dialect_.mysql_family();
+    if (needs_proof && !joins()) statements.push_back(same_session_check(dialect_));
     const std::size_t before_commit = statements.size();
     if (then_commit)
         for (std::string& sql : closing_statements(dialect_, "COMMIT", lock_names_))
@@ -146,14 +154,19 @@ Reply Transaction::send(bool then_commit) {
         if (dialect_.max_packet != 0 && statement.text.size() + packet_overhead > dialect_.max_packet)
             fail(too_big(dialect_));
 
-    Replies result = connection_->run(encoded, deadline_);
+    Replies result = run(encoded, then_commit, deadline_);
     const bool committed = then_commit && result.replies.size() > (joins() ? 0 : before_commit);
     if (result.failure && !committed) {
         state_ = State::open;
         fail_with(*result.failure, then_commit && wrote_ && result.failure->sent);
     }
+    // A COMMIT also succeeds in a session that has no transaction. The settings can be restored only in the right one.
+    if (result.failure && needs_proof) {
+        state_ = State::broken;
+        fail(unproven_commit(dialect_));
+    }
     state_ = result.failure ? State::broken : committed ? State::closed : State::open;
-    return before_commit == 0 ? Reply{} : std::move(result.replies.at(joins() ? 0 : before_commit - 1));
+    return queued == 0 ? Reply{} : std::move(result.replies.at(joins() ? 0 : queued - 1));
 }
 
 void Transaction::fail_with(const Failure& failure, bool may_have_committed) {

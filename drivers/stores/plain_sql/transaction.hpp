@@ -50,6 +50,7 @@ private:
     /// True if several statements travel as one.
     bool joins() const noexcept;
     std::vector<SqlStatement> encode(Statements statements) const;
+    Replies run(std::span<const SqlStatement> statements, bool ends, Deadline deadline);
     /// Sends the queue, and returns the reply to its last statement.
     Reply send(bool then_commit);
     [[noreturn]] void fail_with(const Failure& failure, bool may_have_committed);

@@ -125,7 +125,8 @@ Result<void> copy_key_rules(CopyJob& job) {
         for (const auto& operation : job.fleet.operations) names.insert(operation.first);
         for (const TablePair& any : job.tables) names.insert(any.operations.begin(), any.operations.end());
         for (const std::string& name : names)
-            if (auto copied = copy_key_rule(job, table, name, part); !copied) return copied;
+            for (const std::string& rule : {name, runtime::first_origin_name(name)})
+                if (auto copied = copy_key_rule(job, table, rule, part); !copied) return copied;
     }
     job.result.parts.push_back(std::move(part));
     return {};

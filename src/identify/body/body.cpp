@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "identify/body/content_encoding.hpp"
 #include "identify/body/xml.hpp"
+#include "identify/request_forms.hpp"
 
 #include <algorithm>
 
@@ -63,6 +64,7 @@ Body::Body(const Request& request, const HashLimits& limits)
         kind_ = BodyKind::empty;
         return;
     }
+    if (sent_size(request) <= limits.max_bytes) limits_.max_bytes = std::max(limits.max_bytes, request.body.size());
     if (limits.raw_bodies) return;
     if (is_compressed(request)) {
         decoded_ = decoded_body(request, std::min(limits.max_bytes, limits.max_decoded_bytes));

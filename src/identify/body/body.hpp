@@ -51,7 +51,7 @@ private:
     Result<void> parse_parts();
 
     const Request& request_;
-    const HashLimits& limits_;
+    HashLimits limits_;
     std::optional<std::string> decoded_;
     std::vector<Part> parts_;
     BodyKind kind_;

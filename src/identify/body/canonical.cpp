@@ -6,6 +6,7 @@
 #include "base/digest.hpp"
 #include "base/per_thread.hpp"
 #include "identify/body/json_text.hpp"
+#include "identify/request_forms.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -421,7 +422,7 @@ public:
         : request_(request), body_(body), noise_(noise), limits_(limits), scheme_(scheme), options_(options) {}
 
     Result<CanonicalHash> hash() const {
-        if (request_.body.size() > limits_.max_bytes) {
+        if (sent_size(request_) > limits_.max_bytes) {
             return Error(ErrorKind::rejected_input,
                          "the body is larger than " + std::to_string(limits_.max_bytes) + " bytes")
                 .with_code("body-too-large");

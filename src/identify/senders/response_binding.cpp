@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
 #include "base/platform/process.hpp"
+#include "identify/request_forms.hpp"
 #include "identify/senders/field_selection.hpp"
 #include "identify/senders/sender.hpp"
 #include "identify/senders/spring_owner.hpp"
@@ -46,10 +47,13 @@ public:
         if (newest && !is_gateway()) parts.push_back(SenderPart::host);
         if (known) return parts;
         if (!newest) {
-            if (key_source == KeyRule::Kind::all_parameters) parts.push_back(SenderPart::unfamiliar);
+            if (key_source == KeyRule::Kind::all_parameters)
+                parts.push_back(SenderPart::unfamiliar);
+            else if (sender_.lacks_named_credential)
+                parts.push_back(SenderPart::credentials);
         } else if (!is_chosen_by_client(key_source, key)) {
             parts.push_back(SenderPart::everything);
-        } else if (!is_gateway()) {
+        } else if (!is_gateway() || sender_.lacks_named_credential) {
             parts.push_back(SenderPart::credentials);
         }
         return parts;
@@ -234,8 +238,9 @@ void add_binding(Response& response, std::span<const Header> binding) {
 }
 
 void remove_binding(Response& response) noexcept {
-    std::erase_if(response.headers,
-                  [](const Header& one) { return one.name == sender_header || one.name == spring_owner_header; });
+    std::erase_if(response.headers, [](const Header& one) {
+        return one.name == sender_header || one.name == spring_owner_header || one.name == first_origin_header;
+    });
 }
 
 bool may_receive(const Response& stored, const Request& request, const SharingRules& rules) {

@@ -33,6 +33,8 @@ struct Sender {
 
     std::vector<std::string> unbound = {};  ///< the gateway's, which include those of `http.unbound-names`
     std::string secret = {};                ///< `gateway.credential-secret`
+    /// The gateway's caller names a header or cookie that the request lacks, so the request hash binds too little.
+    bool lacks_named_credential = false;
 };
 
 }  // namespace nebis::identify

@@ -5,24 +5,15 @@
 
 namespace nebis::runtime {
 
-telemetry::Would DryRunTable::begin(std::string_view trace_id, const RequestHash& hash, Clock::time_point now) {
+telemetry::Would DryRunTable::begin(std::string_view trace_id, const Observation& own, const ObservationJudge& judge,
+                                    Clock::time_point now) {
     using telemetry::Would;
     const std::lock_guard lock(mutex_);
     if (const auto place = by_trace_id_.find(trace_id); place != by_trace_id_.end()) {
         Entry& entry = *place->second;
-        if (entry.expires > now) {
-            if (entry.hash != hash) return Would::refuse_mismatch;
-            switch (entry.status) {
-                case RecordStatus::processing: return Would::refuse_in_progress;
-                case RecordStatus::success:
-                case RecordStatus::rejected: return Would::replay;
-                case RecordStatus::unknown: return Would::refuse_unknown;
-                case RecordStatus::marked: return Would::refuse_duplicate;
-                case RecordStatus::fail: break;
-            }
-        }
-        entry.hash = hash;
-        entry.status = RecordStatus::processing;
+        if (entry.expires > now)
+            if (const Would would = judge(entry.observation); would != Would::run) return would;
+        entry.observation = own;
         entry.expires = Clock::time_point::max();
         return Would::run;
     }
@@ -30,7 +21,7 @@ telemetry::Would DryRunTable::begin(std::string_view trace_id, const RequestHash
         by_trace_id_.erase(oldest_first_.front().trace_id);
         oldest_first_.pop_front();
     }
-    oldest_first_.push_back({std::string(trace_id), hash});
+    oldest_first_.push_back({std::string(trace_id), own});
     const auto last = std::prev(oldest_first_.end());
     by_trace_id_.emplace(last->trace_id, last);
     return Would::run;
@@ -40,7 +31,7 @@ void DryRunTable::finish(std::string_view trace_id, RecordStatus status, Clock::
     const std::lock_guard lock(mutex_);
     const auto place = by_trace_id_.find(trace_id);
     if (place == by_trace_id_.end()) return;
-    place->second->status = status;
+    place->second->observation.status = status;
     place->second->expires = expires;
 }
 

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/store.hpp"
-#include "telemetry/metrics.hpp"
+#include "runtime/admission/observation.hpp"
 
 #include <chrono>
-#include <cstddef>
 #include <list>
 #include <mutex>
 #include <string>
@@ -14,24 +12,24 @@
 
 namespace nebis::runtime {
 
-/// Holds in memory the records that observe mode would have written, so that it can count what it would have refused or
-/// replayed. The oldest entries are evicted first. **Threads**: safe.
+/// This instance's observations, in memory. The oldest are evicted first. **Threads**: safe.
 class DryRunTable {
 public:
     using Clock = std::chrono::steady_clock;
     static constexpr std::size_t max_entries = 100'000;
 
-    /// Returns what enforcement would have done. A request that would have run is recorded as running.
-    telemetry::Would begin(std::string_view trace_id, const RequestHash& hash, Clock::time_point now);
+    /// Returns what enforcement would have done. A request that would have run is kept until it is finished.
+    telemetry::Would begin(std::string_view trace_id, const Observation& own, const ObservationJudge& judge,
+                           Clock::time_point now);
     void finish(std::string_view trace_id, RecordStatus status, Clock::time_point expires);
 
 private:
     struct Entry {
         std::string trace_id;
-        RequestHash hash;
-        RecordStatus status = RecordStatus::processing;
+        Observation observation;
         Clock::time_point expires = Clock::time_point::max();
     };
+
     std::mutex mutex_;
     std::list<Entry> oldest_first_;
     std::unordered_map<std::string_view, std::list<Entry>::iterator> by_trace_id_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/call/admit.hpp"
 
+#include "identify/request_forms.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
 #include "runtime/call/request_log.hpp"
 #include "runtime/call/request_report.hpp"
@@ -71,6 +72,14 @@ std::optional<Answer> answer_from_cache(EngineContext& engine, OperationState& o
     return answer;
 }
 
+telemetry::Would refusal_for(const Error& error) {
+    using telemetry::Would;
+    if (error.kind() == ErrorKind::unavailable) return Would::refuse_unavailable;
+    if (error.code() == "caller-missing") return Would::refuse_caller;
+    return error.code().starts_with("key-") || error.code().starts_with("token-") ? Would::refuse_key
+                                                                                  : Would::refuse_request;
+}
+
 }  // namespace
 
 Admission admit(EngineContext& engine, OperationState& operation, const Request& request, const Handler& handler) {
@@ -101,10 +110,16 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
     }
     if (request.principal.empty() && operation.watches_credentials.load(std::memory_order_relaxed))
         log_unscoped_credentials(engine, operation, request);
-    if (request.body.size() > operation.settings.max_request_bytes) {
-        refuse(Error(ErrorKind::rejected_input, "the request body exceeds this operation's size limit", {},
-                     "send a smaller body, or raise `max-request-bytes`")
-                   .with_code("request-too-large"));
+    const bool observes = operation.settings.enforcement == Enforcement::observe;
+    const auto refuse_input = [&](Error error) {
+        if (!observes) return refuse(std::move(error));
+        admission.would = refusal_for(error);
+        admission.identity.keyed = false;
+    };
+    if (identify::sent_size(request) > operation.settings.max_request_bytes) {
+        refuse_input(Error(ErrorKind::rejected_input, "the request body exceeds this operation's size limit", {},
+                           "send a smaller body, or raise `max-request-bytes`")
+                         .with_code("request-too-large"));
         return admission;
     }
     identify::Identification identification(operation.identifier, request);
@@ -121,12 +136,12 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
             identity = std::move(hash).error();
     }
     if (!identity) {
-        if (operation.settings.enforcement == Enforcement::observe) {
-            operation.metrics.observed[telemetry::Would::refuse_key].add();
-            admission.identity.keyed = false;
-            return admission;
-        }
-        refuse(std::move(identity).error());
+        // The gateway answers this refusal by asking again, with the body as bytes.
+        if (identify::proxied_form(request) && identity.error().code() == "body-invalid" &&
+            operation.identifier.rules().key.kind() == KeyRule::Kind::header)
+            refuse(std::move(identity).error());
+        else
+            refuse_input(std::move(identity).error());
         return admission;
     }
     admission.identity = *std::move(identity);
@@ -137,7 +152,8 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
     if (cached.result)
         admission.answer = answer_from_cache(engine, operation, request, admission.identity, *cached.result);
     if (admission.answer) return admission;
-    admission.previous_keys = previous_keys_of(operation, request, identification, admission.identity);
+    if (!observes)  // looking them up may write
+        admission.previous_keys = previous_keys_of(operation, request, identification, admission.identity);
     if (has_business_fields(operation, request))
         admission.fields = read_business_fields(operation, request, identification.body());
     return admission;

@@ -18,6 +18,7 @@ struct Admission {
     std::string fields;          ///< see `read_business_fields`
     std::size_t trace_hash = 0;  ///< for the hash tables of this process
     std::chrono::steady_clock::time_point at{};
+    std::optional<telemetry::Would> would;  ///< in observe mode: the refusal that was not given
 };
 
 /// Does everything that needs no I/O and no Call: checks the request, derives its key and hash, reads the local cache.

@@ -133,6 +133,7 @@ void Call::adopt(Admission admission) {
     hash_.set(identity.hash);
     correction_.set_key_source(identity.source);
     previous_keys_ = std::move(admission.previous_keys);
+    observer_.set_verdict(admission.would);
     snapshot_.set_fields(std::move(admission.fields));
     ctx_.execution.request_id = identify::request_id_for(*ctx_.request, identity);
     ctx_.execution.key = std::move(identity.key);
@@ -254,7 +255,7 @@ void Call::update_budget(Event& event) {
 }
 
 protocol::Action Call::next_action(const Event& event) {
-    return ctx_.enforced() ? machine_.on(event) : unprotected_.on(event, hash_.value());
+    return ctx_.enforced() ? machine_.on(event) : unprotected_.on(event);
 }
 
 /// Makes `action` the one in progress and limits its deadline by the budget. After the answer there is no limit,
@@ -269,7 +270,25 @@ void Call::prepare(Action& action) {
     if (is_backend_query(action.kind)) flight_.query_sent(ctx_.now);
 }
 
+/// Lets the observer use the store's notes, and then performs the action.
+Call::Next Call::share_observation(const Action& action) {
+    const Deadline deadline = Clock::now() + std::min<Clock::duration>(ctx_.settings().budget, std::chrono::seconds(1));
+    if (!blocking()) {
+        try {
+            ctx_.operation->shared_observations->threads().post([self = shared_from_this(), action, deadline] {
+                self->observer_.share(deadline);
+                self->resume([&] { return self->perform(action); });
+            });
+            return std::nullopt;
+        } catch (const std::exception&) {  // without a thread, this one waits
+        }
+    }
+    observer_.share(deadline);
+    return perform(action);
+}
+
 Call::Next Call::perform(Action action) {
+    if (observer_.must_share()) return share_observation(action);
     prepare(action);
     switch (action.kind) {
         case Action::Kind::none: return std::nullopt;
@@ -339,6 +358,7 @@ Call::Next Call::answer(const Action& action) {
         NEBIS_COVER("answered before the record was written");
     }
     check_sender(*ctx_.engine, *ctx_.operation, *ctx_.request, answer);  // the joiners check their own copies
+    observer_.report(answer);
     // With an in-process store the clock is not read at each step, so the overhead is not measured.
     if (ctx_.store().direct())
         ctx_.metrics().answered(answer);

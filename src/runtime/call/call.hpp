@@ -86,6 +86,7 @@ private:
     Action next_action(const Event& event);
     void prepare(Action& action);
     Next perform(Action action);
+    Next share_observation(const Action& action);
     Event make_event(Event::Kind kind, bool read_clock = true);
     Event failed(Event::Kind kind, Error error);
     void update_budget(Event& event);
@@ -194,7 +195,6 @@ private:
     std::variant<std::monostate, std::pair<Request, Handler>, Answer> owned_;
 
     protocol::RequestMachine machine_;
-    UnprotectedMachine unprotected_{ctx_};
     Budget budget_;
     Action action_;  ///< the action in progress
 
@@ -205,6 +205,8 @@ private:
     AnswerBuilder answers_{ctx_, result_, quota_};
     FlightMember flight_{ctx_, result_, answers_};
     HandlerRunner runner_{ctx_, result_, flight_};
+    Observer observer_{ctx_, hash_, correction_, quota_, answers_};
+    UnprotectedMachine unprotected_{ctx_, observer_};
     Waiter waiter_;
 
     std::vector<PreviousKey> previous_keys_;  ///< until they are reserved

@@ -2,6 +2,7 @@
 #include "runtime/call/senders.hpp"
 
 #include "base/json_writer.hpp"
+#include "identify/request_forms.hpp"
 #include "identify/senders/response_binding.hpp"
 #include "runtime/call/parts/answer_builder.hpp"
 
@@ -42,14 +43,28 @@ void log_other_sender(EngineContext& engine, OperationState& operation, const Re
 
 std::vector<Header> binding_for(const EngineContext& engine, const OperationState& operation, const Request& request,
                                 const identify::Identity& identity) {
+    if (request.forms && request.forms->origin && request.forms->origin->name.empty())
+        return {{std::string(identify::first_origin_header), "1"}};
     if (!request.sender || !identity.keyed) return {};
     return identify::binding_of(request, identity.source, identity.key, sharing_rules(engine, operation));
 }
 
+bool is_for_sender(const EngineContext& engine, const OperationState& operation, const Request& request,
+                   const Response& stored) {
+    return !request.sender || identify::may_receive(stored, request, sharing_rules(engine, operation));
+}
+
 void check_sender(EngineContext& engine, OperationState& operation, const Request& request, Answer& answer) noexcept {
-    if (!request.sender || answer.outcome != Outcome::replayed) return;
+    if (answer.outcome != Outcome::replayed) return;
+    if (identify::has_further_origin(request) && identify::is_of_first_origin(answer.response)) {
+        // It has waited for a record that turned out to be the first origin's. The next try uses its own.
+        answer.outcome = Outcome::in_progress;
+        answer.response = {};
+        answer.rejected = false;
+        return;
+    }
     try {
-        if (identify::may_receive(answer.response, request, sharing_rules(engine, operation))) return;
+        if (is_for_sender(engine, operation, request, answer.response)) return;
         log_other_sender(engine, operation, request, answer);
         Answer refusal;
         refusal.message =

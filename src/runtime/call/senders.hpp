@@ -13,6 +13,9 @@ namespace nebis::runtime {
 std::vector<Header> binding_for(const EngineContext& engine, const OperationState& operation, const Request& request,
                                 const identify::Identity& identity);
 
+/// Whether the request's sender may get this stored response.
+bool is_for_sender(const EngineContext& engine, const OperationState& operation, const Request& request,
+                   const Response& stored);
 /// Turns a replay into a refusal if its response belongs to another sender.
 void check_sender(EngineContext& engine, OperationState& operation, const Request& request, Answer& answer) noexcept;
 

@@ -9,6 +9,7 @@
 #include "protocol/lease_schedule.hpp"
 #include "protocol/request_machine.hpp"
 #include "runtime/admission/dry_run_table.hpp"
+#include "runtime/admission/shared_observations.hpp"
 #include "runtime/backend/gate_client.hpp"
 #include "runtime/context/arrival.hpp"
 #include "runtime/context/shard_map.hpp"
@@ -43,8 +44,9 @@ public:
     const std::string key_header;
     std::vector<std::string> warnings;  ///< complete once the operation is registered
     telemetry::OperationMetrics& metrics;
-    DryRunTable observed;  ///< the keys seen with `enforcement: observe`
-    Policy policy;         ///< as it was first registered
+    DryRunTable observed;                                   ///< the keys seen with `enforcement: observe`
+    std::optional<SharedObservations> shared_observations;  ///< set at registration, if other instances can see notes
+    Policy policy;                                          ///< as it was first registered
     /// Set at registration. It is part of every name in a shared lock service; empty without one.
     std::string table_id;
     /// Set at registration. They identify a request under the operation's earlier stored names.
@@ -52,7 +54,8 @@ public:
     Arrival arrival;  ///< set at registration, with only those moves whose records are looked up
 
     identify::NoiseWatch noise_watch;
-    std::atomic<bool> watches_credentials;  ///< until the warning about credentials without a principal is written
+    std::atomic<std::uint64_t> first_origin{0};  ///< see admin/consumers/origins.hpp
+    std::atomic<bool> watches_credentials;       ///< until the warning about credentials without a principal is written
     /// One limit for each kind of log line, so that a flood of one kind does not hide the others.
     telemetry::LogLimit exception_lines, unknown_exception_lines, unknown_lines, store_lines, sender_lines;
 };

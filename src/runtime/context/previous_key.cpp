@@ -1,15 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/context/previous_key.hpp"
 
+#include "identify/request_forms.hpp"
+
 #include <utility>
 
 namespace nebis::runtime {
+namespace {
+
+/// Whether an equal message's record may be this origin's, from a release that gave all origins the same keys.
+bool may_be_own_record(const OperationState& operation, const Request& request, const Record& record) {
+    if (is_terminal(record.status)) return !record.response || !identify::is_of_first_origin(*record.response);
+    if (record.status == RecordStatus::fail || !request.forms->origin->redelivered) return false;
+    // A take-over would store this message's result under the first origin's key.
+    const bool runs_again =
+        operation.settings.on_unknown == OnUnknown::retry || operation.settings.mode == Mode::atomic;
+    const bool has_owner = record.status == RecordStatus::processing && record.lease_expire_time > record.now;
+    return has_owner || !runs_again;
+}
+
+}  // namespace
 
 std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation, const Request& request,
                                                  const Record& record) const {
     if (!name) return operation.identifier.hash_under_previous_key(request, record);
     const bool expired = is_final(record.status) && record.expire_time <= record.now;
     if (expired || record.request_hash == identify::reserved_key_hash) return std::nullopt;
+    if (without_origin) {
+        const auto own = name->hash_like(request, record.request_hash);
+        const bool answers = own && *own == record.request_hash && may_be_own_record(operation, request, record);
+        return answers ? std::optional(*own) : std::nullopt;
+    }
     // A failure under an earlier name is taken over there, so that all retries compete for one record.
     if (record.status == RecordStatus::fail && name == &operation.identifier) return std::nullopt;
     // The record also answers a different request with this key: as a mismatch, like before the change of name.
@@ -23,7 +44,16 @@ std::vector<PreviousKey> previous_keys_of(const OperationState& operation, const
                                           const identify::Identity& current) {
     std::vector<PreviousKey> keys;
     // The request's own record comes first, because an earlier name may still be in use for other requests.
-    if (!operation.previous_names.empty()) keys.push_back({current, &operation.identifier});
+    const bool had_shared_key = identify::has_further_origin(request) && operation.settings.check_previous_keys;
+    if (!operation.previous_names.empty() || had_shared_key) keys.push_back({current, &operation.identifier});
+    if (had_shared_key) {
+        Request plain = request;
+        auto forms = std::make_shared<identify::RequestForms>(*request.forms);
+        forms->origin.reset();
+        plain.forms = std::move(forms);
+        if (auto identity = identify::Identification(operation.identifier, plain).key(); identity && identity->keyed)
+            keys.push_back({*std::move(identity), &operation.identifier, true});
+    }
     for (const identify::Identifier& earlier : operation.previous_names)
         if (auto identity = identify::Identification(earlier, request).key(); identity && identity->keyed)
             keys.push_back({*std::move(identity), &earlier});

@@ -61,12 +61,18 @@ private:
 template <class Step>
 auto retry_at_startup(telemetry::Log& log, const std::string& data_source, Deadline deadline, Step step) {
     constexpr auto interval = std::chrono::milliseconds(50);
+    // A try with less time may fail only for lack of it, and would hide the server's reason.
+    constexpr auto enough_time = std::chrono::seconds(1);
+    std::optional<Error> earlier;
     for (bool logged = false;; logged = true) {
+        const bool hurried = std::chrono::steady_clock::now() + enough_time > deadline;
         auto result = step();
         if (result) return result;
         const bool transient =
             result.error().kind() == ErrorKind::unavailable || result.error().kind() == ErrorKind::overloaded;
-        if (!transient || std::chrono::steady_clock::now() + interval >= deadline) return result;
+        if (!transient) return result;
+        if (!hurried || !earlier) earlier = result.error();
+        if (std::chrono::steady_clock::now() + interval >= deadline) return decltype(result)(*std::move(earlier));
         if (!logged)
             log.write({.level = telemetry::Level::warn,
                        .message = "the start waits for a store",

@@ -184,6 +184,10 @@ telemetry::ConsumerMetrics& telemetry::consumer_metrics(const Engine& engine, st
     return consumer_metrics(engine.core()->context()->telemetry->metrics, operation);
 }
 
+telemetry::OperationMetrics& telemetry::metrics_of(const Operation& operation) noexcept {
+    return operation.state()->metrics;
+}
+
 telemetry::EngineLog telemetry::log_of(const Engine& engine) noexcept {
     const runtime::EngineContext& context = *engine.core()->context();
     return {*context.telemetry->log, context.settings.log.exception_text};

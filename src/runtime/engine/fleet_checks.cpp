@@ -77,6 +77,11 @@ Result<std::string> agree_on_table_id(const EngineContext& context, StoreClient&
     return agree(context, store, table_id_name(table), base::to_hex(base::new_owner_id().bytes), false);
 }
 
+Result<std::string> agree_on_first_origin(const EngineContext& context, StoreClient& store,
+                                          const std::string& stored_operation, std::string digest) {
+    return agree(context, store, first_origin_name(stored_operation), std::move(digest), false);
+}
+
 Result<std::string> stored_table_id(AdminClient& admin, const std::string& table) {
     const auto id = admin.run(
         [&](AdminSession& session, Deadline deadline) { return session.key_rule(table_id_name(table), deadline); });

@@ -29,6 +29,11 @@ Result<std::string> agree_on_table_id(const EngineContext& context, StoreClient&
 /// The same without storing one; empty if the table has none yet.
 Result<std::string> stored_table_id(AdminClient& admin, const std::string& table);
 
+/// Returns the digest of the operation's first origin, which is `digest` if the store has none yet.
+Result<std::string> agree_on_first_origin(const EngineContext& context, StoreClient& store,
+                                          const std::string& stored_operation, std::string digest);
+/// The name under which a store records it. It is not a valid operation name.
+inline std::string first_origin_name(const std::string& stored_operation) { return "#origin " + stored_operation; }
 /// The name under which a store records a table's id. It is not a valid operation name.
 inline std::string table_id_name(const std::string& table) { return "#id " + table; }
 

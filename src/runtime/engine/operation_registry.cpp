@@ -31,6 +31,13 @@ bool same_settings(config::OperationSettings one, config::OperationSettings othe
            });
 }
 
+SharedObservations::Notes observation_notes(const NoteStore& notes) {
+    return {[notes](std::vector<Note> all, Deadline deadline) { return notes.put(std::move(all), deadline); },
+            [notes](const std::string& prefix, std::size_t limit, Deadline deadline) {
+                return notes.get(SharedObservations::topic, prefix, prefix + "~", limit, deadline);
+            }};
+}
+
 }  // namespace
 
 Result<identify::Identifier> make_identifier(const config::Settings& global, const config::OperationSettings& settings,
@@ -230,6 +237,10 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
                                                   *split, *gate, metrics);
     state->policy = policy;
     if (shared_gate) state->table_id = *id;
+    if (settings->enforcement == Enforcement::observe && notes_->client().supported() &&
+        notes_->client().store().traits().shared)
+        state->shared_observations.emplace(observation_notes(*notes_), settings->retention, context_.telemetry,
+                                           settings->operation);
     if (earlier) earlier->apply(*state, upgrade_warnings);
     advise(global, *state);
     for (const std::string& warning : state->warnings)

@@ -20,12 +20,32 @@ OperationSummary counted_since(OperationSummary& seen, telemetry::OperationMetri
     const std::uint64_t fresh_unknown = metrics.fresh_unknown.value();  // first, because it is counted last
     OperationSummary added;
     RequestCounts &counts = added.counts, &before = seen.counts;
-    counts.fresh = growth(before.fresh, std::max(sum(Outcome::fresh), fresh_unknown) - fresh_unknown);
-    counts.replays = growth(before.replays, sum(Outcome::replayed, Outcome::duplicate));
-    counts.in_progress = growth(before.in_progress, sum(Outcome::in_progress));
-    counts.mismatches = growth(before.mismatches, sum(Outcome::mismatch));
-    counts.unknown = growth(before.unknown, sum(Outcome::outcome_unknown, Outcome::fenced_off) + fresh_unknown);
-    counts.other = growth(before.other, sum(Outcome::unavailable, Outcome::refused, Outcome::unprotected));
+    // An observed request counts as what it would have been. It is counted before it is among the unprotected ones.
+    using telemetry::Would;
+    const std::uint64_t others =
+        sum(Outcome::unavailable, Outcome::refused, Outcome::unprotected) + metrics.observed_elsewhere.value();
+    std::uint64_t moved = 0;
+    const auto would = [&](auto... kinds) {
+        const std::uint64_t count = (metrics.observed[kinds].value() + ...);
+        moved += count;
+        return count;
+    };
+    counts.fresh =
+        growth(before.fresh, std::max(sum(Outcome::fresh), fresh_unknown) - fresh_unknown + would(Would::run));
+    counts.replays = growth(before.replays,
+                            sum(Outcome::replayed, Outcome::duplicate) + would(Would::replay, Would::refuse_duplicate));
+    counts.in_progress = growth(before.in_progress, sum(Outcome::in_progress) + would(Would::refuse_in_progress));
+    counts.mismatches =
+        growth(before.mismatches, sum(Outcome::mismatch) + would(Would::refuse_mismatch, Would::refuse_credential));
+    counts.unknown = growth(before.unknown, sum(Outcome::outcome_unknown, Outcome::fenced_off) + fresh_unknown +
+                                                would(Would::refuse_unknown));
+    counts.other = growth(before.other, std::max(others, moved) - moved);
+    for (std::uint8_t i = 0; i < static_cast<std::uint8_t>(Would::count_); ++i) {
+        const std::uint64_t total = metrics.observed[Would{i}].value();
+        if (total == 0) continue;
+        const std::string word(telemetry::word_of(Would{i}));
+        if (const std::uint64_t more = growth(seen.observed[word], total)) added.observed[word] = more;
+    }
     const std::span<const telemetry::Histogram> histograms = metrics.handler_duration;
     for (std::size_t i = 0; i < added.handler_buckets.size(); ++i) {
         std::uint64_t total = 0;
@@ -46,7 +66,7 @@ Summarizer::Summarizer() : writer_(base::to_hex(base::new_owner_id().bytes).subs
 void Summarizer::collect(const std::string& operation, telemetry::OperationMetrics& metrics, StoreMillis now) {
     constexpr std::size_t top_in_memory = 200, max_ended = 120;
     OperationSummary added = counted_since(seen_[operation], metrics);
-    if (added.counts.requests() == 0 && added.keys.empty() &&
+    if (added.counts.requests() == 0 && added.keys.empty() && added.observed.empty() &&
         added.handler_buckets == OperationSummary().handler_buckets)
         return;
     added.trim(top_in_memory);

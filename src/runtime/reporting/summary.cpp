@@ -62,6 +62,7 @@ std::string summary_json(Summary summary, std::size_t top) {
         base::JsonObject json;
         for (const auto& [name, field] : count_fields) json.number(name, one.counts.*field);
         json.array("handler", one.handler_buckets, [](std::uint64_t count) { return std::to_string(count); });
+        if (!one.observed.empty()) json.raw("observed", tally_json(one.observed));
         all.raw(operation, json.raw("callers", tally_json(one.callers)).raw("keys", tally_json(one.keys)).str());
     }
     return all.str();
@@ -74,6 +75,7 @@ void OperationSummary::add(const OperationSummary& more) {
     for (std::size_t i = 0; i < handler_buckets.size(); ++i) handler_buckets[i] += more.handler_buckets[i];
     for (const auto& [name, count] : more.callers) callers[name] += count;
     for (const auto& [name, count] : more.keys) keys[name] += count;
+    for (const auto& [name, count] : more.observed) observed[name] += count;
 }
 
 void OperationSummary::trim(std::size_t top) {
@@ -123,6 +125,7 @@ Summary read_summary(const Note& note) {
             one.handler_buckets[i] = note_json::count(buckets[i]);
         one.callers = read_tally(note_json::member(json, "callers"));
         one.keys = read_tally(note_json::member(json, "keys"));
+        one.observed = read_tally(note_json::member(json, "observed"));
     }
     return summary;
 }

@@ -33,7 +33,8 @@ struct OperationSummary {
     RequestCounts counts;
     std::array<std::uint64_t, telemetry::Histogram::bounds.size() + 1> handler_buckets{};
     std::map<std::string, std::uint64_t> callers;
-    std::map<std::string, std::uint64_t> keys;  ///< by record id, followed by the caller; never by the key itself
+    std::map<std::string, std::uint64_t> keys;      ///< by record id, followed by the caller; never by the key itself
+    std::map<std::string, std::uint64_t> observed;  ///< by what enforcement would have done
 
     void add(const OperationSummary& more);
     /// Keeps the callers and keys with the most duplicates.

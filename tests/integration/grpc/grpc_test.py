@@ -119,6 +119,13 @@ class Cases:
         for other in (payment(2**62 + 1, b"\xff"), payment(2**62, b"\xfe")):
             self.assert_problem(self.call(other), StatusCode.INVALID_ARGUMENT, "mismatch")
 
+    def test_the_limit_applies_to_the_message_as_it_was_sent(self):
+        large = {"method": "PayOrder", "key": False, "order_id": self.key, "signature": bytes(900_000)}
+        first = self.call(**large)
+        self.assertEqual(first.code, StatusCode.OK, first.text)
+        self.assert_replay(self.call(**large), first)
+        self.assertEqual(self.call(signature=bytes(1_100_000)).code, StatusCode.RESOURCE_EXHAUSTED)
+
     def test_the_key_can_be_a_field(self):
         first = self.call(method="PayOrder", key=False, order_id="订单-1")
         self.assert_replay(self.call(method="PayOrder", key="other", order_id="订单-1", on=1), first)

@@ -99,6 +99,17 @@ TEST(MongoSetup, password_file_is_read_again) {
     EXPECT_EQ(error_text(store->verify(soon())), "no error");
 }
 
+TEST(MongoSetup, the_default_login_mechanism_may_be_named) {
+    shared_store();
+    for (const char* options : {"&authMechanism=DEFAULT&authSource=shop", "&authSource=shop&authmechanism=default"}) {
+        const auto store = mongodb::store({.url = url(server().address(), options),
+                                           .username = "app",
+                                           .password = "p@ss/hunter2",
+                                           .table = "faults"});
+        EXPECT_EQ(error_text(store.value()->verify(soon())), "no error") << options;
+    }
+}
+
 TEST(MongoSetup, unsafe_collections_are_refused) {
     const auto store = mongodb::store({.url = app_url(), .table = "unsafe"}).value();
     EXPECT_THAT(error_text(store->verify(soon())), HasSubstr("nebis migrate up"));

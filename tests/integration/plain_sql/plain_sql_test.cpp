@@ -107,6 +107,42 @@ TEST_P(PlainSql, the_native_driver_shares_tables_and_records) {
     EXPECT_EQ(dynamic_cast<LeaseCensus&>(*session_).leases(limit()).value().live, 1U);
 }
 
+class PlainMySql : public PlainSql {};
+
+TEST_P(PlainMySql, a_claim_is_acquired_only_if_it_is_stored_wherever_the_session_changes) {
+    acquire("first");
+    int moves = 0;
+    for (int position = 1; moves == position - 1; ++position) {
+        const std::string key = "moved at " + std::to_string(position);
+        pool_->moves_before = [&, seen = 0](const std::string&) mutable { return seen++ == position && ++moves > 0; };
+        const auto outcome = claim(*session_, claim_of(key));
+        pool_->moves_before = nullptr;
+        if (moves == position)
+            EXPECT_EQ(code_of(outcome), "mysql-lost") << key;
+        else
+            EXPECT_TRUE(outcome && look_up(*session_, key).value().record);
+    }
+    EXPECT_GT(moves, 0);
+}
+
+TEST_P(PlainMySql, a_reader_of_aurora_is_not_a_primary) {
+    const std::string variable = tidb() ? "@@global.tidb_super_read_only" : "@@global.innodb_read_only";
+    pool_->rewrite = [&](std::string sql) {
+        const std::size_t at = sql.find(variable);
+        return at == std::string::npos ? sql : sql.replace(at, variable.size(), "1");
+    };
+    EXPECT_EQ(code_of(session_->now(limit())), "mysql-readonly");
+}
+
+std::vector<std::string> mysql_kinds() {
+    std::vector<std::string> kinds = plain_sql_kinds();
+    std::erase(kinds, "postgres");
+    return kinds;
+}
+
+INSTANTIATE_TEST_SUITE_P(Servers, PlainMySql, testing::ValuesIn(mysql_kinds()));
+GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(PlainMySql);
+
 TEST_P(PlainSql, the_session_is_left_as_it_was) {
     const std::string settings = postgres() ? "SELECT name, setting FROM pg_settings"
                                             : "SHOW SESSION VARIABLES WHERE Variable_name REGEXP "

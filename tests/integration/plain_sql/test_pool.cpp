@@ -160,7 +160,10 @@ public:
 
     plain_sql::Replies run(std::span<const SqlStatement> statements, Deadline) override {
         plain_sql::Replies result, lost;
-        for (const SqlStatement& statement : statements) {
+        for (SqlStatement statement : statements) {
+            if (pool_.rewrite) statement.text = pool_.rewrite(statement.text);
+            if (pool_.moves_before && pool_.moves_before(statement.text))
+                connection_ = TestConnection::open(pool_.kind_, false);
             const bool answered = !pool_.before || pool_.before(statement.text);
             connection_->execute(statement, answered ? result : lost);
             if (!answered) result.failure = {"08006", 0, "the reply was lost"};

@@ -39,6 +39,10 @@ public:
 
     /// Called before each statement. If it returns false, the statement runs but its reply is lost.
     std::function<bool(const std::string& sql)> before;
+    /// If it returns true, the statement and the later ones go to a new session, as with a driver that changes servers.
+    std::function<bool(const std::string& sql)> moves_before;
+    /// May change a statement, to imitate another server.
+    std::function<std::string(std::string sql)> rewrite;
     std::atomic<int> discarded{0};
 
 private:

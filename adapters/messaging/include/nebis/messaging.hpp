@@ -172,6 +172,9 @@ public:
     /// **Errors**: those of `Engine::operation`, and `misconfigured` for an empty group or `mode: mark`.
     static Result<Processor> make(const Engine& engine, std::string group, Policy policy, MessageHandler handler,
                                   RetryRules retry = {});
+    /// For a broker with virtual hosts or namespaces. With `scope: caller`, each `origin` has its own keys.
+    static Result<Processor> make(const Engine& engine, std::string group, Policy policy, MessageHandler handler,
+                                  RetryRules retry, std::string origin);
 
     /// Runs the handlers in order on this thread. Each message is claimed just before its handler starts; those of an
     /// atomic handler are claimed together. If a message is not finished, the later ones of its `order_group` do not

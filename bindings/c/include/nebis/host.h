@@ -39,6 +39,15 @@ typedef struct nebis_host_sql {
     void (*give_back)(void* context, void* connection, int discard);
 } nebis_host_sql;
 
+typedef enum nebis_sql_phase {
+    NEBIS_SQL_AUTO_COMMIT = 0,
+    NEBIS_SQL_IN_TRANSACTION = 1,
+    NEBIS_SQL_ENDS_TRANSACTION = 2  ///< the statements include its COMMIT or ROLLBACK
+} nebis_sql_phase;
+
+/// Within `run`: how its statements relate to a transaction. Only those on MySQL, MariaDB and TiDB are marked. If your
+/// driver may change servers between auto-committed statements, turn auto-commit off for a transaction.
+nebis_sql_phase nebis_sql_phase_of(const nebis_sql_reply* reply);
 /// Adds a row to the current statement's result. A binary column is NEBIS_BYTES, and a boolean is NEBIS_INTEGER.
 void nebis_sql_add_row(nebis_sql_reply* reply, const nebis_parameter* values, size_t count);
 /// Ends the current statement's result with its update count.

@@ -376,6 +376,7 @@ typedef struct nebis_message {
     const nebis_header* headers;
     size_t header_count;
     uint64_t flags;
+    nebis_bytes origin;  ///< since version 3; see `nebis_register_origin`
 } nebis_message;
 
 enum {
@@ -387,6 +388,11 @@ enum {
 /// Registers a consumer of one topic or queue. It is thread-safe, and lives as long as the engine.
 nebis_status nebis_register_consumer(nebis_operation* operation, nebis_broker broker, const char* group,
                                      const char* dead_letter, uint64_t flags, nebis_consumer** consumer);
+
+/// Registers a virtual host or namespace from which the operation consumes; write "/" for the default one. With
+/// NEBIS_ID_IS_KEY, equal ids of two origins are then two messages. Call it before that origin's first message. It
+/// blocks.
+nebis_status nebis_register_origin(nebis_operation* operation, const char* origin);
 
 /// Your dead-letter queue. One thread of Nebis calls these functions.
 typedef struct nebis_dead_letters {
@@ -484,6 +490,10 @@ nebis_status nebis_is_repeat(nebis_operation* operation, const nebis_request* re
 nebis_status nebis_note_request(nebis_operation* operation, const nebis_request* request, uint64_t* series);
 /// For tests: deletes all records of an operation, with their cached responses and locks. It blocks.
 nebis_status nebis_clear_records(nebis_operation* operation);
+
+/// Replaces the login with which a section, such as "datasources.primary" or "lock", opens new connections. Its driver
+/// must be mysql, postgres or redis. Open connections stay.
+nebis_status nebis_set_login(nebis_engine* engine, const char* section, const char* username, const char* password);
 
 /// An attempt whose outcome is unknown.
 typedef struct nebis_question {

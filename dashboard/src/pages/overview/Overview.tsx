@@ -11,6 +11,7 @@ import { count, percent } from "../../lib/format";
 import { changedHref } from "../../lib/route";
 import { AnswersChart, RateChart } from "./Charts";
 import { Anomalies, Stores } from "./Health";
+import { Observed } from "./Observed";
 import { Tiles } from "./Tiles";
 
 function ByOperation({ stats }: { stats: Stats }) {
@@ -62,6 +63,7 @@ export function Overview({ query }: { query: Parameters }) {
           <Figures query={figures}>
             {(stats) => (
               <>
+                {stats.observed.length > 0 && <Observed rows={stats.observed} />}
                 <AnswersChart stats={stats} />
                 <ByOperation stats={stats} />
               </>

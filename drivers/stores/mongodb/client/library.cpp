@@ -18,12 +18,13 @@ void filter_log(mongoc_log_level_t level, const char* domain, const char* messag
 }
 
 Error library_missing(const char* detail) {
-    return setup_error("library", "the MongoDB store needs libmongoc 1.23 or a later 1.x",
+    return setup_error("library", "the MongoDB store needs libmongoc 1.23, a later 1.x, or 2.x",
                        "install it; Debian's package is libmongoc-1.0-0", detail);
 }
 
 Result<void> load_functions() {
-    void* const handle = ::dlopen("libmongoc-1.0.so.0", RTLD_NOW | RTLD_LOCAL);
+    void* handle = ::dlopen("libmongoc-1.0.so.0", RTLD_NOW | RTLD_LOCAL);
+    if (!handle) handle = ::dlopen("libmongoc2.so.2", RTLD_NOW | RTLD_LOCAL);
     if (!handle) return library_missing(::dlerror());
     const char* missing = nullptr;
     const auto find = [&]<class Function>(Function& function, const char* name) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "client/url.hpp"
 
+#include "base/ascii.hpp"
 #include "client/call_scope.hpp"
 #include "client/errors.hpp"
 
@@ -28,6 +29,14 @@ Result<std::string> normalized_url(const Options& options) {
     // With an unencoded character, a part of the password would be taken for a host, and appear in errors.
     if (url.find('@', end) != std::string::npos || std::ranges::count(url, '@') > 1) return invalid_url();
     if (url[end] == '?') url.insert(end, "/");
+    // Other clients take this word for "negotiate", which is what libmongoc does without the option.
+    constexpr std::string_view negotiate = "authMechanism=DEFAULT";
+    for (std::size_t at = url.find('?'); at != std::string::npos; at = url.find('&', at + 1)) {
+        const std::string_view rest = std::string_view(url).substr(at + 1);
+        if (!base::equal_ignoring_case(rest.substr(0, rest.find('&')), negotiate)) continue;
+        url.erase(rest.size() == negotiate.size() ? at : at + 1, negotiate.size() + 1);
+        break;
+    }
     // The parser refuses login options without a user. The real name is set afterwards.
     if (!options.username.empty() && url.find('@') == std::string::npos) url.insert(start, "user@");
     return url;

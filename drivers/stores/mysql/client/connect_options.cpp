@@ -3,7 +3,6 @@
 
 #include "base/host_port.hpp"
 #include "tls.hpp"
-#include "toolkit/password_file.hpp"
 
 #include <dlfcn.h>
 #include <unistd.h>
@@ -59,11 +58,6 @@ Result<std::vector<Place>> places_of(const Options& options) {
         places.push_back(*std::move(place));
     }
     return places;
-}
-
-Result<std::string> password_of(const Options& options) {
-    if (options.password_file.empty()) return options.password;
-    return driver::read_password(options.password_file, "MySQL", "mysql-password-file");
 }
 
 Result<void> prepare_handle(MYSQL* handle, const Options& options) {

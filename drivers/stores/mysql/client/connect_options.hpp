@@ -20,8 +20,6 @@ struct Place {
 
 /// Parses `Options::addresses`. **Errors**: `misconfigured` if an address is invalid or there is none.
 Result<std::vector<Place>> places_of(const Options& options);
-/// **Errors**: `misconfigured` if the password file cannot be used.
-Result<std::string> password_of(const Options& options);
 /// Sets the client options before connecting: TLS, the allowed authentication plug-ins, and no access to local files.
 Result<void> prepare_handle(MYSQL* handle, const Options& options);
 

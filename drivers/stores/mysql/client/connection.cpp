@@ -5,6 +5,7 @@
 #include "idle_timeout.hpp"
 #include "server_checks.hpp"
 #include "tls.hpp"
+#include "toolkit/password_file.hpp"
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -84,8 +85,8 @@ bool Connection::finish(int status, Deadline deadline, Go go) {
 Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline) {
     auto places = places_of(options);
     if (!places) return std::move(places).error();
-    auto password = password_of(options);
-    if (!password) return std::move(password).error();
+    auto login = driver::login_of(options, "MySQL", "mysql-password-file");
+    if (!login) return std::move(login).error();
     if (options.database.empty())
         return Error(ErrorKind::misconfigured, "`database` must be set for MySQL").with_code("mysql-database");
     const auto until = std::min(deadline, steady_clock::now() + options.connect_timeout);
@@ -95,15 +96,15 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         const auto now = steady_clock::now();
         const auto share = (until - now) / static_cast<std::int64_t>(places->size() - i);
         if (share <= share.zero()) break;
-        auto made = open_one(options, (*places)[i], *password, now + share);
+        auto made = open_one(options, (*places)[i], *login, now + share);
         if (made) return made;
         last = std::move(made).error();
     }
     return surely_not_applied(std::move(last));
 }
 
-Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options, const Place& place,
-                                                         const std::string& password, Deadline deadline) {
+Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options, const Place& place, const Login& login,
+                                                         Deadline deadline) {
     static std::once_flag once;
     std::call_once(once, [] { mysql_library_init(0, nullptr, nullptr); });
     MYSQL* const raw = mysql_init(nullptr);
@@ -121,7 +122,7 @@ Result<std::unique_ptr<Connection>> Connection::open_one(const Options& options,
     MYSQL* opened = nullptr;
     const TlsHandshake handshake(raw, options.tls);
     const int status =
-        mysql_real_connect_start(&opened, raw, text_or_null(place.host), options.username.c_str(), password.c_str(),
+        mysql_real_connect_start(&opened, raw, text_or_null(place.host), login.username.c_str(), login.password.c_str(),
                                  options.database.c_str(), place.port, text_or_null(place.socket), flags);
     const bool in_time =
         made->finish(status, deadline, [&](int came) { return mysql_real_connect_cont(&opened, raw, came); });

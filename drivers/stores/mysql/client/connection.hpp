@@ -75,8 +75,8 @@ public:
 private:
     explicit Connection(MYSQL* handle) : handle_(handle) {}
 
-    static Result<std::unique_ptr<Connection>> open_one(const Options& options, const Place& place,
-                                                        const std::string& password, Deadline deadline);
+    static Result<std::unique_ptr<Connection>> open_one(const Options& options, const Place& place, const Login& login,
+                                                        Deadline deadline);
     Result<void> pin(const Options& options, Deadline deadline);
     /// Waits for the socket events in `status`, and replaces them with those that occurred. False at the deadline.
     bool wait(int& status, Deadline deadline);

@@ -18,11 +18,6 @@ namespace {
 
 constexpr std::string_view unix_scheme = "unix:", socket_name = "/.s.PGSQL.";
 
-Result<std::string> password_of(const Options& options) {
-    if (options.password_file.empty()) return options.password;
-    return driver::read_password(options.password_file, "PostgreSQL", "postgres-password-file");
-}
-
 /// The error omits everything up to the last @, because that part may contain a password.
 Error bad_address(const std::string& address) {
     return Error(ErrorKind::misconfigured, "not a valid PostgreSQL address", address.substr(address.rfind('@') + 1),
@@ -116,14 +111,14 @@ Result<std::vector<Place>> resolve(const Place& place) {
 }
 
 Result<Parameters> parameters_of(const Options& options) {
-    auto password = password_of(options);
-    if (!password) return std::move(password).error();
+    auto login = driver::login_of(options, "PostgreSQL", "postgres-password-file");
+    if (!login) return std::move(login).error();
     auto mode = ssl_mode_of(options.tls);
     if (!mode) return std::move(mode).error();
     Parameters all{
         {"dbname", options.database},
-        {"user", options.username},
-        {"password", *password},
+        {"user", login->username},
+        {"password", login->password},
         {"application_name", "nebis"},
         {"client_encoding", "UTF8"},
         {"gssencmode", "disable"},

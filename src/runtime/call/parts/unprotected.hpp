@@ -1,21 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "runtime/call/parts/call_context.hpp"
+#include "protocol/request_machine.hpp"
+#include "runtime/call/parts/observer.hpp"
 
 namespace nebis::runtime {
 
 /// Replaces the RequestMachine for a request that runs without protection: enforcement is off, the request has no key,
-/// or it is only observed. Writes nothing to the store or the gate.
+/// or it is only observed. Writes no record and takes no lock.
 class UnprotectedMachine {
 public:
-    explicit UnprotectedMachine(const CallContext& context) noexcept : ctx_(context) {}
+    UnprotectedMachine(const CallContext& context, Observer& observer) noexcept : ctx_(context), observer_(observer) {}
 
-    protocol::Action on(const protocol::Event& event, const RequestHash& hash);
+    protocol::Action on(const protocol::Event& event);
 
 private:
     const CallContext& ctx_;
-    telemetry::Would would_ = telemetry::Would::run;  ///< what enforcement would have done
+    Observer& observer_;
 };
 
 }  // namespace nebis::runtime

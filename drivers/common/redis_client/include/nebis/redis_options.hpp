@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/login.hpp"
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -22,6 +24,7 @@ struct Credentials {
     std::string username = {};       ///< empty: the user `default`
     std::string password = {};       ///< if empty and there is no file, AUTH is not sent
     std::string password_file = {};  ///< read for each connection, so a new password needs no restart
+    LoginSource current_login = {};
 };
 
 struct Tls {

@@ -4,6 +4,7 @@
 #include "nebis/archive.hpp"
 #include "nebis/extend.hpp"
 #include "nebis/fwd.hpp"
+#include "nebis/login.hpp"
 #include "nebis/store.hpp"
 
 #include <chrono>
@@ -62,6 +63,7 @@ struct Options {
     bool create_schema = false;  ///< create missing tables when the store is verified or opened
     /// Accept a server that replicates from another one, if it is not read-only.
     bool allow_writable_replica = false;
+    LoginSource current_login = {};
 };
 
 namespace detail {

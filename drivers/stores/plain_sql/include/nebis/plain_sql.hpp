@@ -50,6 +50,12 @@ public:
     /// Each `?` is a parameter, and no parameter is null. At the deadline it gives up with a failure. Never throws.
     /// It must not reconnect. For PostgreSQL, one text can hold several statements, separated by semicolons.
     virtual Replies run(std::span<const SqlStatement> statements, Deadline deadline) = 0;
+    /// Takes the place of `run` for the statements of a transaction on MySQL, MariaDB or TiDB. A host whose driver may
+    /// change servers between auto-committed statements turns auto-commit off here, and on again in `run`. With `ends`,
+    /// the statements end the transaction, and the host may tell its driver so after they have succeeded.
+    virtual Replies run_in_transaction(std::span<const SqlStatement> statements, bool /*ends*/, Deadline deadline) {
+        return run(statements, deadline);
+    }
     /// The session may still hold a transaction or a lock, so the host must close it and not reuse it.
     virtual void discard() noexcept = 0;
 };

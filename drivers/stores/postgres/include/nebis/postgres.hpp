@@ -3,6 +3,7 @@
 
 #include "nebis/archive.hpp"
 #include "nebis/extend.hpp"
+#include "nebis/login.hpp"
 #include "nebis/store.hpp"
 
 #include <chrono>
@@ -51,6 +52,7 @@ struct Options {
     std::chrono::milliseconds connection_wait{800};
     ArchiveOptions archive = {};
     bool create_schema = false;  ///< create missing tables when the store is verified or opened
+    LoginSource current_login = {};
 };
 
 namespace detail {

@@ -12,6 +12,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** The database fails behind the application's JDBC driver, which has no time limits of its own. */
@@ -48,6 +49,28 @@ class FaultsTest {
                     refusal -> assertThat(refusal.getProblem()).contains("unavailable"));
             relay.set(Relay.State.UP);
             awaitService(shop);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc:mysql://%s/app?failOverReadOnly=false&queriesBeforeRetrySource=3",
+        "jdbc:mysql:loadbalance://%s/app", "jdbc:mariadb:sequential://%s/app"})
+    void noCallFailsWhenTheFirstHostReturns(String url) throws Exception {
+        try (Relay first = new Relay(Databases.address("mariadb"));
+                Shop shop = Shop.start(Databases.hikari(
+                        url.formatted(first.address() + "," + Databases.address("mariadb")), 1),
+                        "nebis.idempotent.limits.local-cache-bytes=0")) {
+            for (int round = 0; round < 5; round++) {
+                first.set(Relay.State.DOWN);
+                awaitService(shop);
+                first.set(Relay.State.UP);
+                for (int call = 0; call < 10; call++) {
+                    String order = Shop.unique();
+                    String receipt = shop.orders().ship(order);
+                    assertThat(await().ignoreExceptionsInstanceOf(IdempotentException.class).pollInSameThread()
+                            .until(() -> shop.orders().ship(order), Objects::nonNull)).isEqualTo(receipt);
+                }
+            }
         }
     }
 

@@ -29,15 +29,18 @@ import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
+import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 import org.springframework.data.redis.core.RedisConnectionUtils;
 import reactor.core.publisher.Mono;
 import redis.clients.jedis.Jedis;
+import redis.clients.jedis.params.ClientKillParams;
 
 /** The Redis store and lock through Lettuce, Jedis and Java sockets. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -133,6 +136,37 @@ class RedisTest {
             assertThat(bridged.orders().ship("b")).isEqualTo(other.orders().ship("b"));
             assertThat(observer.keys(prefix + "*")).as("database 0").isEmpty();
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"lettuce,native", "lettuce,application", "jedis,application", "sockets,native", "sockets,application"})
+    void aNewPasswordNeedsNoRestart(String client, String connections) {
+        observer.aclSetUser(prefix, "on", ">old", "~*", "&*", "+@all");
+        try (Shop shop = start(application(client, REDIS), LOCK, "nebis.connections=" + connections,
+                "nebis.idempotent.fail-open=false", "spring.data.redis.username=" + prefix,
+                "spring.data.redis.password=old")) {
+            String receipt = shop.orders().ship("a");
+            observer.aclSetUser(prefix, "<old", ">new");
+            Object factory = shop.context().getBeanProvider(RedisConnectionFactory.class).getIfAvailable();
+            if (factory instanceof LettuceConnectionFactory lettuce) {
+                lettuce.getStandaloneConfiguration().setPassword("new");
+            } else if (factory instanceof JedisConnectionFactory jedis) {
+                jedis.getStandaloneConfiguration().setPassword("new");
+            } else {
+                TestPropertyValues.of("spring.data.redis.password=new").applyTo(shop.context());
+            }
+            observer.clientKill(new ClientKillParams().user(prefix));
+            awaitService(shop);
+            assertThat(await().ignoreExceptionsInstanceOf(IdempotentException.class)
+                    .until(() -> shop.orders().ship("a"), Objects::nonNull)).isEqualTo(receipt);
+        }
+    }
+
+    @Test
+    void anApplicationWithOnlyMongoDbIsAskedForItsStore() {
+        assertThatThrownBy(() -> application("sockets", null).properties("nebis.idempotent.defaults=0.4",
+                "spring.data.mongodb.uri=mongodb://127.0.0.1/shop").run())
+                .hasStackTraceContaining("only database is MongoDB");
     }
 
     @ParameterizedTest

@@ -30,6 +30,7 @@ public final class BrokerMessage {
     private byte[] routing;
     private String type;
     private String partition;
+    private String origin;
     private long offset;
     private long timestamp;
     private int flags;
@@ -68,6 +69,12 @@ public final class BrokerMessage {
         return this;
     }
 
+    /** Sets the name that was given to {@link NativeOperation#registerOrigin}, or null. */
+    public BrokerMessage origin(String name) {
+        origin = name;
+        return this;
+    }
+
     /** Adds a header. */
     public BrokerMessage header(String name, Object value) {
         headers.add(Map.entry(name, bytes(value)));
@@ -82,8 +89,8 @@ public final class BrokerMessage {
 
     void pack(Packer out) {
         out.number(broker.ordinal()).text(id).text(topic).bytes(routing).text(type)
-                .bytes((flags & ID_IS_KEY) == 0 ? null : body).text(position).text(partition).number(offset)
-                .number(timestamp).number(headers.size());
+                .bytes((flags & ID_IS_KEY) == 0 ? null : body).text(position).text(partition).text(origin)
+                .number(offset).number(timestamp).number(headers.size());
         headers.forEach(header -> out.text(header.getKey()).bytes(header.getValue()));
         out.number(flags);
     }

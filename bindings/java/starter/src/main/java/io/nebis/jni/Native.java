@@ -7,7 +7,7 @@ package io.nebis.jni;
  */
 final class Native {
     /** The version of this interface; the library must report the same. */
-    static final int VERSION = 6;
+    static final int VERSION = 7;
 
     private Native() { }
 
@@ -68,6 +68,10 @@ final class Native {
     static native long noteRequest(long operation, byte[] request);
 
     static native void clearRecords(long operation);
+
+    static native void setLogin(long engine, byte[] arguments);
+
+    static native void registerOrigin(long operation, byte[] name);
 
     static native void leaveTransaction(long call);
 

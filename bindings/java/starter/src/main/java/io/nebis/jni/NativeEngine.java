@@ -92,6 +92,15 @@ public final class NativeEngine implements AutoCloseable {
         return useBlocking(engine -> Native.drain(engine, timeoutMillis));
     }
 
+    /** Replaces the login with which a section, such as "datasources.primary", opens new connections. Null is empty. */
+    public void setLogin(String section, String username, String password) {
+        byte[] packed = new Packer(256).name(section).name(username).name(password).array();
+        use(engine -> {
+            Native.setLogin(engine, packed);
+            return null;
+        });
+    }
+
     /** Returns the metrics in Prometheus text format. */
     public String metrics() {
         return Unpacker.text(use(Native::metrics));

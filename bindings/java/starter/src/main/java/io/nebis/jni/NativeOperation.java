@@ -32,6 +32,15 @@ public final class NativeOperation {
                 deadLetters);
     }
 
+    /** Registers a broker's virtual host or namespace, so that equal ids of two of them are two messages. */
+    public void registerOrigin(String origin) {
+        byte[] packed = new Packer(64).name(origin).array();
+        engine.useBlocking(unused -> {
+            Native.registerOrigin(handle, packed);
+            return null;
+        });
+    }
+
     /** Like {@link #begin}, but returns at once. Not for an operation with its own transaction. */
     public AsyncCall beginAsync(Request request) {
         byte[] packed = request.pack();

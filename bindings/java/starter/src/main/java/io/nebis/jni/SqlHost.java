@@ -18,6 +18,7 @@ public abstract class SqlHost<C> extends Host {
     private static final int BORROW = 0;
     private static final int RUN = 1;
     private static final Purpose[] PURPOSES = Purpose.values();
+    private static final Phase[] PHASES = Phase.values();
     /** A URL in an error message may contain a password. */
     private static final Pattern URL = Pattern.compile("(jdbc:\\w+:)\\S+");
 
@@ -26,6 +27,9 @@ public abstract class SqlHost<C> extends Host {
 
     /** What a connection is borrowed for. The order is that of host.h. */
     public enum Purpose { REQUEST, FINISH, RENEWAL, MAINTENANCE }
+
+    /** How statements relate to a transaction. The order is that of host.h. */
+    public enum Phase { AUTO_COMMIT, IN_TRANSACTION, ENDS_TRANSACTION }
 
     /** The result of one statement. A value is null, Long, String or byte[]. */
     public record Reply(List<Object[]> rows, long changed) { }
@@ -47,6 +51,11 @@ public abstract class SqlHost<C> extends Host {
 
     /** Runs the statements in order, up to the first failure. */
     protected abstract Replies run(C connection, List<Statement> statements, long timeoutMillis);
+
+    /** The same, for a host whose driver must know where transactions begin and end. */
+    protected Replies run(C connection, List<Statement> statements, Phase phase, long timeoutMillis) {
+        return run(connection, statements, timeoutMillis);
+    }
 
     /** Takes a connection back. With {@code discard}, its session must end. */
     protected abstract void giveBack(C connection, boolean discard);
@@ -82,13 +91,14 @@ public abstract class SqlHost<C> extends Host {
     private Replies runPacked(Unpacker in) {
         C connection = borrowed.get(in.number());
         long timeoutMillis = in.number();
+        Phase phase = PHASES[in.integer()];
         List<Statement> statements = new ArrayList<>();
         for (int left = in.integer(); left > 0; left--) {
             statements.add(Statement.unpack(in));
         }
         // Replacing the invalid bytes could make two keys equal.
         return in.isLossy() ? new Replies(List.of(), new SQLException("a text is not valid UTF-8", "22021"), false)
-                : run(connection, statements, timeoutMillis);
+                : run(connection, statements, phase, timeoutMillis);
     }
 
     private static byte[] pack(Replies result) {

@@ -45,7 +45,7 @@ public class OrderService {
 
     private long insert(String sql, Object... parameters) {
         KeyHolder key = new GeneratedKeyHolder();
-        jdbc.sql(sql).params(List.of(parameters)).update(key);
+        jdbc.sql(sql).params(List.of(parameters)).update(key, "id");
         return Objects.requireNonNull(key.getKey()).longValue();
     }
 }

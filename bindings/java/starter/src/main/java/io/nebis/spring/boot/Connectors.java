@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.springframework.util.ReflectionUtils;
@@ -53,6 +54,12 @@ public final class Connectors {
         }
         boolean pooled = !Pools.hasType(pool, WITHOUT_POOL);
         return new Connector(pool::getConnection, pooled, pooled ? LOAN : DEFAULT_LIFETIME);
+    }
+
+    /** Asks for the pool before each connection, because the application may replace it. */
+    static Connector following(Supplier<DataSource> pool) {
+        Connector first = of(pool.get());
+        return new Connector(() -> of(pool.get()).open().call(), first.pooled(), first.lifetime());
     }
 
     static Connector of(String url, String username, Callable<String> password) {

@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -41,13 +43,24 @@ final class DatabaseChoice {
         this.section = section;
     }
 
-    /** Uses one of the application's databases. {@code pool} is null if no DataSource is known to reach it. */
-    void borrow(JdbcConnection connection, DataSource pool) {
+    /** Uses one of the application's databases. {@code bean} may be null. */
+    void borrow(JdbcConnection connection, DataSource bean) {
+        DataSource pool = connection.poolBehind(bean);
         if (!connection.isSupported() && tryUnknown(pool, connection.origin())) {
             return;
         }
-        DataSource usable = settings.hasAny(section, "username", "user") ? null : pool;
-        boolean prefersNative = usable == null || settings.hasAny(section, LOGIN_KEYS);
+        CurrentPool current = pool == null || settings.hasAny(section, "username", "user") ? null
+                : new CurrentPool(bean, connection, pool);
+        RecordPlace place = current == null ? RecordPlace.BOTH : RecordPlace.of(connection, pool,
+                Objects.requireNonNullElse(settings.get("table-name"), "idempotent_record"), section);
+        if (place == RecordPlace.POOL) {
+            requireJdbc(connection);
+            useJdbc(connection, current, "its pool selects another database or schema than its URL");
+            return;
+        }
+        CurrentPool usable = place == RecordPlace.URL ? null : current;
+        boolean ownLogin = settings.hasAny(section, LOGIN_KEYS);
+        boolean prefersNative = usable == null || ownLogin;
         String driver = connection.serverDriver();
         String reason = driver == null ? null
                 : choice.reasonForApplication(driver, () -> prefersNative ? null : obstacle(connection, pool));
@@ -58,10 +71,21 @@ final class DatabaseChoice {
         boolean mayFallBack = driver != null && choice.allowsApplication() && !prefersNative
                 && !settings.hasAny(section, TLS_KEYS);
         connection.copyTo(settings, section);
+        if (driver != null && current != null && !ownLogin) {
+            settings.followLogin(section, current::login);
+        }
         choice.logNative(section, settings.origin(section + ".url"));
         if (mayFallBack) {
             onFailure(StartupErrors::concernsNativeConnection,
-                    problem -> useJdbc(connection, pool, "the native driver cannot connect: " + problem));
+                    problem -> useJdbc(connection, usable, "the native driver cannot connect: " + problem));
+        }
+    }
+
+    private void requireJdbc(JdbcConnection connection) {
+        if (!choice.allowsApplication()) {
+            throw new NebisStartupException("The pool of " + connection.origin() + " selects another database or "
+                    + "schema than its URL, which a native driver cannot follow.", "Select it in the URL, remove "
+                    + ConnectionChoice.PROPERTY + ", or set " + NebisSettings.PREFIX + section + ".url.");
         }
     }
 
@@ -95,7 +119,7 @@ final class DatabaseChoice {
             return;
         }
         settings.put(section + ".create-schema", "true");
-        useJdbc(connection, pool, "the database is H2");
+        useJdbc(connection, () -> pool, "the database is H2");
         onFailure(failure -> failure.code().matches("sql-unsupported-server|h2-(permission|readonly)"),
                 this::useMemory);
     }
@@ -150,13 +174,13 @@ final class DatabaseChoice {
         }
     }
 
-    private void useJdbc(JdbcConnection connection, DataSource pool, String reason) {
+    private void useJdbc(JdbcConnection connection, Supplier<DataSource> pool, String reason) {
         String ownUser = value("username") != null ? value("username") : value("user");
         String user = ownUser != null ? ownUser : connection.username();
         settings.setHostLocation(section, NativeRules.location(connection.url(), null, user));
         if (pool != null) {
             remove(TLS_KEYS);  // the pool has its own
-            useHost(Connectors.of(pool), connection.origin(), reason);
+            useHost(Connectors.following(pool), connection.origin(), reason);
             return;
         }
         if (settings.hasAny(section, TLS_KEYS)) {

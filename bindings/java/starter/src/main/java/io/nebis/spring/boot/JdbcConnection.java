@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -111,6 +112,16 @@ final class JdbcConnection {
 
     String password() {
         return password;
+    }
+
+    /** The URL's parameters come first. */
+    Login login() {
+        return new Login(parameter("user", username), parameter("password", password));
+    }
+
+    private String parameter(String name, String otherwise) {
+        Matcher found = Pattern.compile("[?&]" + name + "=([^&]*)", Pattern.CASE_INSENSITIVE).matcher(url);
+        return found.find() ? StringUtils.uriDecode(found.group(1), StandardCharsets.UTF_8) : otherwise;
     }
 
     /** Returns the pool behind the bean that connects to this database, or null. */

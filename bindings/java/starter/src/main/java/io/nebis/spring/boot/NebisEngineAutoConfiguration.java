@@ -79,6 +79,12 @@ public class NebisEngineAutoConfiguration {
     }
 
     @Bean
+    @Lazy(false)
+    LoginFollower nebisLogins(NativeEngine engine, NebisSettings settings) {
+        return new LoginFollower(engine, settings.followedLogins());
+    }
+
+    @Bean
     EngineDrain nebisDrain(NativeEngine engine, NebisSettings settings, ApplicationContext context) {
         return new EngineDrain(engine, settings, context);
     }

@@ -38,6 +38,9 @@ public final class NebisSettings {
     private final Map<String, HostSupply> hosts = new HashMap<>();
     private final Map<String, String> hostLocations = new HashMap<>();
     private final List<Predicate<NativeException>> fallbacks = new ArrayList<>();
+    private final Map<String, FollowedLogin> logins = new HashMap<>();
+
+    private record FollowedLogin(List<String> connection, LoginFollower.Source source) { }
 
     private record HostSupply(String driver, Supplier<? extends Host> supplier) { }
 
@@ -125,6 +128,32 @@ public final class NebisSettings {
     /** Returns whether any section has been changed. */
     boolean fallBack(NativeException failure) {
         return fallbacks.removeIf(fallback -> fallback.test(failure));
+    }
+
+    /** Call it after the application's address and login were copied to the section. */
+    void followLogin(String section, Supplier<Login> current) {
+        try {
+            logins.put(section, new FollowedLogin(connectionOf(section),
+                    new LoginFollower.Source(current.get(), current)));
+        } catch (IllegalArgumentException malformedUrl) {
+            logins.remove(section);  // the engine reports it
+        }
+    }
+
+    /** Leaves out the sections to which a customizer or a fallback has given another address or login. */
+    Map<String, LoginFollower.Source> followedLogins() {
+        Map<String, LoginFollower.Source> followed = new TreeMap<>();
+        logins.forEach((section, login) -> {
+            if (login.connection().equals(connectionOf(section))) {
+                followed.put(section, login.source());
+            }
+        });
+        return followed;
+    }
+
+    private List<String> connectionOf(String section) {
+        return Stream.of("driver", "url", "address", "username", "password", "password-file")
+                .map(key -> get(section + "." + key)).toList();
     }
 
     Map<String, String> section(String section) {

@@ -2,6 +2,7 @@
 package io.nebis.spring.boot;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -127,6 +128,14 @@ final class RedisConnection {
 
     boolean hasPassword() {
         return keys.get("password") != null || String.valueOf(keys.get("url")).contains("@");
+    }
+
+    Login login() {
+        if (keys.get("url") instanceof String url) {
+            String[] parts = Objects.requireNonNullElse(URI.create(url).getUserInfo(), "").split(":", 2);
+            return parts.length == 2 ? new Login(parts[0], parts[1]) : new Login(null, parts[0]);
+        }
+        return new Login(Objects.toString(keys.get("username"), null), Objects.toString(keys.get("password"), null));
     }
 
     /** Returns each configured server as {@code host:port}. */

@@ -14,6 +14,7 @@ import org.springframework.core.env.Environment;
 /** Decides how each Redis store and lock service connects: natively, with the application's client, or with the JDK. */
 final class RedisSections {
     private static final String DRIVER = "redis";
+    private static final String FACTORY = "org.springframework.data.redis.connection.RedisConnectionFactory";
     /** TLS in a cold JVM, or fetching a token, can take longer than the native default. */
     private static final int CONNECT_TIMEOUT_MILLIS = 2_000;
     private static final Pattern NAMES_REDIS = Pattern.compile(
@@ -42,8 +43,10 @@ final class RedisSections {
             return DRIVER.equals(settings.get(section + ".driver")) && borrowFactoryAlone(section);
         }
         String reason = choice.reasonForApplication(DRIVER, () -> obstacleForNative(section, redis));
+        boolean ownLogin = settings.hasAny(section, "username", "user", "password", "password-file");
         if (reason == null) {
             redis.copyTo(settings, section);
+            followLogin(section, redis, ownLogin);
             choice.logNative(section, redis.origin());
             return true;
         }
@@ -51,11 +54,28 @@ final class RedisSections {
         redis.copyKeys(settings, section, factory == null);
         if (factory == null) {
             useHost(section, redis.origin(), () -> RedisConnections.overSockets(redis.bundle()));
+            followLogin(section, redis, ownLogin);
             ConnectionChoice.logApplication(section, redis.origin() + " over Java sockets", reason);
         } else {
             useFactory(section, factory, reason);
         }
         return true;
+    }
+
+    /** The factory has the login that the application really uses. Without one, the properties have it. */
+    private void followLogin(String section, RedisConnection first, boolean ownLogin) {
+        if (ownLogin) {
+            return;
+        }
+        Object bean = Getters.bean(beans, FACTORY);
+        settings.followLogin(section, () -> {
+            ClientFactory factory = bean == null ? null : ClientFactory.of(bean);
+            if (factory != null && !Collections.disjoint(factory.addresses(), first.addresses())) {
+                return new Login(factory.username(), factory.password());
+            }
+            RedisConnection current = RedisConnection.find(environment, beans);
+            return current != null && current.addresses().equals(first.addresses()) ? current.login() : null;
+        });
     }
 
     /** Without a native driver, a section with its own address connects with the JDK. */
@@ -113,7 +133,7 @@ final class RedisSections {
         if (settings.keys().stream().anyMatch(key -> key.matches(ownKeys))) {
             return null;
         }
-        Object bean = Getters.bean(beans, "org.springframework.data.redis.connection.RedisConnectionFactory");
+        Object bean = Getters.bean(beans, FACTORY);
         ClientFactory factory = bean == null ? null : ClientFactory.of(bean);
         return factory == null || redis != null && Collections.disjoint(factory.addresses(), redis.addresses()) ? null
                 : factory;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
+import io.nebis.jni.Defaults;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -8,6 +9,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -155,7 +157,7 @@ final class SpringConnections {
             recordsInMemory |= name.equals(Objects.requireNonNullElse(settings.get("datasource-name"), PRIMARY));
             database.useEmbedded(connection, pool);
         } else {
-            database.borrow(connection, pool);
+            database.borrow(connection, bean);
         }
         settings.borrow(name, bean, pool);
         return true;
@@ -189,7 +191,30 @@ final class SpringConnections {
                 + dataSourceBeans() + ".";
     }
 
+    /** Returns the property with which the application names its MongoDB, or null. */
+    private String mongoProperty() {
+        return Stream.of("spring.mongodb.uri", "spring.data.mongodb.uri", "spring.mongodb.host",
+                "spring.data.mongodb.host").filter(environment::containsProperty).findFirst().orElse(null);
+    }
+
+    /** A file on each machine would hide the instances' keys from each other. */
+    private void askForMongo(String section, String property) {
+        String problem = "The application's only database is MongoDB, which Nebis does not use unless it is told to.";
+        String remedy = !choice.hasDriver("mongodb") ? "This platform's library has no MongoDB store, so set "
+                + NebisSettings.PREFIX + section + ".url to a Redis or an SQL database."
+                : "Set " + NebisSettings.PREFIX + section + ".url="
+                + (property.endsWith("uri") ? "${" + property + "}" : "mongodb://host/database")
+                + ", and install libmongoc; see docs/guide/stores.md.";
+        if (Defaults.parse(Objects.requireNonNullElse(settings.get("defaults"), "0.2")).includes(Defaults.V0_4)) {
+            throw new NebisStartupException(problem, remedy);
+        }
+        LOG.warn("{} {}", problem, remedy);
+    }
+
     private void useSqlite(String section) {
+        if (mongoProperty() != null) {
+            askForMongo(section, mongoProperty());
+        }
         if (!choice.hasDriver("sqlite")) {
             throw new NebisStartupException("Nebis has no place for its records: the application has neither a "
                     + "DataSource nor Redis, and this platform's library has no SQLite.",

@@ -25,7 +25,12 @@ public final class JdbcHost extends SqlHost<JdbcSession> {
 
     @Override
     protected Replies run(JdbcSession session, List<Statement> statements, long timeoutMillis) {
-        JdbcRun run = new JdbcRun(session, statements, Math.toIntExact(timeoutMillis));
+        return run(session, statements, Phase.AUTO_COMMIT, timeoutMillis);
+    }
+
+    @Override
+    protected Replies run(JdbcSession session, List<Statement> statements, Phase phase, long timeoutMillis) {
+        JdbcRun run = new JdbcRun(session, statements, phase, Math.toIntExact(timeoutMillis));
         try {
             return threads.call(run, timeoutMillis);
         } catch (TimeoutException e) {

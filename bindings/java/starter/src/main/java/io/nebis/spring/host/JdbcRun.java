@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.host;
 
+import io.nebis.jni.SqlHost.Phase;
 import io.nebis.jni.SqlHost.Replies;
 import io.nebis.jni.SqlHost.Reply;
 import io.nebis.jni.Statement;
@@ -18,14 +19,16 @@ import java.util.concurrent.Callable;
 final class JdbcRun implements Callable<Replies> {
     private final JdbcSession session;
     private final List<Statement> statements;
+    private final Phase phase;
     private final int timeoutMillis;
     /** The monitor guards these two. */
     private final List<Reply> replies = new ArrayList<>();
     private boolean sent;
 
-    JdbcRun(JdbcSession session, List<Statement> statements, int timeoutMillis) {
+    JdbcRun(JdbcSession session, List<Statement> statements, Phase phase, int timeoutMillis) {
         this.session = session;
         this.statements = statements;
+        this.phase = phase;
         this.timeoutMillis = timeoutMillis;
     }
 
@@ -34,9 +37,13 @@ final class JdbcRun implements Callable<Replies> {
         try {
             requireUsable();
             Connection connection = session.use(timeoutMillis);
+            session.setAutoCommit(phase == Phase.AUTO_COMMIT);
             for (Statement statement : statements) {
                 starting();
                 finished(execute(connection, statement));
+            }
+            if (phase == Phase.ENDS_TRANSACTION) {
+                session.transactionEnded();
             }
             return result(null);
         } catch (SQLException failure) {

@@ -19,6 +19,7 @@ final class JdbcSession {
     private final long openedAt = System.nanoTime();
     private volatile long usedAt = openedAt;
     private volatile boolean broken;
+    private volatile boolean autoCommitsNow;
 
     private interface Step {
         void run() throws SQLException;
@@ -30,8 +31,10 @@ final class JdbcSession {
         try {
             autoCommit = connection.getAutoCommit();
             networkTimeout = networkTimeoutOf(connection);
-            if (!autoCommit) {
-                use(CHECK_SECONDS * 1000).setAutoCommit(true);
+            autoCommitsNow = autoCommit;
+            if (!autoCommit) {  // ends a transaction that the pool's own statements may have begun
+                use(CHECK_SECONDS * 1000);
+                setAutoCommit(true);
             }
         } catch (SQLException | RuntimeException e) {
             markBroken();
@@ -54,6 +57,22 @@ final class JdbcSession {
             connection.setNetworkTimeout(Runnable::run, timeoutMillis);
         }
         return connection;
+    }
+
+    /**
+     * A driver with several hosts may change servers after any statement in auto-commit mode, because it does not read
+     * the engine's START TRANSACTION. The mode stays off between transactions, which saves two round trips.
+     */
+    void setAutoCommit(boolean on) throws SQLException {
+        if (on != autoCommitsNow) {
+            connection.setAutoCommit(on);
+            autoCommitsNow = on;
+        }
+    }
+
+    /** Tells the driver that it may change servers now. Nothing is left to commit. */
+    void transactionEnded() {
+        attempt(connection::commit);
     }
 
     long ageNanos() {
@@ -89,9 +108,8 @@ final class JdbcSession {
     void close() {
         if (!broken) {
             attempt(() -> {
-                if (!autoCommit) {
-                    use(CHECK_SECONDS * 1000).setAutoCommit(false);
-                }
+                use(CHECK_SECONDS * 1000);
+                setAutoCommit(autoCommit);
                 use(networkTimeout);
             });
         }

@@ -60,7 +60,7 @@ public abstract class Delivery {
 
     /** Returns the message as the engine gets it. */
     public final BrokerMessage message(ListenerMethod method) {
-        return describe(method).flag(BrokerMessage.ID_IS_KEY, method.keyedById())
+        return describe(method).origin(subscription.origin()).flag(BrokerMessage.ID_IS_KEY, method.keyedById())
                 .flag(BrokerMessage.ANY_ADDRESS, method.shared());
     }
 

@@ -160,6 +160,7 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
     /** One queue of the container. */
     final class Queue extends Subscription {
         private final RabbitDeadLetters deadLetters;
+        private final String virtualHost = container.getConnectionFactory().getVirtualHost();
 
         Queue(String name) {
             super(BrokerMessage.Broker.RABBITMQ, name, RabbitDeadLetters.nameFor(name));
@@ -168,6 +169,11 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
 
         RabbitDeadLetters deadLetters() {
             return deadLetters;
+        }
+
+        @Override
+        String origin() {
+            return virtualHost == null || virtualHost.isEmpty() ? "/" : virtualHost;
         }
 
         @Override

@@ -8,6 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.rocketmq.common.message.MessageExt;
 import org.apache.rocketmq.common.message.MessageQueue;
 import org.apache.rocketmq.spring.support.DefaultRocketMQListenerContainer;
@@ -18,6 +19,7 @@ final class RocketMqSubscription extends Subscription {
     private final DefaultRocketMQListenerContainer container;
     private final Subscriptions subscriptions;
     private final RocketMqDeadLetters deadLetters;
+    private final String namespace;
 
     RocketMqSubscription(DefaultRocketMQListenerContainer container, Subscriptions subscriptions) {
         super(BrokerMessage.Broker.ROCKETMQ, container.getConsumerGroup(),
@@ -25,6 +27,13 @@ final class RocketMqSubscription extends Subscription {
         this.container = container;
         this.subscriptions = subscriptions;
         deadLetters = new RocketMqDeadLetters(container.getConsumer(), deadLetter());
+        namespace = Stream.of("namespaceV2", "namespace").map(name -> ListenerAdapter.field(container, name))
+                .map(value -> Objects.toString(value, "")).filter(text -> !text.isEmpty()).findFirst().orElse("/");
+    }
+
+    @Override
+    String origin() {
+        return namespace;
     }
 
     /** {@code queue} is the one from which the message was read, or null for a parked copy. */

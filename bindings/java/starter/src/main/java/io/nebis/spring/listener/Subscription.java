@@ -55,6 +55,11 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
 
     abstract void readParked(NativeConsumer.Review review) throws Exception;
 
+    /** Returns the virtual host or namespace, or null if the broker has none. */
+    String origin() {
+        return null;
+    }
+
     /** Closes the connections for parking. They are opened again when needed. */
     void disconnect() { }
 
@@ -63,6 +68,9 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         int own = hasOwnErrorHandling() ? NativeConsumer.OWN_ERROR_HANDLING : 0;
         for (ListenerMethod method : methods) {
             defaults = defaults.includes(method.defaults()) ? defaults : method.defaults();
+            if (method.keyedById() && origin() != null) {
+                method.operation().registerOrigin(origin());
+            }
             consumers.put(method.operation(), byName.computeIfAbsent(method.operation().name(),
                     name -> method.operation().consumer(broker, group, deadLetter, flags.apply(method) | own, this)));
         }

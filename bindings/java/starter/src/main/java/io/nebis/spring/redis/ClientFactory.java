@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.springframework.data.redis.connection.RedisClusterConfiguration;
+import org.springframework.data.redis.connection.RedisConfiguration.WithAuthentication;
 import org.springframework.data.redis.connection.RedisNode;
 import org.springframework.data.redis.connection.RedisSentinelConfiguration;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
@@ -22,11 +23,13 @@ public final class ClientFactory {
     private final Supplier<Connector> connector;
     private final Map<String, Object> keys = new HashMap<>();
     private final Collection<RedisNode> nodes;
+    private final WithAuthentication login;
 
     ClientFactory(String client, Object servers, boolean providesCredentials, Supplier<Connector> connector) {
         this.client = client;
         this.providesCredentials = providesCredentials;
         this.connector = connector;
+        login = (WithAuthentication) servers;
         if (servers instanceof RedisSentinelConfiguration sentinels) {
             nodes = sentinels.getSentinels();
             keys.put("topology", "sentinel");
@@ -64,6 +67,16 @@ public final class ClientFactory {
     /** True if the application's code supplies the login, as it does for a cloud's tokens. */
     public boolean providesCredentials() {
         return providesCredentials;
+    }
+
+    /** May return null. */
+    public String username() {
+        return login.getUsername();
+    }
+
+    /** May return null. */
+    public String password() {
+        return login.getPassword().map(String::new).orElse(null);
     }
 
     /** Returns each configured server as {@code host:port}. */

@@ -4,7 +4,9 @@ package io.nebis.spring.redis;
 import io.nebis.jni.RedisHost.Endpoint;
 import java.io.IOException;
 import java.net.Socket;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.security.auth.login.LoginException;
 import org.springframework.data.redis.connection.RedisConfiguration.WithAuthentication;
 import org.springframework.data.redis.connection.RedisPassword;
@@ -22,20 +24,33 @@ import redis.clients.jedis.exceptions.JedisDataException;
 
 /** Lets Jedis connect and log in as the factory does, outside its pool, and then uses the socket. */
 final class JedisConnector implements Connector {
-    private final JedisClientConfig forServers;
-    private final JedisClientConfig forSentinels;
+    private final JedisConnectionFactory factory;
+    /** By whether it is for the Sentinels. A customizer may start a token service, so it runs once for each login. */
+    private final Map<Boolean, Configured> configured = new ConcurrentHashMap<>();
 
-    private JedisConnector(JedisClientConfiguration client, WithAuthentication servers) {
-        forServers = config(client, servers.getUsername(), servers.getPassword());
-        forSentinels = servers instanceof RedisSentinelConfiguration sentinels
-                ? config(client, sentinels.getSentinelUsername(), sentinels.getSentinelPassword()) : forServers;
+    private record Configured(String user, RedisPassword password, JedisClientConfig config) { }
+
+    private JedisConnector(JedisConnectionFactory factory) {
+        this.factory = factory;
     }
 
     static ClientFactory describe(JedisConnectionFactory factory) {
-        WithAuthentication servers = factory.isRedisSentinelAware() ? factory.getSentinelConfiguration()
+        return new ClientFactory("Jedis", serversOf(factory), false, () -> new JedisConnector(factory));
+    }
+
+    private static WithAuthentication serversOf(JedisConnectionFactory factory) {
+        return factory.isRedisSentinelAware() ? factory.getSentinelConfiguration()
                 : Objects.requireNonNullElse(factory.getClusterConfiguration(), factory.getStandaloneConfiguration());
-        return new ClientFactory("Jedis", servers, false,
-                () -> new JedisConnector(factory.getClientConfiguration(), servers));
+    }
+
+    private JedisClientConfig currentConfig(boolean sentinel) {
+        WithAuthentication servers = serversOf(factory);
+        RedisSentinelConfiguration sentinels = sentinel ? factory.getSentinelConfiguration() : null;
+        String user = sentinels != null ? sentinels.getSentinelUsername() : servers.getUsername();
+        RedisPassword password = sentinels != null ? sentinels.getSentinelPassword() : servers.getPassword();
+        return configured.compute(sentinels != null, (unused, last) ->
+                last != null && Objects.equals(last.user(), user) && last.password().equals(password) ? last
+                : new Configured(user, password, config(factory.getClientConfiguration(), user, password))).config();
     }
 
     private static JedisClientConfig config(JedisClientConfiguration client, String user, RedisPassword password) {
@@ -55,7 +70,7 @@ final class JedisConnector implements Connector {
 
     @Override
     public RedisStream connect(Endpoint endpoint) throws IOException, LoginException {
-        JedisClientConfig config = endpoint.sentinel() ? forSentinels : forServers;
+        JedisClientConfig config = currentConfig(endpoint.sentinel());
         Socket socket = new DefaultJedisSocketFactory(new HostAndPort(endpoint.host(), endpoint.port()), config)
                 .createSocket();
         try {

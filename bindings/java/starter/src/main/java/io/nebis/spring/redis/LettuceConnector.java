@@ -16,6 +16,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import javax.security.auth.login.LoginException;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.data.redis.connection.RedisConfiguration;
@@ -26,6 +28,7 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 import org.springframework.data.redis.connection.lettuce.RedisCredentialsProviderFactory;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Connects with the factory's threads, name resolution, TLS and credentials. It needs its own client, because the
@@ -33,18 +36,21 @@ import org.springframework.util.StringUtils;
  */
 final class LettuceConnector implements Connector {
     private final LettuceClientConfiguration settings;
-    private final RedisCredentialsProvider forServers;
-    private final RedisCredentialsProvider forSentinels;
+    private final Supplier<RedisCredentialsProvider> forServers;
+    private final Supplier<RedisCredentialsProvider> forSentinels;
     private final RedisClient client;
     private final Set<CompletableFuture<Void>> closing = ConcurrentHashMap.newKeySet();
 
-    private LettuceConnector(LettuceClientConfiguration settings, RedisConfiguration servers) {
-        this.settings = settings;
+    private LettuceConnector(LettuceConnectionFactory factory) {
+        settings = factory.getClientConfiguration();
         RedisCredentialsProviderFactory credentials = settings.getRedisCredentialsProviderFactory()
                 .orElseGet(FixedCredentials::new);
-        forServers = credentials.createCredentialsProvider(servers);
-        forSentinels = servers instanceof RedisSentinelConfiguration sentinels
-                ? credentials.createSentinelCredentialsProvider(sentinels) : forServers;
+        // The factory's login is read for each connection. The application's own provider keeps itself current.
+        UnaryOperator<Supplier<RedisCredentialsProvider>> kept =
+                credentials instanceof FixedCredentials ? UnaryOperator.identity() : SingletonSupplier::of;
+        forServers = kept.apply(() -> credentials.createCredentialsProvider(serversOf(factory)));
+        forSentinels = kept.apply(() -> serversOf(factory) instanceof RedisSentinelConfiguration sentinels
+                ? credentials.createSentinelCredentialsProvider(sentinels) : forServers.get());
         ClientOptions options = settings.getClientOptions().orElseGet(ClientOptions::create);
         client = settings.getClientResources().map(RedisClient::create).orElseGet(RedisClient::create);
         client.setOptions(ClientOptions.builder().autoReconnect(false).protocolVersion(ProtocolVersion.RESP2)
@@ -53,18 +59,21 @@ final class LettuceConnector implements Connector {
     }
 
     static ClientFactory describe(LettuceConnectionFactory factory) {
-        RedisConfiguration servers = factory.isRedisSentinelAware() ? factory.getSentinelConfiguration()
+        return new ClientFactory("Lettuce", serversOf(factory),
+                factory.getClientConfiguration().getRedisCredentialsProviderFactory().isPresent(),
+                () -> new LettuceConnector(factory));
+    }
+
+    private static RedisConfiguration serversOf(LettuceConnectionFactory factory) {
+        return factory.isRedisSentinelAware() ? factory.getSentinelConfiguration()
                 : Objects.requireNonNullElse(factory.getClusterConfiguration(), factory.getStandaloneConfiguration());
-        LettuceClientConfiguration settings = factory.getClientConfiguration();
-        return new ClientFactory("Lettuce", servers, settings.getRedisCredentialsProviderFactory().isPresent(),
-                () -> new LettuceConnector(settings, servers));
     }
 
     @Override
     @SuppressWarnings("deprecation")  // Spring Data Redis has getVerifyMode from 3.4 on
     public RedisStream connect(Endpoint endpoint) throws LoginException {
         RedisURI uri = RedisURI.create(endpoint.host(), endpoint.port());
-        uri.setCredentialsProvider(endpoint.sentinel() ? forSentinels : forServers);
+        uri.setCredentialsProvider((endpoint.sentinel() ? forSentinels : forServers).get());
         uri.setTimeout(Duration.ofMillis(TIMEOUT_MILLIS));
         uri.setSsl(settings.isUseSsl());
         uri.setStartTls(settings.isStartTls());

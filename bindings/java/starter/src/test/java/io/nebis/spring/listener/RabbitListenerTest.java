@@ -21,6 +21,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -298,6 +299,27 @@ class RabbitListenerTest extends BrokerCases {
             assertParksOnlyBadMessages(context);
             assertThat(channel.messageCount(destination + ".dead-letter")).isZero();
         }
+    }
+
+    @Test
+    void equalMessagesOfTwoVirtualHostsBothRun() throws Exception {
+        String queue = destination + "-shared";
+        for (String host : List.of("%2F", "tenant")) {
+            String url = "amqp://admin:admin-secret@" + Applications.server("RABBITMQ") + "/" + host;
+            ConnectionFactory factory = new ConnectionFactory();
+            factory.setUri(url);
+            try (Connection link = factory.newConnection(); Channel sender = link.createChannel()) {
+                sender.queueDeclare(queue, true, false, false, null);
+                var properties = new AMQP.BasicProperties.Builder().messageId("1").contentType("text/plain").build();
+                sender.basicPublish("", queue, properties, new byte[] {'a'});
+                sender.basicPublish("", queue, properties, new byte[] {'a'});
+            }
+            try (var context = start(plainApplication(), "destination=" + queue,
+                    "spring.rabbitmq.addresses=" + url.replace("/%2F", ""))) {
+                awaitAnswers(context, "replayed", 1);
+            }
+        }
+        assertThat(effects.done).containsExactly("a", "a");
     }
 
     @Test
