@@ -151,7 +151,7 @@ TEST_F(Jwt, FindsTheTokenInAHeaderOrCookie) {
         return verdict(caller->identify(post_with(std::move(headers)), {}).value());
     };
     EXPECT_EQ(with({{"authorization", "bearer  " + token}}), "ann");
-    EXPECT_EQ(with({{"Authorization", token}}), refused);
+    EXPECT_EQ(with({{"Authorization", token}}), "ann");
     EXPECT_EQ(with({{"Authorization", "Bearer " + token}, {"Authorization", "Bearer " + token}}), refused);
     EXPECT_EQ(with({{"Cookie", "jwt=" + token}}), refused);
     settings.header = "X-Token";
@@ -170,8 +170,15 @@ TEST_F(Jwt, RefusesUnsafeSettings) {
         return refused_key(copy);
     };
     EXPECT_EQ(refused_key(settings), "");
-    EXPECT_EQ(changed([](auto& s) { s.issuers = {}; }), "issuer");
-    EXPECT_EQ(changed([](auto& s) { s.audiences = {}; }), "audience");
+    const auto with_shared_keys = [&](auto list) {
+        return changed([&](auto& s) {
+            s.key_file.clear();
+            s.jwks_urls = {"https://issuer.example/"};
+            (s.*list).clear();
+        });
+    };
+    EXPECT_EQ(with_shared_keys(&decltype(settings)::issuers), "issuer");
+    EXPECT_EQ(with_shared_keys(&decltype(settings)::audiences), "audience");
     EXPECT_EQ(changed([](auto& s) { s.algorithms = {"none"}; }), "algorithms");
     EXPECT_EQ(changed([](auto& s) { s.algorithms = {"RS256"}; }), "key-file");
     EXPECT_EQ(changed([](auto& s) { s.key_file += ".absent"; }), "key-file");

@@ -9,6 +9,7 @@
 #include "unit/runtime/faulty_store.hpp"
 #include "unit/runtime/scrape.hpp"
 #include "unit/runtime/support.hpp"
+#include "identify/request_forms.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -436,6 +437,33 @@ Scrapes caches() {
 }
 TEST(EngineMetrics, looks_into_the_caches_are_counted_by_what_they_found) { caches(); }
 
+Scrape observed_refusals() {
+    struct Unavailable final : KeyGenerator {
+        Result<std::string> generate(const Request&) const override { return Error(ErrorKind::unavailable, "away"); }
+    };
+    const Engine engine = engine_on(std::make_shared<FaultyStore>(memory::store()),
+                                    settings("enforcement: observe, operations: {private: {caller-required: true}}"));
+    const Counting counting;
+    Policy small = policy_of("small"), generated = policy_of("generated");
+    small.max_request_bytes = 1024;
+    generated.key = generator({});
+    generated.key_generator = std::make_shared<Unavailable>();
+    const Operation look = engine.operation(small).value();
+    engine.run(look, request_with("unknown"), throwing(OutcomeUnknown("?")));
+    engine.run(look, request_with("unknown"), counting.handler());
+    engine.run(look, request_with("large", std::string(2048, 'x')), counting.handler());
+    for (const unsigned char credential : std::initializer_list<unsigned char>{1, 2}) {
+        Request bound = request_with("bound");
+        bound.forms = std::make_shared<identify::RequestForms>(identify::RequestForms{.proxied = {{.binding = {credential}}}});
+        engine.run(look, bound, counting.handler());
+    }
+    Request anonymous = request_with("k");
+    anonymous.principal.clear();
+    engine.run(engine.operation(policy_of("private")).value(), anonymous, counting.handler());
+    engine.run(engine.operation(generated).value(), request_with("k"), counting.handler());
+    return scrape(engine);
+}
+
 Scrapes observed_and_limited() {
     const Engine engine = engine_on(std::make_shared<FaultyStore>(memory::store()),
                                     settings("quota: {new-keys: 1, window-millis: 3600000}"));
@@ -460,7 +488,7 @@ Scrapes observed_and_limited() {
     const auto seen = scrape(engine);
     for (const char* const decision : {"counted", "known", "refused"})
         EXPECT_EQ(seen[std::string(R"(nebis_quota_total{operation="order",decision=")") + decision + "\"}"], 1);
-    return {seen};
+    return {seen, observed_refusals()};
 }
 TEST(EngineMetrics, observe_mode_and_quotas_are_counted) { observed_and_limited(); }
 
