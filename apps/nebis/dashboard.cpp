@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "admin/fleet_metrics.hpp"
 #include "admin/server.hpp"
 #include "admin_flags.hpp"
 #include "net/signals.hpp"
@@ -43,7 +44,9 @@ ExitCode run_dashboard(DashboardFlags flags) {
     signals.block();
     const auto admin = flags.open();
     if (!admin) return report(admin.error());
-    const auto server = gateway::admin::AdminServer::start(*admin, setup->address, setup->settings, {});
+    const auto metrics = [&admin] { return gateway::admin::fleet_metrics(*admin); };
+    const auto server =
+        gateway::admin::AdminServer::start(*admin, setup->address, setup->settings, {.metrics = metrics});
     if (!server && server.error().kind() == ErrorKind::unavailable)
         return report(Error(server.error()).with_hint("choose another address with --listen or dashboard.listen"));
     if (!server) return report(server.error());

@@ -26,6 +26,7 @@ boost::json::object json_of(const Checkup& one) {
         row["astray"] = one.key->astray;
     }
     if (one.unknown) row["unknown"] = *one.unknown;
+    row["abandoned"] = one.abandoned;
     if (one.empty) row["empty"] = true;
     row["clock_ahead_millis"] = one.ahead.count();
     row["cautions"] = boost::json::array(one.cautions.begin(), one.cautions.end());
@@ -42,6 +43,9 @@ void print(const Checkup& one) {
     if (const std::size_t unknown = one.unknown.value_or(0); unknown > 0)
         std::printf("%s: %zu%s unknown to settle; see `nebis records list --status unknown`\n", one.table.c_str(),
                     unknown, unknown >= BacklogCensus::most_rows ? " or more" : "");
+    if (one.abandoned > 0)
+        std::printf("%s: %zu%s to settle whose leases have ended; see `nebis records list --unsettled`\n",
+                    one.table.c_str(), one.abandoned, one.abandoned >= BacklogCensus::most_rows ? " or more" : "");
     if (one.empty && !one.trouble)
         std::printf("%s: no records; if this store was restored or moved, do not start the instances\n",
                     one.table.c_str());

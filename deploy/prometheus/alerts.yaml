@@ -51,13 +51,22 @@ groups:
   - name: nebis-outcomes
     rules:
       - alert: NebisUnknownOutcomes
-        expr: max by (job, operation) (nebis_unknown_records) > 0
+        expr: |
+          max by (job, operation) (nebis_unknown_records + nebis_abandoned_records or nebis_unknown_records) > 0
         for: 10m
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.operation }} has {{ $value }} unknown outcomes"
           description: Their keys are blocked until they are settled.
           runbook_url: docs/operate/troubleshoot.md#settle-an-unknown-outcome
+      - alert: NebisAttemptsAbandoned
+        expr: max by (job, operation) (nebis_abandoned_records) > 0
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.operation }} has {{ $value }} attempts whose lease has ended"
+          description: An instance has crashed or hangs. Their outcomes are unknown.
+          runbook_url: docs/operate/troubleshoot.md#a-crash-left-many-unknown-outcomes
       - alert: NebisStuckInProgress
         expr: max by (job, operation) (nebis_oldest_processing_age_seconds) > 900
         for: 5m

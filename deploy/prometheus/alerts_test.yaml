@@ -46,6 +46,22 @@ tests:
         expr: *firing
         exp_samples: [{labels: '{alertname="NebisUnknownOutcomes"}', value: 1}]
 
+  - name: NebisAttemptsAbandoned
+    interval: 1m
+    input_series:
+      - {series: 'nebis_unknown_records{operation="pay"}', values: 0x60}
+      - {series: 'nebis_abandoned_records{operation="pay"}', values: 0x19 500x40}
+    promql_expr_test:
+      - {eval_time: 19m, exp_samples: [], expr: *firing }
+      - eval_time: 22m
+        expr: *firing
+        exp_samples: [{labels: '{alertname="NebisAttemptsAbandoned"}', value: 1}]
+      - eval_time: 31m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="NebisAttemptsAbandoned"}', value: 1}
+          - {labels: '{alertname="NebisUnknownOutcomes"}', value: 1}
+
   - name: NebisStuckInProgress
     interval: 1m
     input_series:

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/api.hpp"
 
+#include "admin/audit_actions.hpp"
 #include "admin/bulk_api.hpp"
 #include "admin/problem.hpp"
 #include "admin/record_filter.hpp"
@@ -77,6 +78,11 @@ std::string serve_records(const ApiCall& call) {
     return page_json(call.admin.list(record_filter_of(call.input)).value()).str();
 }
 
+std::string serve_count(const ApiCall& call) {
+    const RecordCount count = call.admin.count(record_filter_of(call.input)).value();
+    return base::JsonObject().number("records", count.records).flag("complete", count.complete).str();
+}
+
 std::string serve_search(const ApiCall& call) {
     const std::string text = call.input.text("text", max_search_bytes);
     if (text.empty())
@@ -112,6 +118,32 @@ std::string serve_audit(const ApiCall& call) {
     return base::JsonObject()
         .raw("entries", to_json(entries))
         .raw("next", string_or_null(more ? entries.back().id : ""))
+        .str();
+}
+
+std::string audit_action_json(const nebis::admin::AuditAction& action) {
+    const auto tally = [](const std::map<std::string, std::size_t>& counts) {
+        base::JsonObject json;
+        for (const auto& [name, count] : counts) json.number(name, count);
+        return json.str();
+    };
+    return base::JsonObject()
+        .raw("newest", to_json(action.newest))
+        .text("oldest_id", action.oldest_id)
+        .number("entries", action.entries)
+        .raw("actions", tally(action.actions))
+        .raw("results", tally(action.results))
+        .str();
+}
+
+std::string serve_audit_actions(const ApiCall& call) {
+    const nebis::admin::AuditFilter filter{call.input.text("text", max_name_bytes), call.input.word("action"),
+                                           hex_parameter(call.input, "cursor", 32),
+                                           call.input.number("limit", 1, 500).value_or(default_page_size)};
+    const auto page = nebis::admin::audit_actions(call.admin, filter).value();
+    return base::JsonObject()
+        .array("actions", page.actions, audit_action_json)
+        .raw("next", string_or_null(page.next))
         .str();
 }
 
@@ -195,14 +227,18 @@ const std::vector<ApiRoute>& api_routes() {
         {"GET", "operations", {}, serve_operations},
         {"GET",
          "records",
-         {"status", "operation", "from", "to", "order", "archive", "cursor", "limit", "response_status"},
+         {"status", "operation", "from", "to", "order", "archive", "cursor", "limit", "response_status", "unsettled"},
          serve_records},
         // The filters that can hold a key or personal data exist only here, to keep them out of URLs.
         {"POST",
          "records/list",
          {"status", "operation", "from", "to", "order", "archive", "cursor", "limit", "response_status", "caller",
-          "contains", "fields"},
+          "contains", "fields", "unsettled"},
          serve_records},
+        {"GET",
+         "record-count",
+         {"status", "operation", "from", "to", "archive", "response_status", "unsettled"},
+         serve_count},
         {"POST", "records/search", {"text", "cursor"}, serve_search},
         {"GET", "records/{id}", {"bodies"}, serve_record},
         {"POST",
@@ -212,16 +248,18 @@ const std::vector<ApiRoute>& api_routes() {
          true},
         {"POST", "records/{id}/purge", {"version", "status", "reason", "dry_run"}, serve_purge, true},
         {"POST", "records/{id}/ask", {"version", "reason", "dry_run"}, serve_ask, true},
-        {"POST", "bulk/columns", {"content", "encoding", "delimiter"}, serve_file_columns, true},
+        {"POST", "bulk/uploads", {"id", "offset", "content"}, serve_upload, true},
+        {"POST", "bulk/columns", {"content", "upload", "sheet", "encoding", "delimiter"}, serve_file_columns, true},
         {"POST",
          "bulk/jobs",
-         {"action", "records", "filter", "file", "outcome", "response", "refusal", "again"},
+         {"action", "records", "filter", "file", "outcome", "response", "refusal", "again", "free_unmentioned"},
          serve_new_job,
          true},
         {"GET", "bulk/jobs/{id}", {"rows"}, serve_job, true},
-        {"POST", "bulk/jobs/{id}/apply", {"count", "reason"}, serve_apply_job, true},
+        {"POST", "bulk/jobs/{id}/apply", {"count", "to_free", "reason"}, serve_apply_job, true},
         {"POST", "bulk/jobs/{id}/stop", {}, serve_stop_job, true},
         {"GET", "audit", {"record", "cursor", "limit"}, serve_audit},
+        {"GET", "audit/actions", {"text", "action", "cursor", "limit"}, serve_audit_actions},
         {"GET", "openapi.json", {}, serve_openapi},
     };
     return routes;

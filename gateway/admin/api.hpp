@@ -13,10 +13,12 @@
 namespace nebis::gateway::admin {
 
 class BulkJobs;
+class Uploads;
 
 struct ApiCall {
     const Admin& admin;
     BulkJobs& jobs;
+    Uploads& uploads;
     const Settings& settings;
     const Visitor& visitor;
     const Input& input;

@@ -4,6 +4,7 @@
 #include "admin/bulk_jobs.hpp"
 #include "admin/problem.hpp"
 #include "admin/record_filter.hpp"
+#include "admin/uploads.hpp"
 #include "base/ascii.hpp"
 #include "identify/body/content_encoding.hpp"
 
@@ -15,24 +16,26 @@ namespace {
 constexpr std::size_t default_job_rows = 100, max_job_rows = 100'000;
 
 /// With gzip, a file of several megabytes fits into the limit for a request's body.
-std::string file_content(const Input& file) {
-    file.require("content", "send the file's bytes in base64");
-    Request upload;
-    upload.body = file.bytes("content");
-    if (!upload.body.starts_with("\x1F\x8B")) return std::move(upload.body);
-    upload.headers.push_back({"Content-Encoding", "gzip"});
-    auto bytes = identify::decoded_body(upload, bulk::max_file_bytes);
+std::string file_content(const ApiCall& call, const Input& file) {
+    if (file.has("upload") && !file.has("content"))
+        return call.uploads.bytes(file.word("upload"), call.visitor.actor());
+    file.require("content", "send the file's bytes in base64, or the id of an `upload`");
+    if (file.has("upload")) refuse_parameter("upload", "does not go with `content`");
+    std::string sent = file.bytes("content");
+    if (!sent.starts_with("\x1F\x8B")) return sent;
+    auto bytes = identify::gunzipped(sent, bulk::max_file_bytes);
     if (!bytes)
         refuse_parameter("content", "is damaged gzip data, or expands to more than " +
                                         std::to_string(bulk::max_file_bytes >> 20) + " MiB");
     return *std::move(bytes);
 }
 
-bulk::File bulk_file_of(const Input& input) {
-    bulk::File file{.bytes = file_content(input),
+bulk::File bulk_file_of(const ApiCall& call, const Input& input) {
+    bulk::File file{.bytes = file_content(call, input),
                     .match = input.texts("match", max_search_bytes),
                     .outcome_column = input.text("outcome_column", max_search_bytes),
-                    .encoding = input.text("encoding", max_name_bytes)};
+                    .encoding = input.text("encoding", max_name_bytes),
+                    .sheet = input.text("sheet", max_search_bytes)};
     for (const Header& meaning : input.named_texts("outcomes", max_name_bytes))
         file.outcomes.emplace_back(meaning.name, parsed("outcomes", bulk::parse_outcome(meaning.value)));
     if (const std::string delimiter = input.text("delimiter", 1); !delimiter.empty())
@@ -59,8 +62,8 @@ std::vector<bulk::Selected> bulk_selection_of(const Input& input) {
 }
 
 RecordFilter bulk_filter_of(const Input& input) {
-    const std::vector<std::string_view> names{"status",          "operation", "from",     "to",    "order",
-                                              "response_status", "caller",    "contains", "fields"};
+    const std::vector<std::string_view> names{"status",          "operation", "from",     "to",     "order",
+                                              "response_status", "caller",    "contains", "fields", "unsettled"};
     const Input filter = input.object("filter", names);
     // An unset variable in a script must not widen the action to all records.
     for (const auto name : names)
@@ -98,8 +101,17 @@ std::shared_ptr<BulkJob> job_of(const ApiCall& call) { return call.jobs.find(cal
 
 }  // namespace
 
+std::string serve_upload(const ApiCall& call) {
+    const Input& input = call.input;
+    input.require("content", "send a piece of the file in base64");
+    const std::string id =
+        call.uploads.put(input.word("id"), call.visitor.actor(),
+                         input.number("offset", 0, bulk::max_file_bytes).value_or(0), input.bytes("content"));
+    return base::JsonObject().text("id", id).str();
+}
+
 std::string serve_file_columns(const ApiCall& call) {
-    return bulk::to_json(bulk::inspect(bulk_file_of(call.input)).value());
+    return bulk::to_json(bulk::inspect(bulk_file_of(call, call.input)).value());
 }
 
 std::string serve_new_job(const ApiCall& call) {
@@ -107,12 +119,13 @@ std::string serve_new_job(const ApiCall& call) {
     bulk::Request request{.verb = bulk_verb_of(input),
                           .response = response_template_of(input, "response"),
                           .refusal = response_template_of(input, "refusal"),
-                          .again = input.flag("again")};
+                          .again = input.flag("again"),
+                          .free_unmentioned = input.flag("free_unmentioned")};
     if (input.has("records")) request.selection = bulk_selection_of(input);
     if (input.has("filter")) request.filter = bulk_filter_of(input);
     if (input.has("file"))
-        request.file = bulk_file_of(
-            input.object("file", {"content", "encoding", "delimiter", "match", "outcome_column", "outcomes"}));
+        request.file = bulk_file_of(call, input.object("file", {"content", "upload", "sheet", "encoding", "delimiter",
+                                                                "match", "outcome_column", "outcomes"}));
     if (input.has("outcome")) request.outcome = parsed("outcome", bulk::parse_outcome(input.word("outcome")));
     return call.jobs.start(call.admin, std::move(request), call.visitor.actor())->json(default_job_rows);
 }
@@ -124,11 +137,12 @@ std::string serve_job(const ApiCall& call) {
 std::string serve_apply_job(const ApiCall& call) {
     call.input.require("count", "send the count of the plan");
     const std::size_t count = call.input.number("count", 0, bulk::max_records).value_or(0);
+    const std::size_t to_free = call.input.number("to_free", 0, bulk::max_records).value_or(0);
     const std::string reason = call.input.text("reason", max_reason_bytes);
     // The core checks this too, but its error would end the job.
     if (base::trim(reason).empty()) refuse(400, "reason-missing", "`reason` is missing", "it goes into the audit log");
     const auto job = job_of(call);
-    call.jobs.confirm(job, count, {call.visitor.actor(), "api " + call.client, reason});
+    call.jobs.confirm(job, count, to_free, {call.visitor.actor(), "api " + call.client, reason});
     return job->json(default_job_rows);
 }
 

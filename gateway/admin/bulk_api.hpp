@@ -8,6 +8,7 @@
 /// The routes below /api/v1/bulk/. See `ApiRoute::serve`.
 namespace nebis::gateway::admin {
 
+std::string serve_upload(const ApiCall& call);
 std::string serve_file_columns(const ApiCall& call);
 std::string serve_new_job(const ApiCall& call);
 std::string serve_job(const ApiCall& call);

@@ -102,10 +102,10 @@ BulkJob::State BulkJob::state() const {
 
 std::size_t BulkJob::rows() const {
     const std::lock_guard lock(mutex_);
-    return plan_ ? plan_->rows.size() : 0;
+    return plan_ ? plan_->rows.size() + plan_->unmentioned.size() : 0;
 }
 
-void BulkJob::confirm(std::size_t count, bulk::Author author) {
+void BulkJob::confirm(std::size_t count, std::size_t to_free, bulk::Author author) {
     const std::lock_guard lock(mutex_);
     if (!plan_ || (!author_ && stop_.stop_requested()))
         refuse(409, "not-planned", "the job has no plan to apply",
@@ -115,6 +115,10 @@ void BulkJob::confirm(std::size_t count, bulk::Author author) {
         refuse(409, "wrong-count",
                "the plan's count is " + std::to_string(plan_->count) + ", not " + std::to_string(count),
                "read the plan, and send its count");
+    if (to_free != plan_->to_free)
+        refuse(409, "wrong-count",
+               "the plan frees " + std::to_string(plan_->to_free) + " records, not " + std::to_string(to_free),
+               "read the plan, and send its `to_free`");
     if (author_) return;
     author_ = std::move(author);
     state_ = State::applying;
@@ -178,11 +182,12 @@ std::shared_ptr<BulkJob> BulkJobs::find(std::string_view id, const std::string& 
     return jobs_.back();
 }
 
-void BulkJobs::confirm(const std::shared_ptr<BulkJob>& job, std::size_t count, bulk::Author author) {
+void BulkJobs::confirm(const std::shared_ptr<BulkJob>& job, std::size_t count, std::size_t to_free,
+                       bulk::Author author) {
     const std::lock_guard lock(mutex_);
     if (std::ranges::find(jobs_, job) == jobs_.end()) refuse_missing_job();
     if (job->state() == BulkJob::State::planned) check_running_limit();
-    job->confirm(count, std::move(author));
+    job->confirm(count, to_free, std::move(author));
 }
 
 }  // namespace nebis::gateway::admin

@@ -33,8 +33,8 @@ public:
     /// The rows of the plan that it holds in memory.
     std::size_t rows() const;
 
-    /// Starts applying the plan if it has `count` records. A repeated call does nothing.
-    void confirm(std::size_t count, bulk::Author author);
+    /// Starts applying the plan if it has these two counts. A repeated call does nothing.
+    void confirm(std::size_t count, std::size_t to_free, bulk::Author author);
     /// Ends the work after the current batch, or discards a plan that is not confirmed yet.
     void stop();
     /// Waits briefly for running work to end, so that a small job needs no polling.
@@ -68,7 +68,7 @@ public:
     std::shared_ptr<BulkJob> start(const Admin& admin, bulk::Request request, const std::string& actor);
     /// A job is visible only to the operator who started it.
     std::shared_ptr<BulkJob> find(std::string_view id, const std::string& actor);
-    void confirm(const std::shared_ptr<BulkJob>& job, std::size_t count, bulk::Author author);
+    void confirm(const std::shared_ptr<BulkJob>& job, std::size_t count, std::size_t to_free, bulk::Author author);
 
 private:
     void check_running_limit() const;

@@ -80,7 +80,7 @@ void Site::add_routes(http::Server& server, const std::string& base_path) {
                 if (route.for_operators && !visitor.may_act)
                     refuse(403, "forbidden", "a viewer cannot change records", "add the user to dashboard.operators");
                 const Input input(request, route.parameters);
-                return json_reply(route.serve({admin_, jobs_, settings, visitor, input,
+                return json_reply(route.serve({admin_, jobs_, uploads_, settings, visitor, input,
                                                client_address(settings, request), request.parameter("id")}));
             });
     for (const dashboard::Asset& asset : dashboard::assets()) {

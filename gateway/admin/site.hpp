@@ -4,6 +4,7 @@
 #include "admin/access.hpp"
 #include "admin/bulk_jobs.hpp"
 #include "admin/problem.hpp"
+#include "admin/uploads.hpp"
 #include "nebis/admin.hpp"
 #include "telemetry/log_limit.hpp"
 
@@ -41,6 +42,7 @@ private:
     mutable std::mutex mutex_;
     std::shared_ptr<const Settings> settings_;  ///< guarded by `mutex_`
     BulkJobs jobs_;
+    Uploads uploads_;
     PasswordLogin passwords_;
     std::atomic<std::size_t> requests_ = 0;
     telemetry::LogLimit login_log_, failure_log_;

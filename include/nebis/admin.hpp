@@ -44,6 +44,8 @@ struct RecordView {
     std::string method = {}, path = {}, request_id = {};  ///< of the request that claimed the key, if they were stored
     std::vector<Header> fields = {};                      ///< the business fields
     std::optional<int> response_status = {};              ///< of the stored response, if it has one
+    /// It can be settled: it is UNKNOWN, or PROCESSING with a lease that has ended, except in `atomic` mode.
+    bool awaits_outcome = false;
 };
 
 struct RecordFilter {
@@ -60,6 +62,12 @@ struct RecordFilter {
     std::string contains = {};         ///< a part of the key, the path or a business field's value
     std::vector<Header> fields = {};   ///< business fields that must have exactly these values
     std::string response_status = {};  ///< such as "500", "5xx" or "409,5xx"
+    bool unsettled = false;            ///< only the records with `RecordView::awaits_outcome`
+};
+
+struct RecordCount {
+    std::size_t records = 0;
+    bool complete = true;  ///< false: there may be more
 };
 
 struct RecordPage {
@@ -123,6 +131,8 @@ public:
 
     /// Lists records across all tables, by creation time.
     Result<RecordPage> list(const RecordFilter& filter) const;
+    /// Counts up to 1,000 matches, for about a second at most. The filter's `cursor` and `limit` are ignored.
+    Result<RecordCount> count(const RecordFilter& filter) const;
     /// Finds records by key, request id, record id or the `instance` of a problem answer. The first call uses the
     /// search index, and reads the open and the newest records. If it finds nothing, `next` may be set: pass it as
     /// `cursor` to read the next part of the tables, for records that the index lacks. Records that only mention the

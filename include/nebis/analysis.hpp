@@ -103,6 +103,8 @@ struct FleetStatus {
     StoreMillis now = 0;
     std::vector<Backend> backends;
     std::vector<Backlog::Open> open;  ///< counted up to `BacklogCensus::most_rows` for each table
+    /// Those of the PROCESSING records that can be settled, because their leases have ended.
+    std::vector<Backlog::Open> abandoned = {};
 };
 
 }  // namespace nebis

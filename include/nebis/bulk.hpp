@@ -24,8 +24,8 @@
 /// **Threads**: safe. **Time**: both block until they are done or stopped, which can take minutes.
 namespace nebis::bulk {
 
-inline constexpr std::size_t max_records = 100'000;  ///< in one plan
-inline constexpr std::size_t max_file_bytes = std::size_t{32} << 20;
+inline constexpr std::size_t max_records = 100'000;                   ///< in one plan
+inline constexpr std::size_t max_file_bytes = std::size_t{32} << 20;  ///< also of its text after unpacking
 
 enum class Verb : std::uint8_t { settle, purge, ask };
 /// `skip` is only for `File::outcomes`, and ignores the row.
@@ -38,17 +38,20 @@ struct Selected {
     std::optional<RecordStatus> status = {};
 };
 
-/// A CSV file whose rows name records. A column is given by its title in any case, or by its number from 1.
+/// A file whose rows name records: CSV or an .xlsx workbook, also inside a .zip or .gz file. A column is given by its
+/// title in any case, or by its number from 1.
 struct File {
     std::string bytes;  ///< as saved, not decoded
     /// "WHAT" or "WHAT=COLUMN", such as "order=Reference". WHAT is a business field, or id, key, caller, tenant,
-    /// operation, path or request-id. A record must match all. Empty: the one column that names records.
+    /// operation, path or request-id. A record must match all; amounts are compared as numbers. Empty: the one column
+    /// whose values identify records.
     std::vector<std::string> match = {};
     std::string outcome_column = {};  ///< the default is "outcome", unless `Request::outcome` is set
     /// What that column's values mean, such as {"PAID", happened}. The outcomes' own names need no entry.
     std::vector<std::pair<std::string, Outcome>> outcomes = {};
     std::string encoding = {};  ///< an iconv name; empty: UTF-8, UTF-16, GB18030 or Windows-1252 is detected
     char delimiter = 0;         ///< 0: detected
+    std::string sheet = {};     ///< the name of a workbook's sheet or of a file in an archive; empty: the largest
 };
 
 /// The arguments of `settled_response`. In each text, `{{NAME}}` stands for the row's cell in that column, or else for
@@ -73,6 +76,9 @@ struct Request {
     ResponseTemplate response = {};       ///< for `happened`, and for `outcome = refused`
     ResponseTemplate refusal = {};        ///< for the rows that the outcome column marks as refused
     bool again = false;                   ///< also take the records that would be reported as "handled-before"
+    /// For `settle` with a file: also settle the records of `Plan::unmentioned` as not having happened. The file must
+    /// be complete for the filter's time range.
+    bool free_unmentioned = false;
 };
 
 /// What will be or was done about one record, or one row of the file.
@@ -82,9 +88,9 @@ struct Row {
         unchanged,  ///< needs no action. Codes: "already-done", "repeated-row", "skipped"
         unmatched,  ///< no record was found. Code: "no-record"
         /// Left alone, and the operator should look. Codes: "ambiguous", "altered-value", "bad-row", "bad-outcome",
-        /// "bad-response", "conflict", "stale", "still-running", "open", "no-resolver", and "handled-before": it ran
-        /// again after an operator freed its key, or an operator settled it and this is a purge. In a summary: "stale",
-        /// "undecided", "unanswered", "failed", "uncertain".
+        /// "bad-response", "conflict", "mentioned", "other-amount", "stale", "still-running", "open", "no-resolver",
+        /// and "handled-before": it ran again after an operator freed its key, or an operator settled it and this is a
+        /// purge. In a summary: "stale", "undecided", "unanswered", "failed", "uncertain".
         problem,
     };
     State state = State::ready;
@@ -97,12 +103,14 @@ struct Row {
 
 /// How a file was read.
 struct FileInfo {
-    std::string encoding;
+    std::string encoding;  ///< "XLSX" for a workbook
     char delimiter = ',';
     std::size_t header_line = 0;  ///< 0: it has no header
     std::vector<std::string> columns = {};
     std::vector<std::string> match = {};  ///< as "WHAT=COLUMN"
     std::string outcome_column = {};
+    std::string sheet = {};                ///< the one that has the rows; empty for a plain CSV file
+    std::vector<std::string> sheets = {};  ///< all that can be chosen
 };
 
 struct Plan {
@@ -126,9 +134,19 @@ struct Plan {
 
     struct Steps;
     std::shared_ptr<const Steps> steps;  ///< for Nebis' own use
+
+    // With a file, `settle` and `ask` put each unknown outcome into one group: a `ready` row, or one of these two.
+
+    /// The file may be about these records, so they stay unknown. The code is that of the row, "mentioned", or
+    /// "no-value" if the record lacks the value that the file is matched by.
+    std::vector<Row> doubtful = {};
+    std::vector<Row> unmentioned = {};  ///< nothing in the file resembles these
+    /// With `Request::free_unmentioned`: their number. It is not part of `count`, and needs its own confirmation.
+    std::size_t to_free = 0;
+    StoreMillis from = 0, to = 0;  ///< the filter's time range; 0: no limit
 };
 
-/// `count` = `done` + `stale` + `undecided` + `failed` + `remaining`.
+/// `count` is the plan's `count` and `to_free`, and equals `done` + `stale` + `undecided` + `failed` + `remaining`.
 struct Summary {
     Verb verb = Verb::settle;
     std::size_t count = 0;
@@ -175,11 +193,12 @@ std::string_view to_string(Verb verb) noexcept;
 //   {"state": "problem", "line": 7, "value": "1.23E+17", "record_id": "", "code": "altered-value", "message": "..."}
 // `rows` has at most `max_rows` of each state, and "rows_truncated" says whether any were left out.
 
-/// {"encoding", "delimiter", "header_line", "columns", "match", "outcome_column"}
+/// {"encoding", "delimiter", "header_line", "columns", "match", "outcome_column", "sheet", "sheets"}
 std::string to_json(const FileInfo& file);
 /// {"verb", "count", "happened", "refused", "did_not_happen", "unchanged", "unmatched", "problems", "not_in_file",
-/// "digest", "file" or null, "warnings", "examples", "rows", "rows_truncated"}. An example is {"row", "status",
-/// "headers": [{"name", "value"}], "body" (its first 4 KiB), "tombstone"}.
+/// "digest", "file" or null, "warnings", "examples", "rows", "rows_truncated", "doubtful" and
+/// "unmentioned" (each {"count", "rows"}), "to_free", "from" and "to" (a time or null)}. An example is {"row",
+/// "status", "headers": [{"name", "value"}], "body" (its first 4 KiB), "tombstone"}.
 std::string to_json(const Plan& plan, std::size_t max_rows = 1'000);
 /// {"verb", "count", "done", "stale", "undecided", "failed", "remaining", "stopped", "error" (a text or null),
 /// "cached_for_millis", "rows", "rows_truncated"}

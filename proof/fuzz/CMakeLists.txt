@@ -17,6 +17,7 @@ nebis_fuzz(fuzz_snapshot SOURCES snapshot.cpp LINK Nebis::core CORPUS corpus/sna
 nebis_fuzz(fuzz_spring_files SOURCES spring_files.cpp LINK Nebis::core CORPUS corpus/spring_files)
 nebis_fuzz(fuzz_structured_field SOURCES structured_field.cpp LINK Nebis::core CORPUS corpus/structured_field)
 nebis_fuzz(fuzz_token SOURCES token.cpp LINK Nebis::core CORPUS corpus/token)
+nebis_fuzz(fuzz_workbook SOURCES workbook.cpp LINK Nebis::core CORPUS corpus/workbook)
 foreach(target IN ITEMS fuzz_http_request fuzz_redis_reply)
     target_include_directories(${target} PRIVATE "${Nebis_SOURCE_DIR}" "${Nebis_SOURCE_DIR}/adapters/http")
 endforeach()

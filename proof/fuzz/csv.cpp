@@ -2,6 +2,7 @@
 // An operator's file is read or refused, its cells survive a round trip, and no cell can add members to a response.
 #include "admin/bulk/cells.hpp"
 #include "admin/bulk/matcher.hpp"
+#include "admin/bulk/mentions.hpp"
 #include "admin/bulk/response_builder.hpp"
 #include "base/json_writer.hpp"
 #include "claim.hpp"
@@ -31,6 +32,18 @@ void check_round_trip(const bulk::Sheet& sheet) {
           "quoted cells are read back");
 }
 
+void check_mentions(const bulk::Sheet& sheet) {
+    bulk::Mentions mentions;
+    std::vector<std::string> values;
+    for (const bulk::CsvRow& row : sheet.rows) {
+        mentions.add(row, {.line = row.line});
+        values.push_back(bulk::letters_and_digits(row.cells.back()));
+    }
+    const auto found = mentions.find(values);
+    for (const std::string& value : values)
+        claim(value.empty() || (found.contains(value) && found.at(value).is_word), "a cell mentions its own value");
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -40,6 +53,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         return 0;
     }
     check_round_trip(*sheet);
+    check_mentions(*sheet);
 
     std::deque<RecordView> records;
     for (const char* key : {"SO-1", "007", "123456789012345678"}) records.emplace_back().key = key;
@@ -49,6 +63,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     sheet->drop_header();
     const auto builder =
         bulk::ResponseBuilder::make({"", R"({"a": "{{1}}"})"}, bulk::Outcome::happened, &*sheet, nullptr).value();
+    const bulk::DecimalMark mark = sheet->decimal_mark(0);
     for (const bulk::CsvRow& row : sheet->rows) {
         const auto match = matcher.find(row);
         for (const RecordView* view : match.records)
@@ -58,7 +73,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
             claim(std::string_view(boost::json::parse(response->body).at("a").as_string()) ==
                       bulk::bare_cell(row.cell(0)),
                   "a cell stays text");
-        if (const auto number = bulk::json_number(row.cells.back(), true))
+        if (const auto number = bulk::json_number(row.cells.back(), mark))
             claim(boost::json::parse(*number).is_number(), "a converted number is JSON");
     }
     return 0;

@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "payload/response_size.hpp"
 #include "runtime/engine/fleet_checks.hpp"
+#include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/reporting/place_note.hpp"
 #include "runtime/reporting/record_notes.hpp"
 
@@ -11,12 +12,6 @@
 
 namespace nebis::admin {
 namespace {
-
-/// A row without a lease was written by version 1, and says nothing about its owner.
-bool lease_has_ended(const Record& record) {
-    return record.status == RecordStatus::processing && record.lease_expire_time > 0 &&
-           record.lease_expire_time < record.now;
-}
 
 /// The id of the operation's first table; empty if no instance has stored one.
 Result<std::string> first_table_id(const Fleet& fleet, const runtime::OperationNote& operation, const Table& own) {
@@ -82,11 +77,6 @@ Result<void> check_response(Admin::State& state, const runtime::OperationNote& o
     return {};
 }
 
-bool awaits_outcome(const Record& record, const runtime::OperationNote& operation) {
-    // An atomic attempt holds its row instead of renewing its lease. If it died, it was rolled back.
-    return record.status == RecordStatus::unknown || (lease_has_ended(record) && operation.info.mode != "atomic");
-}
-
 Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record) {
     if (record.status == RecordStatus::unknown) return true;
     auto found = runtime::find_record(*target.store, target.trace_id);
@@ -94,7 +84,7 @@ Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record)
     if (!*found || (*found)->version != record.version) return false;
     const auto now = std::make_shared<const Record>(**std::move(found));
     if (now->status != RecordStatus::unknown) {
-        if (!lease_has_ended(*now)) return false;
+        if (!runtime::lease_has_ended(*now)) return false;
         // The owner stays, so that a late attempt can still store its result.
         FinishRequest lapse;
         lapse.trace_id = now->trace_id;

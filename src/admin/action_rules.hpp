@@ -21,8 +21,6 @@ Result<void> add_lock_service(Admin::State& state, const Fleet& fleet, const run
 Result<void> check_response(Admin::State& state, const runtime::OperationNote& operation, const Table& table,
                             const Response& response);
 
-/// True for an UNKNOWN record, and for a PROCESSING one that recovery or a duplicate would make UNKNOWN.
-bool awaits_outcome(const Record& record, const runtime::OperationNote& operation);
 /// Makes such a record UNKNOWN, if it is not yet. Returns false if it has changed, or its lease was renewed.
 Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record);
 /// The cause for a record that `ensure_unknown` has changed.

@@ -74,7 +74,7 @@ public:
     /// `run` for a record that awaits its outcome. `work` gets it as UNKNOWN.
     Result<ActionResult> decide(std::string_view verb,
                                 const std::function<Result<Kind>(const Record&, AuditTrail&)>& work) const {
-        return run(verb, awaits_outcome(record(), operation), [&](AuditTrail& trail) -> Result<Kind> {
+        return run(verb, found.view.awaits_outcome, [&](AuditTrail& trail) -> Result<Kind> {
             Record unknown = record();
             const auto ready = ensure_unknown(target(), unknown);
             if (!ready) return ready.error();
@@ -238,7 +238,7 @@ Result<KeyRuleChange> Admin::accept_key_rule(const std::string& name, const Poli
     const auto fleet = state_->fleet();
     if (!fleet) return fleet.error();
     const std::string own_name(config::without_service(name));
-    auto settings = config::resolve(global, policy ? *policy : Policy{.operation = own_name});
+    auto settings = policy ? config::resolve(global, *policy) : config::resolve_written(global, own_name);
     if (!settings) return std::move(settings).error();
     const std::string operation = name == own_name ? config::stored_name(*settings) : name;
 

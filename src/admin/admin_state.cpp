@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "nebis/configuration.hpp"
 #include "payload/spill_files.hpp"
+#include "runtime/maintenance/ended_leases.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/reporting/record_notes.hpp"
 
@@ -79,6 +80,11 @@ Error invalid(std::string message, std::string hint) {
 
 bool lacks_admin_tables(const Error& error) { return runtime::lacks_admin_tables(error) || runtime::is_denied(error); }
 
+bool Fleet::is_atomic(std::string_view operation) const {
+    const auto known = operations.find(operation);
+    return known == operations.end() ? atomic_by_default : known->second.info.mode == "atomic";
+}
+
 RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     RecordView view = runtime::view_of(std::move(record), runtime::ViewFor::operators);
     view.data_source = table.name.data_source;
@@ -86,13 +92,17 @@ RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     view.archived = archived;
     const auto operation = operations.find(view.record.operation);
     view.has_resolver = operation != operations.end() && operation->second.info.has_resolver;
+    const bool abandoned = runtime::lease_has_ended(view.record) && !is_atomic(view.record.operation);
+    view.awaits_outcome = !archived && (abandoned || view.record.status == RecordStatus::unknown);
+    if (abandoned)
+        view.cause = {.kind = "lost-owner", .request_id = view.request_id, .method = view.method, .path = view.path};
     return view;
 }
 
 std::string Fleet::stored_name(std::string_view operation, const config::Settings& settings) const {
     std::string name(operation);
     if (name.empty() || operations.contains(name)) return name;
-    const auto own = config::resolve(settings, {.operation = name});
+    const auto own = config::resolve_written(settings, name);
     return own && operations.contains(config::stored_name(*own)) ? config::stored_name(*own) : name;
 }
 
@@ -120,6 +130,7 @@ Result<admin::Fleet> Admin::State::survey() {
     if (core.inherited()) return base::forked_error();
     const config::Settings& settings = core.context()->settings;
     admin::Fleet fleet;
+    fleet.atomic_by_default = settings.defaults.mode == Mode::atomic;
     std::vector<config::TableName> names{{settings.defaults.data_source, settings.defaults.table}};
     const auto add_table = [&](config::TableName name) {
         if (std::ranges::find(names, name) == names.end()) names.push_back(std::move(name));
@@ -134,7 +145,7 @@ Result<admin::Fleet> Admin::State::survey() {
 
     // An announcement overrides the configuration, because it includes the policy in the service's code.
     for (const auto& [name, overrides] : settings.operations)
-        if (const auto resolved = config::resolve(settings, {.operation = name}))
+        if (const auto resolved = config::resolve_written(settings, name))
             add_tables(fleet.operations[config::stored_name(*resolved)] =
                            runtime::OperationNote::of(settings, *resolved));
     const std::size_t configured = names.size();

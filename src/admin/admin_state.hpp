@@ -27,7 +27,9 @@ struct Fleet {
     std::vector<std::pair<config::TableName, Error>> failed;
     std::optional<Error> blocking;
     bool has_notes = false;
+    bool atomic_by_default = false;
 
+    bool is_atomic(std::string_view operation) const;
     /// Builds the view of an opened record, without its cause.
     RecordView view(Record record, const Table& table, bool archived) const;
     /// Adds the configured service to the name of an operation that is known only with it.

@@ -7,6 +7,8 @@
 #include "nebis/transfer_store.hpp"
 #include "runtime/backend/admin_client.hpp"
 #include "runtime/engine/startup_advice.hpp"
+#include "runtime/maintenance/ended_leases.hpp"
+#include "runtime/reporting/operation_note.hpp"
 
 #include <algorithm>
 #include <map>
@@ -40,6 +42,25 @@ Result<std::optional<std::size_t>> count_unknown(Store& store, Deadline deadline
     std::size_t unknown = 0;
     for (const Backlog::Open& open : backlog->open) unknown += open.status == RecordStatus::unknown ? open.records : 0;
     return std::optional(unknown);
+}
+
+/// An announcement has the mode that the service's code sets. It is only in the default data source.
+bool runs_atomically(AdminSession& session, const config::Settings& settings, const std::string& operation,
+                     Deadline deadline) {
+    const auto notes = session.notes(runtime::operation_topic, operation, operation, 1, deadline);
+    if (notes && !notes->empty()) return runtime::OperationNote::read(notes->front()).info.mode == "atomic";
+    const auto written = config::resolve_written(settings, config::without_service(operation));
+    return written && written->mode == Mode::atomic;
+}
+
+Result<void> count_abandoned(AdminStore& store, const config::Settings& settings, Checkup& found, Deadline deadline) {
+    const auto session = store.open_admin(deadline);
+    if (!session) return session.error();
+    const auto ended = runtime::count_ended_leases(**session, deadline);
+    if (!ended) return ended.error();
+    for (const Backlog::Open& open : *ended)
+        if (!runs_atomically(**session, settings, open.operation, deadline)) found.abandoned += open.records;
+    return {};
 }
 
 /// Makes one read of each kind that the operator's commands need.
@@ -112,7 +133,7 @@ Needs needs_of(const config::Settings& settings, const std::string& data_source,
     };
     add(settings.defaults);
     for (const auto& [name, overrides] : settings.operations)
-        if (const auto operation = config::resolve(settings, Policy{.operation = name})) add(*operation);
+        if (const auto operation = config::resolve_written(settings, name)) add(*operation);
     return needs;
 }
 
@@ -157,6 +178,9 @@ Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& dr
             found.trouble = std::move(well).error();
             continue;
         }
+        if (auto* const admin = dynamic_cast<AdminStore*>(store.get()); admin && settings.reporting.admin_tables)
+            if (const auto counted = count_abandoned(*admin, settings, found, deadline); !counted)
+                found.cautions.push_back("the ended leases could not be counted: " + counted.error().text());
         const Needs needs = needs_of(configured->settings, data_source, name);
         if (auto warning = runtime::check_response_limit(*store, needs.response_bytes))
             found.cautions.push_back(*std::move(warning));

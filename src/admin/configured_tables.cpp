@@ -26,7 +26,7 @@ Result<ConfiguredTables> configured_tables(const std::string& file, const Driver
     } else {
         if (settings->defaults.data_source == data_source) tables.insert(settings->defaults.table);
         for (const auto& [operation, overrides] : settings->operations) {
-            auto resolved = config::resolve(*settings, Policy{.operation = operation});
+            auto resolved = config::resolve_written(*settings, operation);
             if (!resolved) return std::move(resolved).error();
             for (const config::TableName& one : config::record_tables_of(*resolved))
                 if (one.data_source == data_source) tables.insert(one.table);

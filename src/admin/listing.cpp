@@ -134,6 +134,7 @@ Result<RecordPage> list_page(Admin::State& state, const Fleet& fleet, const Reco
                       {},
                       (details->empty() ? filter.limit : max_page) + 1,
                       true};
+    if (filter.unsettled && query.statuses.empty()) query.statuses = {RecordStatus::processing, RecordStatus::unknown};
     std::ranges::sort(query.statuses);
     query.statuses.erase(std::unique(query.statuses.begin(), query.statuses.end()), query.statuses.end());
     if (!filter.cursor.empty())
@@ -167,13 +168,24 @@ Result<RecordPage> Admin::list(const RecordFilter& filter) const {
     return page;
 }
 
+Result<RecordCount> Admin::count(const RecordFilter& filter) const {
+    const auto fleet = state_->fleet();
+    if (!fleet) return fleet.error();
+    RecordFilter first = filter;
+    first.cursor.clear();
+    first.limit = admin::max_page;
+    const auto page = admin::list_page(*state_, *fleet, first, admin::Statuses::skipped);
+    if (!page) return page.error();
+    return RecordCount{page->records.size(), page->next.empty()};
+}
+
 Result<void> check_operation_exists(const Admin& admin, const std::string& name) {
     Admin::State& state = admin.state();
     const auto fleet = state.fleet();
     if (!fleet) return fleet.error();
     if (fleet->operations.contains(fleet->stored_name(name, state.core.context()->settings))) return {};
     // A service announces its operation only after the first records.
-    const auto own = config::resolve(state.core.context()->settings, {.operation = name});
+    const auto own = config::resolve_written(state.core.context()->settings, name);
     const std::string with_service = own ? config::stored_name(*own) : name;
     for (const auto& [stored, archive] : {std::pair{name, false}, {name, true}, {with_service, false}}) {
         const auto page = admin::list_page(state, *fleet, {.operation = stored, .archive = archive, .limit = 1});

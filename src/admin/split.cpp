@@ -312,7 +312,7 @@ Result<std::vector<SplitPair>> split(const std::string& file, const Drivers& dri
     const auto sources = config::load_options(options, &drivers);
     auto settings = file.empty() ? config::load_text("", "configuration", sources) : config::load(file, sources);
     if (!settings) return std::move(settings).error();
-    auto resolved = config::resolve(*settings, Policy{.operation = operation});
+    auto resolved = config::resolve_written(*settings, operation);
     if (!resolved) return std::move(resolved).error();
     const auto names = config::record_tables_of(*resolved);
     if (names.size() % 2 != 0)

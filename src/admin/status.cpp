@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/admin_state.hpp"
+#include "runtime/maintenance/ended_leases.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -35,13 +36,21 @@ auto timed(FleetStatus::Backend& backend, Probe probe) {
     return result;
 }
 
-FleetStatus::Backend probe_table(const Table& table, bool is_default, std::vector<Backlog::Open>& open) {
+FleetStatus::Backend probe_table(const Fleet& fleet, const Table& table, FleetStatus& status) {
+    const bool is_default = &table == &fleet.tables.front();
     FleetStatus::Backend backend;
     backend.name = table.name.data_source + "/" + table.name.table;
     backend.driver = table.shard.store->store()->name();
-    if (const auto backlog = timed(backend, [&] { return count_open(*table.shard.store); }))
-        for (const Backlog::Open& more : backlog->open) add_open(open, more);
+    const auto backlog = timed(backend, [&] { return count_open(*table.shard.store); });
     if (!backend.error.empty()) return backend;
+    const std::vector<Backlog::Open> open = backlog ? backlog->open : std::vector<Backlog::Open>();
+    for (const Backlog::Open& more : open) add_open(status.open, more);
+    if (std::ranges::count(open, RecordStatus::processing, &Backlog::Open::status) > 0) {
+        const auto ended = table.shard.admin->run(runtime::count_ended_leases);
+        if (!ended && ended.error().kind() != ErrorKind::unsupported) backend.error = ended.error().text();
+        for (const Backlog::Open& more : ended ? *ended : std::vector<Backlog::Open>())
+            if (!fleet.is_atomic(more.operation)) add_open(status.abandoned, more);
+    }
     const auto schema =
         table.shard.admin->run([](AdminSession& session, Deadline deadline) { return session.schema(deadline); });
     backend.needs_migration = schema && (!schema->list_index || (is_default && !schema->tables));
@@ -60,7 +69,7 @@ FleetStatus Admin::status() const {
         return status;
     }
     for (const admin::Table& table : fleet->tables)
-        status.backends.push_back(admin::probe_table(table, status.backends.empty(), status.open));
+        status.backends.push_back(admin::probe_table(*fleet, table, status));
     for (const auto& [name, error] : fleet->failed)
         status.backends.push_back({name.data_source + "/" + name.table, {}, false, error.text()});
 

@@ -102,7 +102,8 @@ public:
         return std::move(faults_);
     }
 
-    Result<OperationSettings> run() {
+    /// Unless `whole`, the values are not checked against each other: code may still add what they need.
+    Result<OperationSettings> run(bool whole) {
         if (auto complaint = check_operation_name(policy_.operation)) {
             blame({}, "'" + policy_.operation.substr(0, 80) + "' " + complaint->what, complaint->hint);
             return to_error(faults_);
@@ -111,7 +112,7 @@ public:
         apply_policy();
         apply_own();
         check_fields();
-        if (faults_.empty()) check();
+        if (faults_.empty() && whole) check();
         if (!faults_.empty()) return to_error(faults_);
         bend();
         op_.default_noise_chosen = layer("default-noise") != Layer::built_in;
@@ -301,7 +302,12 @@ std::vector<Diagnostic> contradictions_written(const Settings& settings) {
 }
 
 Result<OperationSettings> resolve(const Settings& settings, const Policy& policy) {
-    return Resolver(settings, policy).run();
+    return Resolver(settings, policy).run(true);
+}
+
+Result<OperationSettings> resolve_written(const Settings& settings, std::string_view operation) {
+    const Policy policy{.operation = std::string(operation)};
+    return Resolver(settings, policy).run(false);
 }
 
 TokenKeys token_keys(const TokenSettings& token) {

@@ -136,6 +136,9 @@ const Overrides& profile_values(Profile profile);
 /// `operations.<name>.*`.
 /// **Errors**: `misconfigured`, naming each value that is out of range and each pair that contradicts, with a hint.
 Result<OperationSettings> resolve(const Settings& settings, const Policy& policy);
+/// The same without a policy, for tools that run no request. It accepts a value such as `on-unknown: ask`, whose
+/// resolver only a route or the service's code supplies.
+Result<OperationSettings> resolve_written(const Settings& settings, std::string_view operation);
 
 /// True if the name suggests an exception that does not show whether the effect happened (timeout, lost connection).
 bool leaves_outcome_open(std::string_view exception_type);

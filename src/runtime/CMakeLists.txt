@@ -17,7 +17,7 @@ nebis_core_part(runtime
             engine/gauges.cpp engine/health.cpp engine/operation_registry.cpp engine/run_batch.cpp
             engine/lock_probe.cpp engine/run_sequence.cpp
             engine/earlier_records.cpp engine/route_history.cpp engine/startup_advice.cpp
-            maintenance/eviction_retries.cpp maintenance/record_actions.cpp maintenance/scheduler.cpp
+            maintenance/ended_leases.cpp maintenance/eviction_retries.cpp maintenance/record_actions.cpp maintenance/scheduler.cpp
             reporting/canary.cpp reporting/erased_callers.cpp reporting/note_store.cpp reporting/operation_note.cpp reporting/place_note.cpp
             reporting/background_resolver.cpp reporting/questions.cpp reporting/request_series.cpp
             reporting/record_notes.cpp reporting/reporter.cpp reporting/summarizer.cpp reporting/summary.cpp)

@@ -269,6 +269,10 @@ std::vector<Row> operation_rows() {
         gauge("nebis_unknown_records", "operation",
               "UNKNOWN records that are waiting to be settled, counted like nebis_processing_records.",
               operation_field(&O::unknown_records)),
+        gauge("nebis_abandoned_records", "operation",
+              "Those of nebis_processing_records whose lease has ended, as after a crash. They can be settled before "
+              "recovery makes them UNKNOWN.",
+              operation_field(&O::abandoned_records)),
         gauge("nebis_oldest_processing_age_seconds", "operation",
               "Age of the oldest attempt that was in progress when the records were last counted.",
               operation_millis(&O::oldest_processing_millis)),

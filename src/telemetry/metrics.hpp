@@ -96,6 +96,7 @@ struct OperationMetrics {
     // These cover all instances, because they are read from the record table.
     Reading processing_records;
     Reading unknown_records;
+    Reading abandoned_records;
     Reading oldest_processing_millis;
     Reading oldest_unknown_millis;
     // For summaries only.

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "nebis/bulk.hpp"
-
-#include "nebis/starter.hpp"
+#include "bulk_fixture.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,52 +9,6 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-
-class BulkTest : public ::testing::Test {
-protected:
-    static Engine open_engine() {
-        OpenOptions options;
-        options.sets = {"datasources.primary.driver=memory", "scheduler-enabled=false",
-                        "operations.pay.business-fields.order=#body.order"};
-        return Engine::make({.drivers = standard_drivers(), .options = options, .log = [](const std::string&) {}})
-            .value();
-    }
-    /// A status of 0 leaves the outcome unknown.
-    Answer pay(const std::string& order, int status = 201, const std::string& caller = "alice") {
-        const std::string key = "key-" + std::to_string(std::hash<std::string>()(order));
-        return engine_.run(operation_,
-                           {.body = "{\"order\":" + nebis::to_json(order) + "}",
-                            .headers = {{"Idempotency-Key", key}},
-                            .principal = caller},
-                           Handler([status](const nebis::Request&, Execution&) {
-                               if (status == 0) throw std::runtime_error("timeout");
-                               return Response{status, {}, "ran", false};
-                           }));
-    }
-    void lose(const std::vector<std::string>& orders) {
-        for (const std::string& order : orders) pay(order, 0);
-    }
-    static Request paid(std::string csv, std::optional<std::string> body = {}) {
-        return {.file = File{std::move(csv)}, .outcome = Outcome::happened, .response = {"201", std::move(body)}};
-    }
-    /// "LINE:CODE" for each row, or the error.
-    std::string codes(const Request& request) {
-        const auto planned = plan(admin_, request);
-        if (!planned) return planned.error().text();
-        std::string text;
-        for (const Row& row : planned->rows)
-            text += (text.empty() ? "" : " ") + std::to_string(row.line) + ":" + row.code;
-        return text;
-    }
-    Summary perform(const Plan& planned, const Control& control = {}) {
-        return bulk::apply(admin_, planned, {"operator", "test", "incident"}, control).value();
-    }
-    Summary perform(const Request& request) { return perform(plan(admin_, request).value()); }
-
-    Engine engine_ = open_engine();
-    Operation operation_ = engine_.operation({.operation = "pay", .key = header("Idempotency-Key")}).value();
-    Admin admin_{engine_};
-};
 
 TEST_F(BulkTest, ReadsFilesAsSpreadsheetsAndBanksSaveThem) {
     lose({"SO-1"});
@@ -88,7 +40,8 @@ TEST_F(BulkTest, ReadsFilesAsSpreadsheetsAndBanksSaveThem) {
 TEST_F(BulkTest, ExplainsFilesThatItCannotUse) {
     lose({"SO-1", "SO-2", "7"});
     EXPECT_THAT(codes(paid("\n;;\n")), HasSubstr("empty"));
-    EXPECT_THAT(codes(paid("PK\x03\x04")), HasSubstr("save it as CSV"));
+    EXPECT_THAT(codes(paid("PK\x03\x04")), HasSubstr("damaged or incomplete"));
+    EXPECT_THAT(codes(paid(" <html><body><table>")), HasSubstr("this is a web page"));
     EXPECT_THAT(codes(paid("order,n\nSO-1,\"a\nSO-2,\"b\"\n")), HasSubstr("line 2 is not closed"));
     EXPECT_THAT(codes(paid("\xEF\xBB\xBForder\nSO-1\n\xFF")), HasSubstr("line 3 is not UTF-8"));
     EXPECT_THAT(codes(paid("new,old\nSO-1,SO-2\n")), HasSubstr("'order=new' or 'order=old'"));

@@ -64,6 +64,7 @@ class OpenApi(AdminTest):
         self.unknown("in-file")
         file = {"content": base64.b64encode(b"key\nin-file\nother\n").decode()}
         self.call("bulk/columns", body=file)
+        self.call("bulk/columns", body={"upload": self.call("bulk/uploads", body=file)["id"]})
         job = self.call("bulk/jobs", body={"action": "settle", "file": file, "filter": {"operation": "pay"},
                                            "outcome": "happened", "response": {"body": "paid"}})
         self.assertTrue(eventually(lambda: self.call("bulk/jobs/{id}", 200, job)["plan"], "the plan")["examples"])
@@ -97,7 +98,7 @@ class OpenApi(AdminTest):
         eventually(lambda: any(one["lease"]["p99_millis"] is not None for one in self.call("operations")["operations"]),
                    "the lease's figures")
         self.assertEqual(self.call("openapi.json"), FILE)
-        for path in ("session", "status", "records"):
+        for path in ("session", "status", "records", "record-count"):
             self.call(path)
         self.assertTrue(self.call("records/search", body={"text": "pay-1"})["records"])
         for one in (record, self.api.find("pay-1")):
@@ -115,6 +116,7 @@ class OpenApi(AdminTest):
         self.assertTrue(self.call("records/list", body={"contains": "pay-", "response_status": "2xx"})["next"])
         self.call("records", 400, query="?limit=0")
         self.assertTrue(self.call("audit", query="?limit=2")["next"])
+        self.assertTrue(self.call("audit/actions", query="?limit=2")["next"])
         self.assertLessEqual({(*key, int(status)) for key, operation in OPERATIONS.items()
                               for status in operation["responses"] if status != "default"}, self.called)
 

@@ -1,7 +1,7 @@
 # The page in Chromium, served by the real program.
 # To run one: tests/dashboard/actions_test.py build/dev/bin/nebis [-k NAME]
 if(NEBIS_BUILD_DASHBOARD)
-    foreach(topic actions incidents pages)
+    foreach(topic actions incidents pages runbook)
         nebis_script_test(dashboard.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 600 PROCESSORS 2 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()

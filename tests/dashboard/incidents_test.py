@@ -2,7 +2,6 @@
 """Finding and handling many records at once in the dashboard."""
 import csv
 import io
-import random
 
 from page_support import ENTER, ORDER_FIELD, PageTest, eventually, main
 
@@ -142,7 +141,7 @@ class Incidents(PageTest):
                          [str(record["version"]), "/pay", record["request_id"]])
         text = io.StringIO()
         csv.writer(text).writerows([[*rows[0], "outcome"], *([*row.values(), "happened"] for row in rows)])
-        self.upload(random.Random(1).randbytes(800_000))
+        self.upload(bytes(33 << 20))
         self.find(".toast", "too large")
         self.upload(text.getvalue().encode("gbk"))
         self.click("dialog label", "Depends on a column")

@@ -27,6 +27,12 @@ void add_settle_flags(CLI::App& command, ActionFlags& flags) {
         ->type_name("VALUE=OUTCOME")
         ->allow_extra_args(false);
 
+    auto* const freeing = command.add_flag("--free-unmentioned", flags.free_unmentioned,
+                                           "What the file does not mention anywhere did not happen");
+    command
+        .add_option("--confirm-free", flags.confirm_free, "Free without asking if that is exactly this many records")
+        ->needs(freeing);
+
     command.option_defaults()->group("Response");
     ResponseFlags& response = flags.response;
     command.add_option("--status", response.status, "The response's status (default: 200)");
@@ -50,8 +56,9 @@ Result<void> check_action_flags(bulk::Verb verb, const ActionFlags& flags) {
     if (flags.version && flags.ids.size() != 1) return bad_action_flags("--version needs exactly one record id");
     if (!flags.dry_run && CLI::detail::trim_copy(flags.reason).empty())
         return bad_action_flags("--reason is required for the audit log");
-    if (!flags.from && !(flags.match.empty() && flags.meanings.empty() && flags.outcome_column.empty() &&
-                         flags.encoding.empty() && flags.delimiter.empty()))
+    if (!flags.from &&
+        !(flags.match.empty() && flags.meanings.empty() && flags.outcome_column.empty() && flags.encoding.empty() &&
+          flags.delimiter.empty() && flags.sheet.empty() && !flags.free_unmentioned))
         return bad_action_flags("the flags that describe a file need --from FILE");
     const bool one_outcome = flags.happened || flags.refused || flags.did_not_happen;
     if (verb == bulk::Verb::settle && !one_outcome && !flags.from)
@@ -82,12 +89,13 @@ Result<bulk::ResponseTemplate> template_of(const ResponseFlags& flags) {
     return response;
 }
 
-Result<bulk::File> csv_file_of(const ActionFlags& flags) {
+Result<bulk::File> file_of(const ActionFlags& flags) {
     const std::string delimiter = flags.delimiter == "tab" || flags.delimiter == "\\t" ? "\t" : flags.delimiter;
     if (delimiter.size() > 1) return bad_action_flags("--delimiter takes one character, or 'tab'");
     auto bytes = read_input(*flags.from, bulk::max_file_bytes >> 20);
     if (!bytes) return std::move(bytes).error();
-    bulk::File file{*std::move(bytes), flags.match, flags.outcome_column, {}, flags.encoding, delimiter[0]};
+    bulk::File file{*std::move(bytes), flags.match,  flags.outcome_column, {},
+                    flags.encoding,    delimiter[0], flags.sheet};
     for (const std::string& meanings : flags.meanings) {
         // A value may contain a comma, and an outcome cannot.
         for (std::string_view rest = meanings; !rest.empty();) {
@@ -124,11 +132,13 @@ void add_action_flags(CLI::App& command, bulk::Verb verb, ActionFlags& flags) {
     if (verb != bulk::Verb::settle) command.get_option("--status")->allow_extra_args(false);  // an id may follow
 
     command.option_defaults()->group("File");
-    command.add_option("--from", flags.from, "A CSV file whose rows name records; - is standard input")
+    command
+        .add_option("--from", flags.from, "A CSV, .xlsx, .zip or .gz file whose rows name records; - is standard input")
         ->type_name("FILE");
     command.add_option("--match", flags.match, "WHAT is id, key, caller or a business field (default: detected)")
         ->type_name("WHAT=COLUMN")
         ->allow_extra_args(false);
+    command.add_option("--sheet", flags.sheet, "A workbook's sheet, or a file in an archive (default: the largest)");
     command.add_option("--encoding", flags.encoding, "Such as GBK or SHIFT_JIS (default: detected)");
     command.add_option("--delimiter", flags.delimiter, "One character, or 'tab' (default: detected)");
     if (verb == bulk::Verb::settle) add_settle_flags(command, flags);
@@ -143,14 +153,15 @@ Result<bulk::Request> request_of(bulk::Verb verb, const ActionFlags& flags) {
     bulk::Request request{.verb = verb,
                           .response = *std::move(response),
                           .refusal = {flags.refusal.status, flags.refusal.body, {}},
-                          .again = flags.again};
+                          .again = flags.again,
+                          .free_unmentioned = flags.free_unmentioned};
     for (const std::string& id : flags.ids) {
         request.selection.push_back({id, flags.version, {}});
         if (!filter->statuses.empty()) request.selection.back().status = filter->statuses.front();
     }
     if (flags.ids.empty()) request.filter = *std::move(filter);
     if (flags.from) {
-        auto file = csv_file_of(flags);
+        auto file = file_of(flags);
         if (!file) return std::move(file).error();
         request.file = *std::move(file);
     }

@@ -26,11 +26,11 @@ struct ActionFlags : OperatorFlags {
     std::optional<std::uint64_t> version;
     std::optional<std::string> from;
     std::vector<std::string> match, meanings;
-    std::string outcome_column, encoding, delimiter, reason;
+    std::string outcome_column, encoding, delimiter, sheet, reason;
     ResponseFlags response, refusal;
-    std::optional<std::size_t> confirm;
+    std::optional<std::size_t> confirm, confirm_free;
     bool happened = false, refused = false, did_not_happen = false;
-    bool all = false, again = false, yes = false, dry_run = false;
+    bool all = false, again = false, yes = false, dry_run = false, free_unmentioned = false;
 
     /// False if standard input is no terminal, or has been read as a file.
     bool can_ask() const;

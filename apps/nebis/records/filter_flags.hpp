@@ -2,10 +2,12 @@
 #pragma once
 
 #include "nebis/admin.hpp"
+#include "records/times.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -33,7 +35,7 @@ inline void add_filter_flags(CLI::App& command, FilterFlags& flags, const char* 
     if (status_flag)
         add(status_flag, flags.statuses, "unknown, processing, success, fail, rejected or marked")->delimiter(',');
     add("--operation", flags.operation, "Only this operation");
-    add("--since", flags.since, "Created since: 15m, 7d, 2026-01-31T09:30Z");
+    add("--since", flags.since, "Created since: 15m, 7d, 2026-01-31T17:30+08:00; UTC without an offset");
     add("--until", flags.until, "Created before this time");
     add("--caller", flags.caller, "Only this caller");
     add("--contains", flags.contains, "A part of the key, the path or a business field");
@@ -52,8 +54,9 @@ inline Result<RecordFilter> filter_of(const FilterFlags& flags) {
         if (!status) return status.error();
         filter.statuses.push_back(*status);
     }
-    for (const auto& [text, time] : {std::pair{&flags.since, &filter.from}, {&flags.until, &filter.to}}) {
-        const auto parsed = text->empty() ? StoreMillis{0} : parse_time(*text);
+    for (const auto& [name, text, time] :
+         {std::tuple{"--since", &flags.since, &filter.from}, {"--until", &flags.until, &filter.to}}) {
+        const auto parsed = text->empty() ? StoreMillis{0} : read_time_flag(name, *text);
         if (!parsed) return parsed.error();
         *time = *parsed;
     }

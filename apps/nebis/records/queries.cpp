@@ -14,7 +14,7 @@ namespace nebis::app {
 namespace {
 
 constexpr const char* records_help = R"(Examples:
-  nebis records list --status unknown --data nebis.db
+  nebis records list --unsettled --data nebis.db
   nebis records list --response-status 5xx --since 1h -o csv > errors.csv
   nebis records find order-1042
   nebis records show 3fa9c1d2e4b5a697
@@ -27,7 +27,7 @@ record has changed; 5 invalid configuration; 6 store unavailable.)";
 struct ListFlags : OperatorFlags {
     FilterFlags filter;
     std::size_t limit = 0;  ///< 0: not given
-    bool all = false, oldest_first = false, archive = false, csv = false;
+    bool all = false, oldest_first = false, archive = false, csv = false, unsettled = false;
 };
 
 struct LookupFlags : OperatorFlags {
@@ -36,11 +36,27 @@ struct LookupFlags : OperatorFlags {
     bool bodies = false;
 };
 
+/// After a crash, records stay PROCESSING for minutes although they can be settled.
+void note_abandoned(const Admin& admin, RecordFilter filter) {
+    if (filter.unsettled || filter.archive ||
+        (!filter.statuses.empty() && std::ranges::all_of(filter.statuses, is_final)))
+        return;
+    filter.statuses = {RecordStatus::processing};
+    filter.unsettled = true;
+    const auto count = admin.count(filter);
+    if (!count) return print_note("note: the ended leases could not be counted: " + count.error().text());
+    if (count->records > 0)
+        print_note("note: " + std::string(count->complete ? "" : "at least ") +
+                   number_of(count->records, "processing record") +
+                   " must be settled, because the lease has ended; --unsettled lists all that need a decision");
+}
+
 ExitCode list_records(const Admin& admin, const ListFlags& flags) {
     auto filter = filter_of(flags.filter);
     if (!filter) return report(filter.error());
     filter->oldest_first = flags.oldest_first;
     filter->archive = flags.archive;
+    filter->unsettled = flags.unsettled;
     if (!filter->operation.empty())
         if (const auto known = check_operation_exists(admin, filter->operation); !known) return report(known.error());
     const std::size_t limit = flags.limit > 0          ? flags.limit
@@ -68,6 +84,7 @@ ExitCode list_records(const Admin& admin, const ListFlags& flags) {
     if (flags.json) print_line(listed == 0 ? "[]" : "\n]");
     if (!flags.json && listed == 0) print_note("no records match");
     if (!filter->cursor.empty()) print_note("there are more records; pass --limit or --all");
+    note_abandoned(admin, *filter);
     return ExitCode::done;
 }
 
@@ -194,6 +211,7 @@ void add_records(CLI::App& app, ExitCode& code) {
     // Scripts for release 0.2.0 may pass these empty, for "all".
     for (const char* name : {"--operation", "--since", "--until"})
         list->get_option(name)->get_validator(0)->active(false);
+    list->add_flag("--unsettled", filter->unsettled, "Unknown records, and processing ones whose lease has ended");
     list->add_flag("--oldest-first", filter->oldest_first, "Reverse the order");
     list->add_flag("--archive", filter->archive, "List the archive instead");
     auto* const limit =

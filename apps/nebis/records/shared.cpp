@@ -99,7 +99,7 @@ std::vector<Row> record_rows(const RecordView& view) {
     add("operation", record.operation);
     add("status", status_name(record.status) + (view.archived ? ", archived" : ""));
     if (const auto& cause = view.cause) {
-        add(record.status == RecordStatus::unknown ? "why" : "was unknown", cause->summary());
+        add(view.awaits_outcome || record.status == RecordStatus::unknown ? "why" : "was unknown", cause->summary());
         add("detail", cause->detail);
     }
     add("request", view.method.empty() ? view.path : view.method + " " + view.path);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "records/shared.hpp"
+#include "records/times.hpp"
 #include "subcommands.hpp"
 
 namespace nebis::app {
@@ -18,7 +19,7 @@ void print_section(const std::vector<Row>& rows) {
 Result<std::chrono::milliseconds> time_since(const std::string& text) {
     using std::chrono::milliseconds;
     if (auto range = parse_time_range(text)) return range;
-    const auto time = parse_time(text);
+    const auto time = read_time_flag("--since", text);
     if (!time) return time.error();
     const auto now = std::chrono::floor<milliseconds>(std::chrono::system_clock::now()).time_since_epoch();
     if (*time >= now.count())

@@ -3,7 +3,7 @@ import { t } from "../i18n";
 import { useShell } from "../lib/context";
 
 export function settleActions(record: StoredRecord): Action[] {
-  if (record.status !== "unknown") return [];
+  if (!record.awaits_outcome) return [];
   return record.has_resolver ? ["happened", "did-not-happen", "ask"] : ["happened", "did-not-happen"];
 }
 

@@ -9,6 +9,8 @@ export interface FileInfo {
   columns: string[];
   match: string[];
   outcome_column: string;
+  sheet: string;
+  sheets: string[];
 }
 
 export interface Row {
@@ -29,6 +31,11 @@ export interface Example {
   tombstone: boolean;
 }
 
+export interface RecordGroup {
+  count: number;
+  rows: Row[];
+}
+
 export interface Plan {
   verb: Verb;
   count: number;
@@ -38,7 +45,12 @@ export interface Plan {
   unchanged: number;
   unmatched: number;
   problems: number;
-  not_in_file: number;
+  doubtful: RecordGroup;
+  unmentioned: RecordGroup;
+  /** It is not part of `count`. */
+  to_free: number;
+  from: string | null;
+  to: string | null;
   file: FileInfo | null;
   warnings: string[];
   examples: Example[];

@@ -66,6 +66,8 @@ export interface StoredRecord {
   table: string;
   archived: boolean;
   has_resolver: boolean;
+  /** It is unknown, or its lease has ended. */
+  awaits_outcome: boolean;
   cause: Cause | null;
   response: StoredResponse | null;
   request: StoredBody | null;
@@ -83,6 +85,13 @@ export interface RecordFilter {
   caller?: string;
   contains?: string;
   fields?: Record<string, string>;
+  unsettled?: string;
+}
+
+export interface RecordCount {
+  records: number;
+  /** False if there may be more. */
+  complete: boolean;
 }
 
 export interface RecordPage {
@@ -122,6 +131,15 @@ export interface AuditEntry {
 export interface AuditPage {
   entries: AuditEntry[];
   next: string | null;
+}
+
+/** The consecutive entries of one action. */
+export interface AuditAction {
+  newest: AuditEntry;
+  oldest_id: string;
+  entries: number;
+  actions: Partial<Record<AuditEntry["action"], number>>;
+  results: Partial<Record<AuditEntry["result"], number>>;
 }
 
 export interface Anomaly {
@@ -180,6 +198,8 @@ export interface Status {
   now: string;
   backends: Backend[];
   open: { operation: string; status: "unknown" | "processing"; records: number; oldest_millis: number }[];
+  /** Those of the processing records whose lease has ended. */
+  abandoned: Status["open"];
   unknown: number;
   processing: number;
   count_limit: number;

@@ -25,11 +25,13 @@ const paused = () => document.hidden || document.querySelector("dialog[open], .s
 
 /**
  * Loads `path` and, if `live`, again at the chosen interval. That pauses in a hidden tab, under a dialog, and while
- * rows are selected. `load` must be the same function in every render.
+ * rows are selected. A number for `live` is the shortest interval, in seconds.
+ * `load` must be the same function in every render.
  */
-export function useQuery<T>(path: string, live = true, load: (path: string) => Promise<T> = get): Query<T> {
+export function useQuery<T>(path: string, live: boolean | number = true, load: (path: string) => Promise<T> = get): Query<T> {
   const [state, setState] = useState<Query<T> & { path: string }>({ path });
-  const seconds = live ? Number(preferences.refresh) : 0;
+  const chosen = live ? Number(preferences.refresh) : 0;
+  const seconds = chosen > 0 && typeof live === "number" ? Math.max(chosen, live) : chosen;
 
   useEffect(() => {
     let latest = 0;

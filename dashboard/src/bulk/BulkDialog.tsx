@@ -9,12 +9,12 @@ import { t } from "../i18n";
 import { count, duration } from "../lib/format";
 import { BulkForm } from "./BulkForm";
 import { type BulkTask, newDraft, requestOf } from "./draft";
-import { Preview } from "./Preview";
+import { type PlanOptions, Preview } from "./Preview";
 import { Problems, Tally } from "./Report";
 import { rememberedJob, useJob } from "./useJob";
 
 function conditions({ fields = {}, ...filter }: RecordFilter): string {
-  const pairs = [...Object.entries(filter).filter(([name]) => name !== "order"), ...Object.entries(fields)];
+  const pairs = [...Object.entries(filter).filter(([name]) => !["order", "unsettled"].includes(name)), ...Object.entries(fields)];
   return pairs.map((pair) => pair.join("=")).join(", ");
 }
 
@@ -38,10 +38,11 @@ function Target({ task: { file, records, filter } }: { task: BulkTask }) {
 function Progress({ job, onStop }: { job?: Job; onStop: () => void }) {
   const [stopping, setStopping] = useState(false);
   const done = job?.progress ?? 0;
-  const text = job?.plan ? t.bulk.progress(count(done), count(job.plan.count)) : t.records.scanned(count(done));
+  const total = job?.plan ? job.plan.count + job.plan.to_free : 0;
+  const text = job?.plan ? t.bulk.progress(count(done), count(total)) : t.records.scanned(count(done));
   return (
     <>
-      <progress aria-label={text} {...(job?.plan && { value: done, max: job.plan.count })} />
+      <progress aria-label={text} {...(job?.plan && { value: done, max: total })} />
       <div class="spread">
         <span role="status">{text}</span>
         <button
@@ -59,8 +60,9 @@ function Progress({ job, onStop }: { job?: Job; onStop: () => void }) {
 
 function Result({ job, summary, onClose }: { job: Job; summary: Summary; onClose: () => void }) {
   const { done, stale, undecided, failed, remaining, error, cached_for_millis } = summary;
-  const { unchanged = 0, unmatched = 0, problems = 0, not_in_file = 0 } = job.plan ?? {};
-  const complete = done === summary.count && problems + unmatched === 0;
+  const { unchanged = 0, unmatched = 0, problems = 0, to_free = 0 } = job.plan ?? {};
+  const doubtful = job.plan?.doubtful.count ?? 0;
+  const complete = done === summary.count && problems + unmatched + doubtful === 0;
   return (
     <div class="dialog-body result">
       <Notice
@@ -84,7 +86,8 @@ function Result({ job, summary, onClose }: { job: Job; summary: Summary; onClose
           unchanged,
           unmatched,
           problems,
-          not_in_file,
+          doubtful,
+          unmentioned: (job.plan?.unmentioned.count ?? 0) - to_free,
         }}
       />
       <Problems job={job} />
@@ -103,9 +106,13 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
   const { job, error, sending = false, plan, apply, stop, reset } = useJob(task ? undefined : rememberedJob());
   const hasForm = task && (task.file !== undefined || task.verb === "settle");
   const applying = job?.state === "applying";
-  const preview = (again: boolean) => task && plan({ ...requestOf(task, draft), again });
+  const [options, setOptions] = useState<PlanOptions>({});
+  function preview(chosen: PlanOptions) {
+    setOptions(chosen);
+    if (task) plan({ ...requestOf(task, draft), ...chosen });
+  }
   useLayoutEffect(() => {
-    if (!hasForm) preview(false);
+    if (!hasForm) preview({});
     // eslint-disable-next-line react-hooks/exhaustive-deps -- only when the dialog opens
   }, []);
 
@@ -131,7 +138,7 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
           plan={job.plan}
           busy={sending}
           onApply={confirm}
-          onAgain={task && (() => preview(true))}
+          onReplan={task && ((changes) => preview({ ...options, ...changes }))}
           onBack={back}
         >
           {job.plan.verb === "purge" && task && hasOpenRecords(task) && <Notice tone="bad">{t.bulk.openRisk}</Notice>}
@@ -145,7 +152,7 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
           task={task}
           draft={draft}
           change={(changes) => setDraft({ ...draft, ...changes })}
-          onPreview={() => preview(false)}
+          onPreview={() => preview({})}
           onClose={close}
         >
           {failure}

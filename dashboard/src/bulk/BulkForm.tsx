@@ -1,5 +1,4 @@
 import type { ComponentChildren } from "preact";
-import { useCallback } from "preact/hooks";
 import { Choice, outcomeOptions, ResponseFields } from "../actions/Fields";
 import { type FileInfo, verbs } from "../api/bulk";
 import { post } from "../api/client";
@@ -8,7 +7,7 @@ import { ErrorNotice } from "../components/States";
 import { Prose } from "../components/Text";
 import { t } from "../i18n";
 import { type BulkTask, columnNames, type DraftProps, type Upload } from "./draft";
-import { MatchFields, OutcomeColumnFields } from "./FileFields";
+import { ColumnField, MatchFields, OutcomeColumnFields } from "./FileFields";
 
 /** `columns` are those of the file, if there is one. */
 function SettleFields({ draft, change, columns }: DraftProps & { columns?: string[] }) {
@@ -42,13 +41,18 @@ function SettleFields({ draft, change, columns }: DraftProps & { columns?: strin
   );
 }
 
-function FileForm({ file: { content }, draft, change }: DraftProps & { file: Upload }) {
-  const inspect = useCallback((encoding: string) => post<FileInfo>("bulk/columns", { content, encoding }), [content]);
-  const { data, error } = useQuery(draft.encoding, false, inspect);
+const inspect = (file: string) => post<FileInfo>("bulk/columns", JSON.parse(file) as object);
+
+function FileForm({ file, draft, change }: DraftProps & { file: Upload }) {
+  const { encoding, sheet } = draft;
+  const { data, error } = useQuery(JSON.stringify({ upload: file.id, encoding, sheet }), false, inspect);
   const fields = { draft, change, columns: data ? columnNames(data) : [] };
   return (
     <>
       {error && <ErrorNotice error={error} />}
+      {data && data.sheets.length > 1 && (
+        <ColumnField name="sheet" label={t.bulk.sheet} columns={data.sheets} value={data.sheet} onChange={(sheet) => change({ sheet })} />
+      )}
       <MatchFields {...fields} />
       <Choice
         name="verb"

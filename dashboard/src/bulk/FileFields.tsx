@@ -12,7 +12,7 @@ interface ColumnProps {
   onChange: (column: string) => void;
 }
 
-function ColumnField({ name, label, columns, value, none, onChange }: ColumnProps) {
+export function ColumnField({ name, label, columns, value, none, onChange }: ColumnProps) {
   return (
     <label class="field">
       <span>{label}</span>

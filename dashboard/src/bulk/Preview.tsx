@@ -4,8 +4,9 @@ import { ReasonField } from "../actions/Fields";
 import type { Example, Job, Plan } from "../api/bulk";
 import { Notice } from "../components/States";
 import { Text } from "../components/Text";
-import { t } from "../i18n";
+import { t, translated } from "../i18n";
 import { count } from "../lib/format";
+import { Groups, TimeRange } from "./Groups";
 import { Problems, Tally } from "./Report";
 
 function ExampleResponse({ example: { row, status, headers, body, tombstone } }: { example: Example }) {
@@ -25,14 +26,13 @@ function ExampleResponse({ example: { row, status, headers, body, tombstone } }:
   );
 }
 
-function CountField({ expected }: { expected: number }) {
+function CountField({ name, label, expected }: { name: string; label: string; expected: number }) {
   const [typed, setTyped] = useState("");
-  const label = t.bulk.typeCount(count(expected));
   return (
     <label class="field">
       <span>{label}</span>
       <input
-        name="count"
+        name={name}
         inputMode="numeric"
         value={typed}
         ref={(input) =>
@@ -44,23 +44,29 @@ function CountField({ expected }: { expected: number }) {
   );
 }
 
+export interface PlanOptions {
+  /** Includes the records that an operator has handled before. */
+  again?: boolean;
+  free_unmentioned?: boolean;
+}
+
 interface PreviewProps {
   job: Job;
   plan: Plan;
   busy: boolean;
   onApply: (reason: string) => void;
-  /** Plans again, with the records that an operator has handled before. */
-  onAgain?: () => void;
+  onReplan?: (changes: PlanOptions) => void;
   onBack: () => void;
   /** Why the confirmation failed. */
   children: ComponentChildren;
 }
 
 /** The result of the dry run. An action that lets requests run again needs the count to be typed. */
-export function Preview({ job, plan, busy, onApply, onAgain, onBack, children }: PreviewProps) {
+export function Preview({ job, plan, busy, onApply, onReplan, onBack, children }: PreviewProps) {
   const [reason, setReason] = useState("");
-  const { verb, file, happened, refused, did_not_happen, unchanged, unmatched, problems, not_in_file } = plan;
-  const risky = verb === "purge" || did_not_happen > 0;
+  const { verb, file, happened, refused, did_not_happen, unchanged, unmatched, problems, to_free } = plan;
+  const total = plan.count + to_free;
+  const risky = verb === "purge" || did_not_happen + to_free > 0;
   return (
     <form
       class="preview"
@@ -71,12 +77,13 @@ export function Preview({ job, plan, busy, onApply, onAgain, onBack, children }:
       }}
     >
       <div>
-        <strong>{plan.count > 0 ? t.bulk.dryRun : t.bulk.nothingToDo}</strong>
+        <strong>{total > 0 ? t.bulk.dryRun : t.bulk.nothingToDo}</strong>
         {file && (
           <small>
-            {t.bulk.readAs} <Text value={[file.encoding, ...file.match].join(" · ")} />
+            {t.bulk.readAs} <Text value={[file.encoding, file.sheet, ...file.match].filter(Boolean).join(" · ")} />
           </small>
         )}
+        <TimeRange plan={plan} />
       </div>
       <Tally
         numbers={{
@@ -87,29 +94,30 @@ export function Preview({ job, plan, busy, onApply, onAgain, onBack, children }:
           unchanged,
           unmatched,
           problems,
-          not_in_file,
         }}
       />
+      <Groups plan={plan} onFree={onReplan && ((free_unmentioned) => onReplan({ free_unmentioned }))} />
       {plan.warnings.map((warning) => (
         <Notice tone="warning">
-          <Text value={warning} />
+          <Text value={translated(warning)} />
         </Notice>
       ))}
       {plan.examples.map((example) => (
         <ExampleResponse example={example} />
       ))}
       <Problems job={job} />
-      {onAgain && plan.rows.some(({ code }) => code === "handled-before") && (
-        <button type="button" disabled={busy} onClick={onAgain}>
+      {onReplan && plan.rows.some(({ code }) => code === "handled-before") && (
+        <button type="button" disabled={busy} onClick={() => onReplan({ again: true })}>
           {t.bulk.again}
         </button>
       )}
-      {plan.count > 0 && (
+      {total > 0 && (
         <>
           {risky && <Notice tone="warning">{verb === "purge" ? t.bulk.purgeRisk : t.bulk.retryRisk}</Notice>}
           <div class="field-pairs">
             <ReasonField value={reason} focused={false} onChange={setReason} />
-            {risky && <CountField expected={plan.count} />}
+            {risky && plan.count > 0 && <CountField name="count" label={t.bulk.typeCount(count(plan.count))} expected={plan.count} />}
+            {to_free > 0 && <CountField name="toFree" label={t.bulk.typeFreed(count(to_free))} expected={to_free} />}
           </div>
         </>
       )}
@@ -118,9 +126,9 @@ export function Preview({ job, plan, busy, onApply, onAgain, onBack, children }:
         <button type="button" disabled={busy} onClick={onBack}>
           {t.bulk.back}
         </button>
-        {plan.count > 0 && (
+        {total > 0 && (
           <button type="submit" class={risky ? "primary danger" : "primary"} aria-disabled={busy}>
-            {t.bulk.confirm[verb](t.bulk.records(count(plan.count)))}
+            {t.bulk.confirm[verb](t.bulk.records(count(total)))}
           </button>
         )}
       </footer>

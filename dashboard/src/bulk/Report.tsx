@@ -1,11 +1,11 @@
 import { useState } from "preact/hooks";
-import type { Job, Row } from "../api/bulk";
+import type { Job, Plan, Row } from "../api/bulk";
 import { type ApiError, asApiError, get } from "../api/client";
 import { Icon } from "../components/Icon";
 import { ErrorNotice } from "../components/States";
 import { Table } from "../components/Table";
 import { Text } from "../components/Text";
-import { t } from "../i18n";
+import { t, translated } from "../i18n";
 import { downloadCsv } from "../lib/csv";
 import { count } from "../lib/format";
 
@@ -27,10 +27,30 @@ export function Tally({ numbers }: { numbers: Partial<Record<keyof typeof t.bulk
   );
 }
 
-const problemsOf = ({ plan, summary }: Job): Row[] => [
-  ...(summary?.rows ?? []),
-  ...["problem", "unmatched"].flatMap((wanted) => plan?.rows.filter(({ state }) => state === wanted) ?? []),
-];
+/** The doubtful records that no problem row shows, such as that of a skipped row. */
+function otherDoubts({ rows, doubtful }: Plan): Row[] {
+  const shown = new Set(rows.filter(({ state }) => state === "problem").map((row) => `${row.line} ${row.code}`));
+  return doubtful.rows.filter((row) => !shown.has(`${row.line} ${row.code}`));
+}
+
+function problemsOf({ plan, summary }: Job): Row[] {
+  const having = (wanted: Row["state"]) => plan?.rows.filter(({ state }) => state === wanted) ?? [];
+  return [...(summary?.rows ?? []), ...having("problem"), ...(plan ? otherDoubts(plan) : []), ...having("unmatched")];
+}
+
+function wholePlan(plan: Plan): Row[] {
+  return [...plan.rows, ...otherDoubts(plan).filter(({ state }) => state === "problem"), ...plan.unmentioned.rows];
+}
+
+/** The server's message has the details. Other languages have a text for its code, unless they know the sentence. */
+function Message({ row: { code, message } }: { row: Row }) {
+  const text = translated(message);
+  return (
+    <small title={message}>
+      <Text value={text === message ? (t.bulk.codes[code] ?? message) : text} />
+    </small>
+  );
+}
 
 function problemCount({ plan, summary }: Job): number {
   return (
@@ -49,7 +69,7 @@ export function Problems({ job }: { job: Job }) {
       const whole = await get<Job>(`bulk/jobs/${job.id}?rows=${maxReportRows}`);
       const [name, all] = whole.summary
         ? ["nebis-problems.csv", problemsOf(whole)]
-        : ["nebis-plan.csv", whole.plan?.rows ?? []];
+        : ["nebis-plan.csv", whole.plan ? wholePlan(whole.plan) : []];
       downloadCsv(name, ["line", "value", "record_id", "state", "code", "message"], all);
     } catch (failure) {
       setError(asApiError(failure));
@@ -76,17 +96,15 @@ export function Problems({ job }: { job: Job }) {
           <Table
             compact
             rows={rows}
-            rowKey={(row) => `${row.line} ${row.record_id}`}
+            rowKey={(row) => `${row.line} ${row.record_id} ${row.code}`}
             columns={[
-              Boolean(job.plan?.file) && { title: t.bulk.line, kind: "number", cell: (row) => row.line },
+              Boolean(job.plan?.file) && { title: t.bulk.line, kind: "number", cell: (row) => row.line || "–" },
               {
                 title: t.bulk.problem,
                 cell: (row) => (
                   <>
                     <Text value={row.value || row.record_id} mono />
-                    <small lang="en">
-                      <Text value={row.message} />
-                    </small>
+                    <Message row={row} />
                   </>
                 ),
               },

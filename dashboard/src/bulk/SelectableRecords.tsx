@@ -26,7 +26,7 @@ export function SelectableRecords({ records, columns, filter }: SelectableProps)
   const selected = records.filter((record) => selection === "all-matches" || selection.includes(rowKey(record)));
   const matches = selection === "all-matches" && filter;
   const wholePage = selected.length === records.length;
-  const unknown = selected.filter(({ status }) => status === "unknown");
+  const unknown = selected.filter((record) => record.awaits_outcome);
   const select = (rows: StoredRecord[]) => setSelection(rows.map(rowKey));
   const start = (verb: Verb) =>
     startBulk({ verb, ...(matches ? { filter: matches } : { records: selected }), onApply: () => select([]) });

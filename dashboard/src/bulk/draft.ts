@@ -4,8 +4,8 @@ import { type Outcome, outcomes, type RecordFilter, type StoredRecord } from "..
 
 export interface Upload {
   name: string;
-  /** The bytes, compressed and in base64. */
-  content: string;
+  /** Of the server's copy. */
+  id: string;
 }
 
 /** What the operator chose before the dialog opened: records, all matches of a filter, or a file. */
@@ -28,6 +28,7 @@ export interface Draft {
   response: ResponseDraft;
   refusal: ResponseDraft;
   encoding: string;
+  sheet: string;
   match: { column: string; what: string }[];
   outcomeColumn: string;
   /** The values of the outcome column, separated by commas. */
@@ -44,6 +45,7 @@ export const newDraft = (verb: Verb): Draft => ({
   response: emptyResponse,
   refusal: emptyResponse,
   encoding: "",
+  sheet: "",
   match: [{ column: "", what: "" }],
   outcomeColumn: "",
   values: {},
@@ -88,7 +90,8 @@ export function requestOf({ records, filter, file }: BulkTask, draft: Draft) {
     records: records?.map(({ id, version, status }) => ({ id, version, status })),
     filter,
     file: file && {
-      content: file.content,
+      upload: file.id,
+      sheet: draft.sheet,
       encoding: draft.encoding,
       match: draft.match.filter(({ column }) => column).map(({ column, what }) => `${what.trim()}=${column}`),
       ...(outcome === "column" && {

@@ -89,7 +89,7 @@ export function useJob(resumed?: string) {
     apply: (reason: string) => {
       if (!job?.plan || sending) return;
       rememberJob(job.id);
-      send(`bulk/jobs/${job.id}/apply`, { count: job.plan.count, reason });
+      send(`bulk/jobs/${job.id}/apply`, { count: job.plan.count, to_free: job.plan.to_free, reason });
     },
     stop: () => job && send(`bulk/jobs/${job.id}/stop`, {}),
   };

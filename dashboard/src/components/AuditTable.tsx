@@ -1,5 +1,7 @@
-import type { AuditEntry } from "../api/types";
-import { t } from "../i18n";
+import type { AuditAction, AuditEntry } from "../api/types";
+import { t, translated } from "../i18n";
+import { count } from "../lib/format";
+import { href } from "../lib/route";
 import { Badge, type Tone } from "./Badge";
 import { RecordLink } from "./RecordLink";
 import { Table } from "./Table";
@@ -13,20 +15,43 @@ const tones: Record<AuditEntry["result"], Tone> = {
   uncertain: "warning",
 };
 
-export function AuditTable({ entries, withRecord }: { entries: AuditEntry[]; withRecord: boolean }) {
+export const asAction = (entry: AuditEntry): AuditAction => ({
+  newest: entry,
+  oldest_id: entry.id,
+  entries: 1,
+  actions: { [entry.action]: 1 },
+  results: { [entry.result]: 1 },
+});
+
+/** The list of entries starts below its cursor, so that is the id after the newest one. */
+function entriesHref({ newest, oldest_id }: AuditAction) {
+  const cursor = (BigInt(`0x${newest.id}`) + BigInt(1)).toString(16).padStart(newest.id.length, "0");
+  return href("audit", { oldest: oldest_id, before: cursor });
+}
+
+function counted<Name extends string>(counts: Partial<Record<Name, number>>, words: Record<Name, string>) {
+  const pairs = Object.entries(counts) as [Name, number][];
+  return pairs.map(([name, number]) => ({ name, text: words[name] + (pairs.length > 1 ? ` · ${count(number)}` : "") }));
+}
+
+export function AuditTable({ actions, withRecord }: { actions: AuditAction[]; withRecord: boolean }) {
   return (
     <Table
-      rows={entries}
-      rowKey={(entry) => entry.id}
+      rows={actions}
+      rowKey={({ newest }) => newest.id}
       columns={[
         {
           title: t.audit.action,
           kind: "main",
-          cell: (entry) => (
+          cell: ({ newest, actions }) => (
             <>
-              <strong>{t.audit.actions[entry.action]}</strong>
+              {counted(actions, t.audit.actions).map(({ text }) => (
+                <div>
+                  <strong>{text}</strong>
+                </div>
+              ))}
               <small>
-                <Timestamp time={entry.time} />
+                <Timestamp time={newest.time} />
               </small>
             </>
           ),
@@ -34,34 +59,38 @@ export function AuditTable({ entries, withRecord }: { entries: AuditEntry[]; wit
         withRecord && {
           title: t.fields.id,
           kind: "fit",
-          cell: (entry) => (
+          cell: (action) => (
             <>
-              {entry.record_id && <RecordLink id={entry.record_id} />}
+              {action.entries > 1 ? (
+                <a class="row-link" href={entriesHref(action)}>
+                  {t.bulk.records(count(action.entries))}
+                </a>
+              ) : (
+                action.newest.record_id && <RecordLink id={action.newest.record_id} />
+              )}
               <small>
-                <Text value={entry.operation} />
+                <Text value={action.newest.operation} />
               </small>
             </>
           ),
         },
         {
           title: t.audit.actor,
-          cell: (entry) => (
+          cell: ({ newest }) => (
             <>
-              <Text value={entry.actor} />
+              <Text value={newest.actor} />
               <small>
-                <Text value={entry.source} />
+                <Text value={newest.source} />
               </small>
             </>
           ),
         },
         {
           title: t.audit.reason,
-          cell: (entry) => (
+          cell: ({ newest, entries }) => (
             <>
-              <Text value={entry.reason} block />
-              <small>
-                <Text value={entry.detail} />
-              </small>
+              <Text value={newest.reason} block />
+              <small>{entries === 1 && <Text value={translated(newest.detail)} />}</small>
             </>
           ),
         },
@@ -69,7 +98,8 @@ export function AuditTable({ entries, withRecord }: { entries: AuditEntry[]; wit
           title: t.audit.result,
           narrow: "bare",
           kind: "fit",
-          cell: (entry) => <Badge tone={tones[entry.result]}>{t.audit.results[entry.result]}</Badge>,
+          cell: ({ results }) =>
+            counted(results, t.audit.results).map(({ name, text }) => <Badge tone={tones[name]}>{text}</Badge>),
         },
       ]}
     />

@@ -21,8 +21,11 @@ export const statusTones: Record<RecordStatus, Tone> = {
 export const storesError = ({ status, response_status }: StoredRecord) =>
   status === "success" && (response_status ?? 0) >= 400;
 
+export const isAbandoned = (record: StoredRecord) => record.status === "processing" && record.awaits_outcome;
+
 export function StatusBadge({ record }: { record: StoredRecord }) {
   const { status, response_status: code } = record;
+  if (isAbandoned(record)) return <Badge tone="warning">{t.records.abandoned}</Badge>;
   if (code && storesError(record))
     return <Badge tone={code >= 500 ? "bad" : "neutral"}>{`${t.records.storedError} · ${code}`}</Badge>;
   return <Badge tone={statusTones[status]}>{[t.statuses[status], code].filter(Boolean).join(" · ")}</Badge>;

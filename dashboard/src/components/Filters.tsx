@@ -1,3 +1,4 @@
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Operation } from "../api/types";
 import { useQuery } from "../api/useQuery";
 import { t } from "../i18n";
@@ -26,6 +27,39 @@ export function Select<Value extends string>({ label, value, options, onChange, 
         </option>
       ))}
     </select>
+  );
+}
+
+interface TextFilterProps {
+  name: string;
+  label: string;
+  value?: string;
+  onChange: (value: string) => void;
+}
+
+/** Applies on Enter, on leaving the field, and as soon as it is emptied. */
+export function TextFilter({ name, label, value = "", onChange }: TextFilterProps) {
+  const field = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    if (field.current) field.current.value = value;
+  }, [value]);
+  return (
+    <input
+      ref={field}
+      class="text-filter"
+      type="search"
+      name={name}
+      placeholder={label}
+      aria-label={label}
+      autocomplete="off"
+      autocapitalize="off"
+      spellcheck={false}
+      onInput={({ currentTarget: input }) => {
+        if (!input.value) onChange("");
+      }}
+      {...(name === "field" && { pattern: "[^=]+=.*", title: label })}
+      onChange={({ currentTarget: input }) => input.reportValidity() && onChange(input.value.trim())}
+    />
   );
 }
 

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import type { ApiError } from "../api/client";
 import { type Query, refreshAll } from "../api/useQuery";
-import { t } from "../i18n";
+import { t, translated } from "../i18n";
 import type { Tone } from "./Badge";
 import { Icon, type IconName } from "./Icon";
 import { Prose, Text } from "./Text";
@@ -45,6 +45,8 @@ export function explain({ status, problem }: ApiError): { title: string; help: s
   if (problem.code === "admin-tables-missing") return t.errors.migration;
   if (problem.code === "record-not-found") return t.errors.notFound;
   if (problem.code === "job-not-found") return t.errors.noJob;
+  if (problem.code === "upload-not-found") return t.errors.noUpload;
+  if (problem.code === "column-needed") return t.errors.columnNeeded;
   if (problem.code === "unavailable") return t.errors.unavailable;
   if (status === 400 || status === 413) return t.errors.invalid;
   if (status === 401) return t.errors.unauthorized;
@@ -53,10 +55,10 @@ export function explain({ status, problem }: ApiError): { title: string; help: s
   return t.errors.other;
 }
 
-/** The server's own words, which are always English. */
+/** The server's own words. Only the common ones have a translation. */
 function ServerMessage({ error: { status, problem } }: { error: ApiError }) {
   if (status === 0) return null;
-  const text = [problem.detail ?? `HTTP ${status}`, problem.hint].filter(Boolean).join(" – ");
+  const text = [problem.detail ?? `HTTP ${status}`, problem.hint ?? ""].filter(Boolean).map(translated).join(" – ");
   return (
     <p class="server-message" lang="en">
       <Text value={text} />

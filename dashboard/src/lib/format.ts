@@ -31,6 +31,9 @@ export const percent = (rate: number) => format(rate, { style: "percent", maximu
 /** A count that the server stops at `limit`. */
 export const limitedCount = (value: number, limit: number) => count(value) + (value >= limit ? "+" : "");
 
+export const partialCount = ({ records, complete }: { records: number; complete: boolean }) =>
+  count(records) + (complete ? "" : "+");
+
 export function duration(millis: number): string {
   const [unit, size] = units.find(([, size]) => millis >= size) ?? ["millisecond", 1];
   const value = millis / size;

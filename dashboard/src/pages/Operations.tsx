@@ -6,7 +6,7 @@ import { OperationFilter } from "../components/Filters";
 import { Card, Fact, Facts, Meter, PageHeader } from "../components/Layout";
 import { Empty, Loaded, Notice } from "../components/States";
 import { Text } from "../components/Text";
-import { t } from "../i18n";
+import { t, translated } from "../i18n";
 import { count, duration, percent } from "../lib/format";
 import { href } from "../lib/route";
 
@@ -36,7 +36,7 @@ function Policy({ operation }: { operation: Operation }) {
   return (
     <Facts>
       <Fact name={t.operations.keyRule}>
-        <Text value={operation.key_rule} />
+        <Text value={translated(operation.key_rule)} />
       </Fact>
       <Fact name={t.operations.mode}>
         <Text value={operation.mode} mono />

@@ -6,7 +6,7 @@ import { OperationFilter } from "../components/Filters";
 import { PageHeader } from "../components/Layout";
 import { Empty, Notice } from "../components/States";
 import { Ago, Text } from "../components/Text";
-import { t } from "../i18n";
+import { t, translated } from "../i18n";
 import { useShell } from "../lib/context";
 import { requestColumns } from "./records/columns";
 import { ExportRecords } from "./records/ExportRecords";
@@ -15,7 +15,7 @@ import { RecordList } from "./records/RecordList";
 import { useFilters } from "./records/useRecordList";
 
 function Why({ record: { cause, created } }: { record: StoredRecord }) {
-  const clues = [cause?.kind === "exception" && cause.exception_type, cause?.detail].filter(Boolean);
+  const clues = [cause?.kind === "exception" && cause.exception_type, translated(cause?.detail ?? "")].filter(Boolean);
   return (
     <>
       {t.causes[cause?.kind ?? "unrecorded"]}
@@ -29,7 +29,7 @@ function Why({ record: { cause, created } }: { record: StoredRecord }) {
 
 export function Unknown({ query: { operation, from, to, cursor } }: { query: Parameters }) {
   const mayAct = useShell().session.role === "operator";
-  const filters = useFilters("unknown", { operation, from, to }, { status: "unknown", order: "oldest" });
+  const filters = useFilters("unknown", { operation, from, to }, { status: "unknown,processing", unsettled: "true", order: "oldest" });
   return (
     <>
       <PageHeader {...t.pages.unknown}>

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Performs a plan in batches. The audit entries of a batch are written before it starts, and their results afterwards.
 #include "admin/action_rules.hpp"
+#include "admin/audit_actions.hpp"
 #include "admin/bulk/asking.hpp"
 #include "admin/bulk/steps.hpp"
 #include "base/json_writer.hpp"
@@ -29,11 +30,12 @@ std::span<const Step> next_batch(std::span<const Step> steps, Verb verb) {
 class Batch {
 public:
     Batch(Admin::State& state, const admin::Fleet& fleet, std::span<const Step> steps, const Author& author,
-          Summary& summary)
+          const std::string& action_id, Summary& summary)
         : state_(state),
           fleet_(fleet),
           steps_(steps),
           author_(author),
+          action_id_(action_id),
           summary_(summary),
           table_(table_of(fleet, steps.front().view)),
           operation_(admin::operation_of(state, fleet, steps.front().view.record.operation)),
@@ -71,6 +73,8 @@ private:
         entry.version = std::min<std::uint64_t>(record.version, INT64_MAX);
         entry.detail = "the record was " + std::string(nebis::to_string(record.status));
         if (step.row.line > 0) entry.detail += "; line " + std::to_string(step.row.line) + " of a file";
+        if (step.unmentioned) entry.detail += "; not mentioned in a file";
+        admin::put_in_action(entry, action_id_, entries_.size());
         return entry;
     }
 
@@ -173,6 +177,7 @@ private:
     const admin::Fleet& fleet_;
     const std::span<const Step> steps_;
     const Author& author_;
+    const std::string& action_id_;
     Summary& summary_;
     const admin::Table* const table_;
     const runtime::OperationNote operation_;
@@ -191,10 +196,12 @@ Result<Summary> apply(const Admin& admin, const Plan& plan, const Author& author
     Summary summary;
     summary.verb = plan.steps->verb;
     summary.count = summary.remaining = steps.size();
+    const std::string action_id = admin::new_action_id();
     while (summary.remaining > 0 && !summary.error) {
         summary.stopped = control.stop.stop_requested();
         if (summary.stopped) break;
-        Batch batch(admin.state(), *fleet, next_batch(steps.last(summary.remaining), summary.verb), author, summary);
+        Batch batch(admin.state(), *fleet, next_batch(steps.last(summary.remaining), summary.verb), author, action_id,
+                    summary);
         if (auto ran = batch.run(control); !ran) {
             if (summary.remaining == summary.count) return std::move(ran).error();
             summary.error = std::move(ran).error();

@@ -26,7 +26,8 @@ std::string_view without_blanks(std::string_view text) {
     return text;
 }
 
-/// The digits of "1234567" or "1,234,567".
+}  // namespace
+
 std::optional<std::string> ungrouped(std::string_view text) {
     if (only_digits(text)) return std::string(text);
     const std::size_t first = text.find_first_not_of("0123456789");
@@ -44,7 +45,11 @@ std::optional<std::string> ungrouped(std::string_view text) {
     return text.empty() && only_digits(digits) ? std::optional(digits) : std::nullopt;
 }
 
-}  // namespace
+bool is_distinctive(std::string_view value) {
+    const auto none = std::string_view::npos;
+    if (value.find_first_not_of("0123456789") == none) return value.size() > 8;
+    return value.find_first_not_of("0123456789.,-/: ") != none && value.find_first_of("0123456789") != none;
+}
 
 std::string_view bare_cell(std::string_view cell) {
     cell = without_blanks(cell);
@@ -82,23 +87,6 @@ std::string loose_form(std::string_view value) {
         if (value.ends_with(fraction)) whole.remove_suffix(fraction.size());
     const auto digits = ungrouped(whole);
     return digits ? as_spreadsheet_number(*digits) : folded_name(value);
-}
-
-std::optional<std::string> json_number(std::string_view cell, bool point_may_group) {
-    const std::string sign = cell.starts_with('-') ? "-" : "";
-    if (cell.starts_with('-') || cell.starts_with('+')) cell.remove_prefix(1);
-    std::string fraction;
-    if (const std::size_t mark = cell.find_last_of(".,");
-        mark != std::string_view::npos && cell.find(cell[mark]) == mark) {
-        const std::string_view decimals = cell.substr(mark + 1);
-        const bool may_group = decimals.size() == 3 && mark <= 3 && !cell.starts_with('0');
-        if (!only_digits(decimals) || (may_group && (cell[mark] == ',' || point_may_group))) return std::nullopt;
-        fraction = "." + std::string(decimals);
-        cell = cell.substr(0, mark);
-    }
-    const auto whole = ungrouped(cell);
-    if (!whole || (whole->size() > 1 && whole->starts_with('0'))) return std::nullopt;
-    return sign + *whole + fraction;
 }
 
 }  // namespace nebis::bulk

@@ -15,6 +15,11 @@ std::string_view bare_cell(std::string_view cell);
 /// Equal for names that differ only in case, or in their use of spaces, hyphens and underscores.
 std::string folded_name(std::string_view name);
 
+/// The digits of "1234567" or "1,234,567".
+std::optional<std::string> ungrouped(std::string_view text);
+/// False for what may equal a cell by chance: a row number, an amount, a date or a word.
+bool is_distinctive(std::string_view value);
+
 /// True for "1.23457E+17".
 bool is_scientific(std::string_view cell);
 /// True for more digits than a spreadsheet keeps.
@@ -23,9 +28,5 @@ bool is_long_number(std::string_view cell);
 std::string as_spreadsheet_number(std::string_view value);
 /// Equal for a value and for the forms that reformatting may give it. It is used to report a row, never to match it.
 std::string loose_form(std::string_view value);
-
-/// Converts "12.50", "12,50" or "1.234,50" to a JSON number. Empty for other text, and for an ambiguous number:
-/// "1,234", and "1.234" if `point_may_group`.
-std::optional<std::string> json_number(std::string_view cell, bool point_may_group);
 
 }  // namespace nebis::bulk

@@ -12,7 +12,6 @@
 namespace nebis::bulk {
 namespace {
 
-constexpr std::size_t max_csv_rows = 250'000, max_csv_cells = 4'000'000, max_csv_columns = 1'024;
 constexpr std::size_t sampled_rows = 200;
 
 class CsvReader {
@@ -143,7 +142,7 @@ Result<Csv> parse_csv(std::string_view text, char delimiter) {
         if (row->width() == 0) continue;
         cells += row->cells.size();
         if (csv.rows.size() == max_csv_rows || cells > max_csv_cells)
-            return bad_input("the file has more than 250000 rows or 4 million cells", "split it into several files");
+            return bad_input("the file has more than 250000 rows or 4 million cells", "export a shorter time range");
         row->cells.shrink_to_fit();
         csv.rows.push_back(*std::move(row));
     }

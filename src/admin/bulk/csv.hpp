@@ -10,6 +10,8 @@
 
 namespace nebis::bulk {
 
+inline constexpr std::size_t max_csv_rows = 250'000, max_csv_cells = 4'000'000, max_csv_columns = 1'024;
+
 struct CsvRow {
     std::size_t line = 0;  ///< where it starts, from 1
     std::vector<std::string> cells;

@@ -5,6 +5,7 @@
 #include "admin/bulk/decoding.hpp"
 #include "admin/bulk/matcher.hpp"
 #include "admin/bulk/planner.hpp"
+#include "admin/bulk/reconciliation.hpp"
 
 #include <algorithm>
 #include <set>
@@ -30,10 +31,19 @@ public:
         if (const auto match = matcher.find(*header); !match.records.empty() || !match.doubt.empty())
             sheet_.drop_header();
         if (auto prepared = planner_.prepare_responses(&sheet_); !prepared) return prepared;
-        for (const CsvRow& row : sheet_.rows)
-            if (auto added = add_row(row, matcher.find(row)); !added) return added;
+        std::optional<Reconciliation> reconciliation;
+        if (request_.verb != Verb::purge && !columns_.empty())
+            reconciliation.emplace(planner_, sheet_, columns_.front());
+        for (const CsvRow& row : sheet_.rows) {
+            Matcher::Match match = matcher.find(row);
+            if (reconciliation) reconciliation->add(row, match);
+            if (auto added = add_row(row, std::move(match)); !added) return added;
+        }
         describe();
-        return {};
+        if (!reconciliation) return {};
+        auto reconciled = reconciliation->finish();
+        drop_rows_with_mentions();
+        return reconciled;
     }
 
 private:
@@ -60,16 +70,19 @@ private:
         std::vector<std::size_t> cells;
         for (const CsvRow& row : sheet_.rows) std::ranges::transform(row.cells, std::back_inserter(cells), hash);
         std::ranges::sort(cells);
-        const std::string what = file_.match.empty() ? "" : folded_name(MatchRule(file_.match.front()).what);
-        return [hash, what, cells = std::move(cells)](const RecordView& view) {
+        std::vector<std::string> matched;
+        for (const std::string& text : file_.match) matched.push_back(folded_name(MatchRule(text).what));
+        return [hash, matched = std::move(matched), cells = std::move(cells)](const RecordView& view) {
             const auto has = [&](std::string_view value) {
                 return !value.empty() && std::ranges::binary_search(cells, hash(value));
             };
-            const auto has_field = [&](const Header& field) {
-                return (what.empty() || what == folded_name(field.name)) && has(field.value);
-            };
-            return std::ranges::any_of(view.fields, has_field) ||
-                   (what.empty() ? has(view.id) || has(view.key) : has(attribute_of(view, what)));
+            for (const std::string& what : matched) {
+                const auto field =
+                    std::ranges::find_if(view.fields, [&](const Header& one) { return folded_name(one.name) == what; });
+                const std::string_view value = field == view.fields.end() ? attribute_of(view, what) : field->value;
+                if (!is_amount(value) || &what == &matched.back()) return has(value);
+            }
+            return has(view.id) || has(view.key) || std::ranges::any_of(view.fields, has, &Header::value);
         };
     }
 
@@ -142,23 +155,43 @@ private:
         return text + "; filter by operation, match a second column, or use the id";
     }
 
+    /// For a row without a value of its own, such as a closing line.
+    static std::string text_of(const CsvRow& row) {
+        std::string text;
+        for (const std::string& cell : row.cells)
+            if (!bare_cell(cell).empty() && text.size() < 200)
+                text.append(text.empty() ? "" : " ").append(bare_cell(cell));
+        return text;
+    }
+
+    /// A row that mentions a record is reported as that problem, and not also as a row without a record.
+    void drop_rows_with_mentions() {
+        std::set<std::size_t> lines;
+        for (const Row& row : planner_.plan.rows)
+            if (row.code == "mentioned") lines.insert(row.line);
+        std::erase_if(planner_.plan.rows,
+                      [&](const Row& row) { return row.state == Row::State::unmatched && lines.contains(row.line); });
+    }
+
     Result<void> add_row(const CsvRow& cells, Matcher::Match match) {
         if (cells.line <= sheet_.info.header_line && match.records.empty()) return {};
         Row row{.line = cells.line,
                 .value = std::string(bare_cell(cells.cell(columns_.empty() ? 0 : columns_.front().column)))};
         const auto report = [&](Row::State state, const char* code, std::string message) {
             if (match.records.size() == 1) row.record_id = match.records.front()->id;
-            for (const RecordView* view : match.records)
+            const Row& added = planner_.plan.rows.emplace_back(with_state(row, state, code, std::move(message)));
+            for (const RecordView* view : match.records) {
                 if (state == Row::State::problem) planner_.dispute(*view, row.line);
-            planner_.plan.rows.push_back(with_state(row, state, code, std::move(message)));
+                planner_.doubt(*view, added);
+            }
             return Result<void>();
         };
-        named_.insert(match.records.begin(), match.records.end());
-        if (!match.doubt.empty()) return report(Row::State::problem, "altered-value", match.doubt);
+        if (row.value.empty()) row.value = text_of(cells);
         // A short row that names no record is a footer. A long one may have the value in another column.
         if (std::string flaw = sheet_.irregularity(cells);
-            !flaw.empty() && (!match.records.empty() || cells.cells.size() > sheet_.usual_cells))
+            !flaw.empty() && (!match.records.empty() || cells.cells.size() >= sheet_.usual_cells))
             return report(Row::State::problem, "bad-row", std::move(flaw));
+        if (!match.doubt.empty()) return report(Row::State::problem, match.code, match.doubt);
         if (match.records.empty()) return report(Row::State::unmatched, "no-record", "no record matches");
         const auto outcome = outcome_of(cells);
         if (!outcome && std::ranges::all_of(match.records, is_final, [](auto* view) { return view->record.status; }))
@@ -171,15 +204,21 @@ private:
         return planner_.consider(row, *match.records.front(), *outcome, &cells);
     }
 
-    /// One outcome for all rows is probably a mistake if the file has a status column with different values.
+    /// One outcome for all rows is probably a mistake if a column has different statuses: its title says so, or it
+    /// repeats a few words.
     void warn_of_ignored_statuses() {
         for (std::size_t column = 0; column < sheet_.info.columns.size(); ++column) {
             const std::string title = folded_name(sheet_.info.columns[column]);
-            constexpr std::array words{"status", "outcome", "result", "状态", "结果"};
-            if (std::ranges::none_of(words, [&](const char* word) { return title.ends_with(word); })) continue;
+            constexpr std::array words{"status", "state", "outcome", "result", "状态", "结果"};
+            const bool titled = std::ranges::any_of(words, [&](const char* word) { return title.ends_with(word); });
             std::set<std::string_view> values;
             for (const CsvRow* row : open_rows_) values.insert(bare_cell(row->cell(column)));
-            if (values.size() > 1)
+            const auto is_word = [](std::string_view value) {
+                return !value.empty() && value.find_first_of("0123456789") == std::string_view::npos;
+            };
+            const bool repeats_words =
+                values.size() <= 5 && values.size() * 2 <= open_rows_.size() && std::ranges::all_of(values, is_word);
+            if (values.size() > 1 && (titled || repeats_words))
                 planner_.plan.warnings.push_back("all rows get the same outcome, although the column " +
                                                  in_quotes(sheet_.name_of(column)) + " has both " +
                                                  in_quotes(*values.begin()) + " and " + in_quotes(*values.rbegin()));
@@ -190,10 +229,14 @@ private:
         FileInfo& info = planner_.plan.file.emplace(sheet_.info);
         for (const MatchColumn& one : columns_) info.match.push_back(one.what + "=" + sheet_.name_of(one.column));
         info.outcome_column = outcome_column_ ? sheet_.name_of(*outcome_column_) : "";
+        for (const std::string& name : sheet_.others.unread)
+            planner_.plan.warnings.push_back(in_quotes(name) + " in the archive cannot be read");
         if (request_.verb == Verb::purge) return;
         if (request_.outcome) warn_of_ignored_statuses();
-        for (const RecordView& view : planner_.candidates.records())
-            if (planner_.awaits_outcome(view) && !named_.contains(&view)) ++planner_.plan.not_in_file;
+        for (const std::string& field : planner_.candidates.fields())
+            if (sheet_.has_title(field) && std::ranges::count(columns_, field, &MatchColumn::what) == 0)
+                planner_.plan.warnings.push_back("the business field " + in_quotes(field) +
+                                                 " is not compared with the column of that name");
     }
 
     Planner& planner_;
@@ -204,7 +247,6 @@ private:
     std::optional<std::size_t> outcome_column_;
     std::optional<std::size_t> checked_column_;  ///< has outcomes that must agree with the one for all rows
     std::map<std::string, Outcome> meanings_;
-    std::unordered_set<const RecordView*> named_;
     std::vector<const CsvRow*> open_rows_;
 };
 

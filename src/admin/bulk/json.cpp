@@ -5,7 +5,9 @@
 #include "base/json_writer.hpp"
 #include "nebis/bulk.hpp"
 
+#include <algorithm>
 #include <array>
+#include <span>
 
 namespace nebis::bulk {
 namespace {
@@ -32,6 +34,13 @@ std::string with_rows(base::JsonObject& json, const std::vector<Row>& rows, std:
         if (counts[static_cast<std::size_t>(row.state)]++ < max_rows) shown.emplace_back(row);
     return json.array("rows", shown, row_json).flag("rows_truncated", shown.size() < rows.size()).str();
 }
+
+std::string group_json(const std::vector<Row>& rows, std::size_t max_rows) {
+    const auto shown = std::span(rows).first(std::min(rows.size(), max_rows));
+    return base::JsonObject().number("count", rows.size()).array("rows", shown, row_json).str();
+}
+
+std::string limit_json(StoreMillis time) { return time == 0 ? "null" : base::json_string(format_time(time)); }
 
 std::string example_json(const Plan::Example& example) {
     const auto header_json = [](const Header& header) {
@@ -66,6 +75,8 @@ std::string to_json(const FileInfo& file) {
         .array("columns", file.columns, base::json_string)
         .array("match", file.match, base::json_string)
         .text("outcome_column", file.outcome_column)
+        .text("sheet", file.sheet)
+        .array("sheets", file.sheets, base::json_string)
         .str();
 }
 
@@ -83,7 +94,12 @@ std::string to_json(const Plan& plan, std::size_t max_rows) {
         .text("digest", plan.digest)
         .raw("file", plan.file ? to_json(*plan.file) : "null")
         .array("warnings", plan.warnings, base::json_string)
-        .array("examples", plan.examples, example_json);
+        .array("examples", plan.examples, example_json)
+        .raw("doubtful", group_json(plan.doubtful, max_rows))
+        .raw("unmentioned", group_json(plan.unmentioned, max_rows))
+        .number("to_free", plan.to_free)
+        .raw("from", limit_json(plan.from))
+        .raw("to", limit_json(plan.to));
     return with_rows(json, plan.rows, max_rows);
 }
 

@@ -7,7 +7,7 @@
 #include "base/digest.hpp"
 
 #include <algorithm>
-#include <unordered_set>
+#include <optional>
 #include <utility>
 
 namespace nebis::bulk {
@@ -15,103 +15,30 @@ namespace {
 
 constexpr std::size_t max_records_per_value = 100;
 
-/// False for what may equal a cell by chance: a row number, an amount, a date or a word.
-bool is_distinctive(std::string_view value) {
-    const auto none = std::string_view::npos;
-    if (value.find_first_not_of("0123456789") == none) return value.size() > 8;
-    return value.find_first_not_of("0123456789.,-/: ") != none && value.find_first_of("0123456789") != none;
+std::optional<std::string> number_of(const RecordView& view, const std::string& what) {
+    const std::string_view value = attribute_of(view, what);
+    return is_long_number(value) ? std::nullopt : comparable_number(value, DecimalMark::assumed_point);
 }
 
-/// The columns that hold values of `what`. Unless the title says so, the values must be distinctive.
-std::vector<MatchColumn> columns_holding(const Sheet& sheet, const std::string& what,
-                                         const std::deque<RecordView>& records) {
-    std::unordered_set<std::string> values;
-    for (const RecordView& view : records) values.insert(loose_form(attribute_of(view, what)));
-    values.erase("");
-    std::vector<MatchColumn> found;
-    for (std::size_t column = 0; column < sheet.info.columns.size(); ++column) {
-        const std::string title = folded_name(sheet.info.columns[column]);
-        const bool titled = title == folded_name(what) || title == folded_name("fields." + what);  // as in an export
-        const auto names_record = [&](const CsvRow& row) {
-            const std::string_view cell = bare_cell(row.cell(column));
-            return (titled || is_distinctive(cell)) && values.contains(loose_form(cell));
-        };
-        if (std::ranges::any_of(sheet.rows, names_record)) found.push_back({what, column});
-    }
-    return found;
-}
-
-Result<MatchColumn> detect_column(const Sheet& sheet, const std::vector<std::string>& attributes,
-                                  const std::deque<RecordView>& records) {
-    std::vector<MatchColumn> found;
-    for (const std::string& what : attributes) {
-        for (MatchColumn& one : columns_holding(sheet, what, records)) {
-            const auto is_equivalent = [&](const MatchColumn& other) {  // as when the order number is also the key
-                return other.column == one.column && std::ranges::all_of(records, [&](const RecordView& view) {
-                           return attribute_of(view, what) == attribute_of(view, other.what);
-                       });
-            };
-            if (std::ranges::none_of(found, is_equivalent)) found.push_back(std::move(one));
-        }
-        if (what == "id" && found.size() == 1) break;  // an id is unique
-    }
-    if (found.size() == 1) return found.front();
-    if (found.size() > 1) {
-        std::string choices;
-        for (const MatchColumn& one : found)
-            choices += (choices.empty() ? "" : " or ") + in_quotes(one.what + "=" + sheet.name_of(one.column));
-        return sheet.column_needed("the rows can be matched in several ways", "match by " + choices);
-    }
-    for (auto what = attributes.rbegin(); what != attributes.rend(); ++what)
-        if (const auto column = sheet.column(*what)) return MatchColumn{*what, *column};
-    if (attributes.size() == 1 && sheet.info.columns.size() == 1) return MatchColumn{attributes.front(), 0};
-    return sheet.column_needed("no column is known to hold the ids, keys or business fields of these records",
-                               "say what to match, as in '" + attributes.back() + "=COLUMN'");
+bool holds_numbers(const std::string& what, const std::deque<RecordView>& records) {
+    const auto is_number = [&](const RecordView& view) {
+        return attribute_of(view, what).empty() || number_of(view, what);
+    };
+    return std::ranges::count(standard_attributes, what) == 0 && std::ranges::all_of(records, is_number);
 }
 
 }  // namespace
 
-Result<std::vector<MatchColumn>> choose_columns(const Sheet& sheet, const std::vector<std::string>& match,
-                                                const std::deque<RecordView>& records,
-                                                const std::vector<std::string>& fields) {
-    if (match.size() > 8) return bad_input("at most 8 columns can be matched");
-    std::vector<std::string> names{"id", "key"};
-    names.insert(names.end(), fields.begin(), fields.end());
-    if (match.empty()) {
-        const auto detected = detect_column(sheet, names, records);
-        if (!detected) return detected.error();
-        return std::vector{*detected};
+Matcher::Matcher(const Sheet& sheet, const std::vector<MatchColumn>& columns, const std::deque<RecordView>& records) {
+    for (const MatchColumn& one : columns) {
+        if (!texts_.empty() && holds_numbers(one.what, records))
+            numbers_.push_back({one, true, sheet.decimal_mark(one.column)});
+        else
+            texts_.push_back({one, sheet.is_intact(one.column)});
     }
-    names.insert(names.end(), standard_attributes.begin() + 2, standard_attributes.end());
-    std::vector<MatchColumn> columns;
-    for (const std::string& text : match) {
-        const MatchRule rule(text);
-        auto what = std::ranges::find(names, rule.what);
-        if (what == names.end()) what = std::ranges::find(names, folded_name(rule.what), folded_name);
-        if (what == names.end()) {
-            std::string hint = "write WHAT=COLUMN, where WHAT is one of:";
-            for (const std::string& name : names) hint += " " + name;
-            return sheet.column_needed("no record has the business field " + in_quotes(rule.what), hint);
-        }
-        if (rule.column.empty() && !sheet.has_title(*what)) {
-            const auto detected = detect_column(sheet, {*what}, records);
-            if (!detected) return detected.error();
-            columns.push_back(*detected);
-            continue;
-        }
-        const auto column = sheet.column(rule.column.empty() ? *what : rule.column);
-        if (!column) return column.error();
-        columns.push_back({*what, *column});
-    }
-    return columns;
-}
-
-Matcher::Matcher(const Sheet& sheet, std::vector<MatchColumn> columns, const std::deque<RecordView>& records)
-    : columns_(std::move(columns)) {
-    for (const MatchColumn& one : columns_) intact_.push_back(sheet.is_intact(one.column));
     for (const RecordView& view : records) {
         std::string exact, loose;
-        for (const MatchColumn& one : columns_) {
+        for (const MatchColumn& one : texts_) {
             base::append_framed(exact, bare_cell(attribute_of(view, one.what)));
             base::append_framed(loose, loose_form(attribute_of(view, one.what)));
         }
@@ -120,10 +47,33 @@ Matcher::Matcher(const Sheet& sheet, std::vector<MatchColumn> columns, const std
     }
 }
 
+std::string Matcher::other_number(const CsvRow& row, const RecordView& view) const {
+    for (const Column& one : numbers_) {
+        const std::string_view cell = bare_cell(row.cell(one.column));
+        const auto own = number_of(view, one.what);
+        if (!own || own != comparable_number(cell, one.decimal_mark))
+            return "the record's " + one.what + " is " + in_quotes(attribute_of(view, one.what)) +
+                   ", but the row has " + in_quotes(cell);
+    }
+    return {};
+}
+
 Matcher::Match Matcher::find(const CsvRow& row) const {
+    Match match = find_by_text(row);
+    if (!match.doubt.empty() || match.records.empty()) return match;
+    std::vector<const RecordView*> equal;
+    for (const RecordView* const view : match.records)
+        if (other_number(row, *view).empty()) equal.push_back(view);
+    if (!equal.empty()) return {std::move(equal)};
+    std::erase_if(match.records, [](const RecordView* view) { return is_final(view->record.status); });
+    if (match.records.empty()) return {};
+    return {match.records, other_number(row, *match.records.front()), "other-amount"};
+}
+
+Matcher::Match Matcher::find_by_text(const CsvRow& row) const {
     std::string exact, loose;
     bool scientific = false;
-    for (const MatchColumn& one : columns_) {
+    for (const MatchColumn& one : texts_) {
         const std::string_view cell = bare_cell(row.cell(one.column));
         if (cell.empty()) return {};
         base::append_framed(exact, cell);
@@ -135,15 +85,15 @@ Matcher::Match Matcher::find(const CsvRow& row) const {
     if (similar == by_loose_form_.end())
         return {.doubt = scientific ? "a spreadsheet has rounded this number" + remedy : ""};
     for (const RecordView* const view : similar->second) {
-        for (std::size_t i = 0; i < columns_.size(); ++i) {
-            const std::string_view value = attribute_of(*view, columns_[i].what);
-            const std::string_view cell = bare_cell(row.cell(columns_[i].column));
+        for (const Column& one : texts_) {
+            const std::string_view value = attribute_of(*view, one.what);
+            const std::string_view cell = bare_cell(row.cell(one.column));
             if (value == cell) continue;
             const bool lost_digits = as_spreadsheet_number(value) == cell;
             // Two long numbers that differ only in their last digits are simply different.
             const bool respelled =
                 as_spreadsheet_number(value) != as_spreadsheet_number(cell) || value.size() != cell.size();
-            if (same == by_value_.end() ? lost_digits || respelled : lost_digits && !intact_[i])
+            if (same == by_value_.end() ? lost_digits || respelled : lost_digits && !one.intact)
                 return {similar->second, "this may be " + in_quotes(value) + " after reformatting" + remedy};
         }
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/bulk/sheet.hpp"
+#include "admin/bulk/columns.hpp"
 
 #include <deque>
 #include <string>
@@ -10,32 +10,31 @@
 
 namespace nebis::bulk {
 
-/// A record matches a row if its attribute `what` equals the row's cell in `column`.
-struct MatchColumn {
-    std::string what;
-    std::size_t column = 0;
-};
-
-/// Resolves `File::match`. Without it, this finds the one column that names `records`, whose business fields are
-/// `fields`. **Errors**: "column-needed".
-Result<std::vector<MatchColumn>> choose_columns(const Sheet& sheet, const std::vector<std::string>& match,
-                                                const std::deque<RecordView>& records,
-                                                const std::vector<std::string>& fields);
-
 /// Finds the records that a row names. It keeps pointers to `records`.
 class Matcher {
 public:
-    Matcher(const Sheet& sheet, std::vector<MatchColumn> columns, const std::deque<RecordView>& records);
+    Matcher(const Sheet& sheet, const std::vector<MatchColumn>& columns, const std::deque<RecordView>& records);
 
     struct Match {
         std::vector<const RecordView*> records = {};  ///< at most 100
-        std::string doubt = {};  ///< if set, a cell was altered, and `records` are those that it may have named
+        std::string doubt = {};  ///< if set, a cell differs, and `records` are those that the row may be about
+        const char* code = "altered-value";  ///< of the doubt
     };
     Match find(const CsvRow& row) const;
 
 private:
-    std::vector<MatchColumn> columns_;
-    std::vector<bool> intact_;  ///< `Sheet::is_intact` of each column
+    struct Column : MatchColumn {
+        bool intact = true;  ///< `Sheet::is_intact`
+        DecimalMark decimal_mark = DecimalMark::unknown;
+    };
+
+    /// By the columns that are compared as text.
+    Match find_by_text(const CsvRow& row) const;
+    /// Says which number differs; empty if none does.
+    std::string other_number(const CsvRow& row, const RecordView& view) const;
+
+    std::vector<Column> texts_;
+    std::vector<Column> numbers_;  ///< they only confirm a match, and the records have numbers there
     std::unordered_map<std::string, std::vector<const RecordView*>> by_value_, by_loose_form_;
 };
 

@@ -25,6 +25,8 @@ Result<void> check_request(const Request& request) {
     if (request.selection.size() > max_records) return bad_input("at most 100000 records can be selected");
     if (filter && filter->archive)
         return bad_input("the keys of archived records are free already", "no action is needed");
+    if (request.free_unmentioned && (request.verb != Verb::settle || !request.file))
+        return bad_input("only a settlement from a file can free the records that the file does not mention");
     if (request.verb == Verb::purge) {
         if (filter && !request.file && !has_condition(*filter))
             return bad_input("this would purge every record", "filter by operation, time or response status");
@@ -79,7 +81,7 @@ Result<void> plan_filter(Planner& planner) {
     for (const RecordView& view : planner.candidates.records()) {
         const Row row{.value = view.key, .record_id = view.id};
         // Requests in progress are normal in a service that is running.
-        if (planner.request.verb != Verb::purge && !planner.awaits_outcome(view))
+        if (planner.request.verb != Verb::purge && !view.awaits_outcome)
             planner.plan.rows.push_back(
                 with_state(row, Row::State::unchanged, "skipped", "the request is still running"));
         else if (auto added = planner.consider(row, view, outcome, nullptr); !added)

@@ -61,7 +61,18 @@ const runtime::OperationNote& Planner::operation(const RecordView& view) {
     return operations_.at(name);
 }
 
-bool Planner::awaits_outcome(const RecordView& view) { return admin::awaits_outcome(view.record, operation(view)); }
+void Planner::add_unmentioned(const RecordView& view, const Row& row) {
+    unmentioned_.emplace(view.id,
+                         with_state(row, Row::State::unchanged, "not-mentioned", "the file does not mention it"));
+    if (!request.free_unmentioned) return;
+    const Row freed = with_state(row, Row::State::ready, "did-not-happen", {});
+    steps_.emplace(view.id, Step{view, freed, {Resolution::Kind::did_not_happen, {}}, true});
+}
+
+bool Planner::settles_as_happened(const RecordView& view) const {
+    const auto step = steps_.find(view.id);
+    return step != steps_.end() && step->second.resolution.kind == Resolution::Kind::happened;
+}
 
 Result<void> Planner::prepare_responses(const Sheet* sheet) {
     if (request.verb != Verb::settle) return {};
@@ -89,7 +100,7 @@ std::optional<Row> Planner::obstacle(const Row& row, const RecordView& view, Out
             return with_state(row, Row::State::unchanged, "already-done", status + " already");
         return as_problem(row, "conflict", status + ", which contradicts '" + std::string(to_string(outcome)) + "'");
     }
-    if (!awaits_outcome(view))
+    if (!view.awaits_outcome)
         return as_problem(row, "still-running",
                           record.lease_expire_time < record.now
                               ? "the request may still be running; a retry or recovery decides that"
@@ -180,6 +191,10 @@ void Planner::summarize(const Plan::Steps& steps) {
         digest.update(step.view.id + step.row.code + std::to_string(record.version));
         digest.update(request.verb == Verb::purge ? nebis::to_string(record.status) : " ");
         digest.update(bytes_of(step.resolution));
+        if (step.unmentioned) {
+            ++plan.to_free;
+            continue;
+        }
         const Resolution::Kind kind = step.resolution.kind;
         if (kind == Resolution::Kind::did_not_happen) ++plan.did_not_happen;
         if (kind != Resolution::Kind::happened && kind != Resolution::Kind::refused) continue;
@@ -196,10 +211,34 @@ void Planner::summarize(const Plan::Steps& steps) {
     const auto count = [&](Row::State state) {
         return static_cast<std::size_t>(std::ranges::count(plan.rows, state, &Row::state));
     };
-    plan.count = steps.all.size();
+    plan.count = steps.all.size() - plan.to_free;
     plan.unchanged = count(Row::State::unchanged);
     plan.unmatched = count(Row::State::unmatched);
     plan.problems = count(Row::State::problem);
+}
+
+void Planner::place(const RecordView& view, const AuditEntry* earlier, Plan::Steps& steps) {
+    const bool grouped = request.file && request.verb != Verb::purge && view.awaits_outcome;
+    auto node = steps_.extract(view.id);
+    if (!node) {
+        if (const auto row = unmentioned_.find(view.id); row != unmentioned_.end())
+            plan.unmentioned.push_back(row->second);
+        else if (grouped)
+            plan.doubtful.push_back(doubts_[view.id]);
+        return;
+    }
+    Step& step = node.mapped();
+    if (const auto other = disputed_.find(view.id); other != disputed_.end())
+        step.row =
+            as_problem(step.row, "conflict", "line " + std::to_string(other->second) + " may contradict this row");
+    else if (earlier)
+        step.row = as_problem(step.row, "handled-before", describe_earlier(*earlier, view.record));
+    const bool ready = step.row.state == Row::State::ready;
+    (ready && step.unmentioned ? plan.unmentioned : plan.rows).push_back(step.row);
+    if (ready)
+        steps.all.push_back(std::move(step));
+    else if (grouped)
+        plan.doubtful.push_back(step.row);
 }
 
 Result<Plan> Planner::finish() && {
@@ -211,18 +250,14 @@ Result<Plan> Planner::finish() && {
     const auto steps = std::make_shared<Plan::Steps>();
     plan.verb = steps->verb = request.verb;
     steps->all.reserve(steps_.size());
+    for (const Row& row : plan.rows)
+        if (row.state == Row::State::problem && row.code != "mentioned") doubts_.insert_or_assign(row.record_id, row);
     for (const RecordView& view : candidates.records()) {
-        auto node = steps_.extract(view.id);
-        if (!node) continue;
-        Step& step = node.mapped();
-        if (const auto other = disputed_.find(view.id); other != disputed_.end())
-            step.row =
-                as_problem(step.row, "conflict", "line " + std::to_string(other->second) + " may contradict this row");
-        else if (const auto entry = earlier->find(view.id); entry != earlier->end())
-            step.row = as_problem(step.row, "handled-before", describe_earlier(entry->second, view.record));
-        plan.rows.push_back(step.row);
-        if (step.row.state == Row::State::ready) steps->all.push_back(std::move(step));
+        const auto entry = earlier->find(view.id);
+        place(view, entry == earlier->end() ? nullptr : &entry->second, *steps);
     }
+    plan.from = filter().from;
+    plan.to = filter().to;
     std::ranges::sort(steps->all, {}, [](const Step& step) {
         return std::tie(step.view.data_source, step.view.table, step.view.record.operation, step.view.record.trace_id);
     });

@@ -21,7 +21,6 @@ public:
 
     /// The request's filter. For `settle` and `ask`, it is limited to open records.
     RecordFilter filter() const;
-    bool awaits_outcome(const RecordView& view);
 
     /// Call it after the candidates are read, and before `consider`.
     Result<void> prepare_responses(const Sheet* sheet);
@@ -29,6 +28,13 @@ public:
     Result<void> consider(Row row, const RecordView& view, Outcome outcome, const CsvRow* cells);
     /// Leaves the record alone, because the row in this line may contradict the others.
     void dispute(const RecordView& view, std::size_t line) { disputed_.emplace(view.id, line); }
+    /// Notes why the record may stay unknown. The first reason counts.
+    void doubt(const RecordView& view, const Row& row) {
+        doubts_.emplace(view.id, row).first->second.record_id = view.id;
+    }
+    /// Adds a record that the file does not mention, and frees it if the request says so.
+    void add_unmentioned(const RecordView& view, const Row& row);
+    bool settles_as_happened(const RecordView& view) const;
     /// Accepts the record whatever operators did before, because this operator has seen it as it is.
     void trust(const RecordView& view) { trusted_.insert(view.id); }
 
@@ -45,6 +51,8 @@ private:
     Result<Resolution> resolve(const RecordView& view, Outcome outcome, const CsvRow* cells);
     /// By record id: the audit entry that speaks against its step.
     Result<std::unordered_map<std::string, AuditEntry>> earlier_actions() const;
+    /// Moves a record into its group, and its step into `steps` unless something speaks against it.
+    void place(const RecordView& view, const AuditEntry* earlier, Plan::Steps& steps);
     void summarize(const Plan::Steps& steps);
 
     Admin::State& state_;
@@ -53,6 +61,7 @@ private:
     std::map<Outcome, ResponseBuilder> builders_;
     std::unordered_map<std::string, Step> steps_;
     std::unordered_map<std::string, std::size_t> disputed_;
+    std::unordered_map<std::string, Row> doubts_, unmentioned_;
     std::unordered_set<std::string> trusted_;
     std::size_t response_bytes_ = 0;
 };

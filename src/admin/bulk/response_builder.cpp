@@ -88,6 +88,7 @@ Result<void> ResponseBuilder::bind(Slot& slot, const Sheet* sheet, const std::ve
         if (!column) return column.error();
         slot.column = *column;
         slot.intact = sheet->is_intact(*column);
+        slot.decimal_mark = sheet->decimal_mark(*column);
         return {};
     }
     if (!fields || std::ranges::count(*fields, slot.name) + std::ranges::count(standard_attributes, slot.name) > 0)
@@ -128,7 +129,6 @@ Result<ResponseBuilder> ResponseBuilder::make(const ResponseTemplate& source, Ou
                                               const std::vector<std::string>* fields) {
     constexpr std::size_t max_slots = 200;
     ResponseBuilder builder;
-    builder.point_may_group_ = sheet && sheet->info.delimiter != ',';
     builder.status_ = split(source.status.empty() && outcome == Outcome::refused ? "422" : base::trim(source.status));
     builder.has_body_ = source.body.has_value();
     if (source.body) builder.body_ = split(without_byte_order_mark(*source.body));
@@ -181,7 +181,7 @@ Result<std::string> ResponseBuilder::fill(const Pattern& pattern, const RecordVi
                 break;
             }
             case Escape::json_value: {
-                auto json = json_number(value, slot.column && point_may_group_);
+                auto json = json_number(value, slot.decimal_mark);
                 if (std::string word = folded_name(value); word == "true" || word == "false" || word == "null")
                     json = std::move(word);
                 if (starts_like_json(value) && parses_as_json(value)) json = value;

@@ -27,6 +27,7 @@ private:
         std::optional<std::size_t> column = {};
         Escape escape = Escape::none;
         bool intact = true;  ///< see `Sheet::is_intact`
+        DecimalMark decimal_mark = DecimalMark::assumed_point;
     };
     struct Pattern {
         std::vector<Slot> slots;
@@ -43,7 +44,7 @@ private:
 
     Pattern status_, body_;
     std::vector<std::pair<std::string, Pattern>> headers_;
-    bool has_body_ = false, json_body_ = false, point_may_group_ = false;
+    bool has_body_ = false, json_body_ = false;
 };
 
 }  // namespace nebis::bulk

@@ -46,28 +46,67 @@ const CsvRow& find_header(const std::vector<CsvRow>& rows, const File& file) {
     });
 }
 
+/// The table with this name, or else the largest.
+std::vector<Table>::iterator choose_table(std::vector<Table>& tables, const std::string& name) {
+    if (!name.empty())
+        return std::ranges::find_if(tables, [&](const Table& table) {
+            return !table.is_remarks && folded_name(table.name) == folded_name(name);
+        });
+    const auto largest = std::ranges::max_element(tables, {}, [](const Table& table) {
+        std::size_t cells = 0;
+        for (const CsvRow& row : table.rows) cells += table.is_remarks ? 0 : row.cells.size();
+        return cells;
+    });
+    return largest == tables.end() || largest->is_remarks ? tables.end() : largest;
+}
+
+/// True if a quote that was meant as text has joined the following lines to a cell.
+bool has_swallowed_row(std::string_view cell, char delimiter, std::size_t usual_cells) {
+    const std::size_t line_end = cell.find_first_of("\r\n");
+    return line_end != std::string_view::npos && cell.find(delimiter, line_end) != std::string_view::npos &&
+           static_cast<std::size_t>(std::ranges::count(cell, delimiter)) + 1 >= usual_cells;
+}
+
 }  // namespace
 
 MatchRule::MatchRule(std::string_view text) : what(base::trim(base::next_piece(text, '='))), column(base::trim(text)) {}
 
 Result<Sheet> Sheet::read(const File& file) {
-    if (file.bytes.size() > max_file_bytes)
-        return bad_input("the file is larger than 32 MiB", "split it into several files");
-    for (const std::string_view start : {"PK\x03\x04", "\xD0\xCF\x11\xE0", "\x1F\x8B", "%PDF-"})
-        if (file.bytes.starts_with(start))
-            return bad_input("the file is a workbook, an archive or a PDF", "unpack it, or save it as CSV");
-    auto decoded = decode_text(file.bytes, file.encoding);
-    if (!decoded) return std::move(decoded).error();
-    auto csv = parse_csv(decoded->text, file.delimiter);
-    if (!csv) return std::move(csv).error();
-    if (csv->rows.empty() || decoded->text.find_first_not_of(" \t\r\n,;") == std::string::npos)
+    auto tables = read_tables(file);
+    if (!tables) return std::move(tables).error();
+    Sheet sheet;
+    for (const Table& table : tables->all)
+        if (!table.is_remarks && !table.name.empty()) sheet.info.sheets.push_back(table.name);
+    const auto chosen = choose_table(tables->all, file.sheet);
+    if (chosen == tables->all.end() && (file.sheet.empty() || tables->all.empty()))
         return bad_input("the file is empty");
+    if (chosen == tables->all.end()) {
+        std::string hint;
+        for (const std::string& name :
+             std::span(sheet.info.sheets).first(std::min<std::size_t>(sheet.info.sheets.size(), 20)))
+            hint += (hint.empty() ? "it has " : ", ") + in_quotes(name);
+        return bad_input("the file has no sheet " + in_quotes(file.sheet) + " with rows", hint);
+    }
+    sheet.info.encoding = chosen->encoding;
+    sheet.info.delimiter = chosen->delimiter;
+    sheet.info.sheet = chosen->name;
+    sheet.rows = std::move(chosen->rows);
+    sheet.from_workbook = chosen->from_workbook;
+    sheet.fraction_columns = std::move(chosen->fraction_columns);
+    tables->all.erase(chosen);
+    sheet.others = *std::move(tables);
 
-    Sheet sheet{{.encoding = std::move(decoded->encoding), .delimiter = csv->delimiter}, std::move(csv->rows), 0};
     sheet.usual_cells = usual_size(sheet.rows, [](const CsvRow& row) { return row.cells.size(); });
     const CsvRow& header = find_header(sheet.rows, file);
     sheet.info.header_line = header.line;
     for (const std::string& title : header.cells) sheet.info.columns.emplace_back(bare_cell(title));
+    // Some files end every row but the header with a delimiter. If only some rows are longer, their cells have shifted.
+    const auto rows_with = [&](std::size_t cells) {
+        return std::ranges::count_if(
+            sheet.rows, [&](const CsvRow& row) { return row.line > header.line && row.cells.size() == cells; });
+    };
+    if (header.cells.size() < sheet.usual_cells && rows_with(header.cells.size()) * 10 >= rows_with(sheet.usual_cells))
+        sheet.usual_cells = header.cells.size();
     if (sheet.has_title("outcome")) sheet.info.outcome_column = "outcome";
     return sheet;
 }
@@ -108,6 +147,16 @@ bool Sheet::is_intact(std::size_t index) const {
     });
 }
 
+DecimalMark Sheet::decimal_mark(std::size_t index) const {
+    std::set<DecimalMark> marks;
+    if (fraction_columns.contains(index)) marks.insert(DecimalMark::point);
+    for (const CsvRow& row : rows)
+        if (irregularity(row).empty()) marks.insert(decimal_mark_of(bare_cell(row.cell(index))));
+    marks.erase(DecimalMark::unknown);
+    if (marks.empty() && info.delimiter == ',' && !from_workbook) return DecimalMark::assumed_point;
+    return marks.size() == 1 ? *marks.begin() : DecimalMark::unknown;
+}
+
 void Sheet::drop_header() {
     info.header_line = 0;
     for (std::size_t i = 0; i < info.columns.size(); ++i) info.columns[i] = std::to_string(i + 1);
@@ -117,9 +166,19 @@ std::string Sheet::irregularity(const CsvRow& row) const {
     if (row.line < info.header_line) return "the row is above the header in line " + std::to_string(info.header_line);
     std::size_t titled = info.columns.size();
     while (titled > 0 && info.columns[titled - 1].empty()) --titled;
-    const bool too_long = row.width() > (row.cells.size() > usual_cells ? titled : info.columns.size());
-    if (!too_long && row.cells.size() >= std::min(usual_cells, titled)) return {};
-    return "the table has " + std::to_string(titled) + " columns, but this row has " + std::to_string(row.width()) +
+    const auto is_joined = [&](const std::string& cell) {
+        return has_swallowed_row(cell, info.delimiter, usual_cells);
+    };
+    if (!from_workbook && std::ranges::any_of(row.cells, is_joined))
+        return "a quote has joined several lines to this row; remove it, or double it inside a quoted cell";
+    // A workbook has no empty cells at the end of a row.
+    const bool too_long = from_workbook
+                              ? row.width() > std::max(titled, usual_cells)
+                              : row.cells.size() > std::max(usual_cells, info.columns.size()) ||
+                                    row.width() > (row.cells.size() > usual_cells ? titled : info.columns.size());
+    if (!too_long && (from_workbook || row.cells.size() >= std::min(usual_cells, titled))) return {};
+    return "the table has " + std::to_string(titled) + " columns, but this row has " +
+           std::to_string(row.cells.size()) +
            (too_long ? "; put quotes around a cell that contains the delimiter" : "; it may be cut off");
 }
 

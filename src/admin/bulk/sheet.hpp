@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/bulk/csv.hpp"
+#include "admin/bulk/numbers.hpp"
+#include "admin/bulk/table.hpp"
 #include "nebis/bulk.hpp"
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,6 +26,8 @@ struct Sheet {
 
     /// True if a cell of the column has digits that a spreadsheet would have lost.
     bool is_intact(std::size_t column) const;
+    /// The one number format of a column. It is `unknown` if its cells have both.
+    DecimalMark decimal_mark(std::size_t column) const;
     /// Treats every row as data.
     void drop_header();
     /// Says why the row's cells may not be in their columns; empty for a regular row.
@@ -31,7 +35,10 @@ struct Sheet {
 
     FileInfo info;
     std::vector<CsvRow> rows;     ///< also the header and the rows above it
-    std::size_t usual_cells = 0;  ///< the number of cells that most rows have
+    std::size_t usual_cells = 0;  ///< the number of cells that a regular row has
+    bool from_workbook = false;
+    std::set<std::size_t> fraction_columns = {};  ///< see `Table`
+    Tables others = {};                           ///< the rest of a workbook or an archive
 };
 
 /// The two parts of "WHAT=COLUMN"; `column` is empty for "WHAT".

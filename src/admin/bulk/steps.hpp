@@ -14,6 +14,7 @@ struct Step {
     RecordView view;  ///< as the plan saw it
     Row row;
     Resolution resolution = {};  ///< for `settle`
+    bool unmentioned = false;    ///< it is freed because the file does not mention it
 };
 
 struct Plan::Steps {

@@ -33,8 +33,9 @@ Result<void> check_table_names(const CopyJob& job) {
         config::record_tables_of(source) != config::record_tables_of(target))
         return cannot_copy("the configurations have different default tables", hint);
     for (const auto& operation : job.fleet.operations) {
-        const Policy policy{.operation = std::string(config::without_service(operation.first))};
-        const auto before = config::resolve(job.source, policy), after = config::resolve(job.target, policy);
+        const std::string_view name = config::without_service(operation.first);
+        const auto before = config::resolve_written(job.source, name),
+                   after = config::resolve_written(job.target, name);
         if (!before || !after || config::record_tables_of(*before) == config::record_tables_of(*after)) continue;
         if (runtime::OperationNote::of(job.target, *after).info.tables != operation.second.info.tables)
             return cannot_copy("the configurations give operation '" + operation.first + "' different tables", hint);

@@ -46,16 +46,24 @@ std::optional<std::string> inflated(std::string_view bytes, int format, std::siz
 
 }  // namespace
 
+std::optional<std::string> gunzipped(std::string_view bytes, std::size_t max_bytes) {
+    return inflated(bytes, gzip_stream, max_bytes);
+}
+
+std::optional<std::string> inflated_without_wrapper(std::string_view bytes, std::size_t max_bytes) {
+    return inflated(bytes, bare_stream, max_bytes);
+}
+
 std::optional<std::string> decoded_body(const Request& request, std::size_t max_bytes) {
     const auto header = request.header("Content-Encoding");
     if (!header || *header == nullptr) return std::nullopt;
     const std::string_view encoding = base::trim(**header);
     if (base::equal_ignoring_case(encoding, "gzip") || base::equal_ignoring_case(encoding, "x-gzip"))
-        return inflated(request.body, gzip_stream, max_bytes);
+        return gunzipped(request.body, max_bytes);
     if (!base::equal_ignoring_case(encoding, "deflate")) return std::nullopt;
     // Some clients send "deflate" without the zlib wrapper that RFC 9110 requires.
     auto wrapped = inflated(request.body, zlib_stream, max_bytes);
-    return wrapped ? wrapped : inflated(request.body, bare_stream, max_bytes);
+    return wrapped ? wrapped : inflated_without_wrapper(request.body, max_bytes);
 }
 
 }  // namespace nebis::identify

@@ -24,9 +24,9 @@ public:
     using Tables = std::map<std::pair<std::string, std::string>, Shard>;  ///< by data source and table
     /// By name; "" is the section `lock`. The client is null if there is no lock service.
     using Gates = std::map<std::string, std::shared_ptr<GateClient>, std::less<>>;
-    using OnOpen = std::function<void(std::shared_ptr<StoreClient>)>;
+    using OnOpen = std::function<void(const Shard&)>;
 
-    /// `parts` is used only to open clients. `on_open` receives each new store client before other threads can see it.
+    /// `parts` is used only to open clients. `on_open` receives each new table before other threads can see it.
     Backends(EngineContext& context, const Engine::Parts& parts, std::mutex& mutex, OnOpen on_open)
         : context_(context), parts_(parts), mutex_(mutex), on_open_(std::move(on_open)) {}
 

@@ -123,8 +123,7 @@ Result<void> Core::start_reporter(const Shard& default_table) {
 
 Core::Components::Components(std::shared_ptr<EngineContext> shared, const Engine::Parts& parts)
     : context(std::move(shared)),
-      backends(*context, parts, mutex,
-               [this](std::shared_ptr<StoreClient> store) { scheduler->add(std::move(store)); }),
+      backends(*context, parts, mutex, [this](const Shard& shard) { scheduler->add(shard); }),
       operations(*context, parts.drivers, backends, mutex) {}
 
 // ---- operations

@@ -65,6 +65,19 @@ void set_backlog_gauges(const OperationState& operation, Scheduler& scheduler) {
     put(metrics.oldest_unknown_millis, oldest[1]);
 }
 
+void set_abandoned_gauge(const OperationState& operation, Scheduler& scheduler) {
+    std::int64_t records = 0;
+    std::set<const StoreClient*> seen;
+    for (const Shard& shard : operation.shards.all()) {
+        if (!seen.insert(shard.store.get()).second) continue;
+        const auto ended = scheduler.ended_leases(*shard.store);
+        if (!ended) return operation.metrics.abandoned_records.clear();
+        for (const Backlog::Open& open : *ended)
+            if (open.operation == operation.stored_name) records += static_cast<std::int64_t>(open.records);
+    }
+    operation.metrics.abandoned_records.set(operation.settings.mode == Mode::atomic ? 0 : records);
+}
+
 }  // namespace
 
 std::string Core::metrics() const {
@@ -85,8 +98,10 @@ std::string Core::metrics() const {
             reset_gauges(gate->reporter().metrics());
             add(gate->reporter().metrics(), gate->state());
         }
-        for (const auto& [name, operation] : components_->operations.all())
+        for (const auto& [name, operation] : components_->operations.all()) {
             set_backlog_gauges(*operation, *components_->scheduler);
+            set_abandoned_gauge(*operation, *components_->scheduler);
+        }
     }
     return context()->telemetry->metrics.text();
 }

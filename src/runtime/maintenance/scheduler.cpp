@@ -4,6 +4,8 @@
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"
 #include "runtime/attempt/coordinator.hpp"
+#include "runtime/backend/admin_client.hpp"
+#include "runtime/maintenance/ended_leases.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,7 +35,7 @@ bool accepts_writes(StoreSession& session, Deadline deadline) {
 Scheduler::Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest)
     : context_(std::move(context)), find_(std::move(find)), longest_(std::move(longest)) {}
 
-void Scheduler::add(std::shared_ptr<StoreClient> store) {
+void Scheduler::add(const Shard& shard) {
     const config::SchedulerSettings& settings = context_->settings.scheduler;
     const auto cron = config::Cron::parse(settings.cron);  // checked when the configuration was read
     const auto zone = config::TimeZone::parse(settings.time_zone);
@@ -45,7 +47,7 @@ void Scheduler::add(std::shared_ptr<StoreClient> store) {
     const std::lock_guard lock(mutex_);
     const auto now = Clock::now();
     tables_.push_back(
-        std::make_shared<Table>(Table{std::move(store), Recovery(recovery, millis_of(now)),
+        std::make_shared<Table>(Table{shard.store, shard.admin, Recovery(recovery, millis_of(now)),
                                       Cleanup(cleanup, *cron, wall_millis(), *zone), now + settings.interval}));
     changed_.notify_all();
 }
@@ -178,9 +180,24 @@ void Scheduler::count(Table& table) {
             if (auto* const census = dynamic_cast<BacklogCensus*>(&session)) *counted = census->backlog(deadline);
             return counted->has_value() || !is_outage(counted->error());
         });
+    const bool known = !lost && *counted;
+    // Only an attempt that is older than its lease can have lost it, so a healthy fleet needs no further query.
+    const auto is_old = [&](const Backlog::Open& open) {
+        const auto operation = open.status == RecordStatus::processing ? find_(open.operation) : nullptr;
+        return operation && operation->settings.mode != Mode::atomic &&
+               open.oldest_millis >= operation->settings.lease.count();
+    };
+    Result<std::vector<Backlog::Open>> ended = std::vector<Backlog::Open>();
+    if (known && std::ranges::any_of((*counted)->open, is_old)) ended = table.admin->run(count_ended_leases);
     const std::lock_guard lock(mutex_);
-    table.backlog.reset();
-    if (!lost && *counted) table.backlog = **counted;
+    table.backlog = known ? std::optional(**counted) : std::nullopt;
+    table.ended_leases = known && ended ? std::optional(*std::move(ended)) : std::nullopt;
+}
+
+std::optional<std::vector<Backlog::Open>> Scheduler::ended_leases(const StoreClient& store) {
+    const std::lock_guard lock(mutex_);
+    const auto at = std::ranges::find(tables_, &store, [](const auto& table) { return table->store.get(); });
+    return at == tables_.end() ? std::nullopt : (*at)->ended_leases;
 }
 
 std::optional<Backlog> Scheduler::backlog(const StoreClient& store) {

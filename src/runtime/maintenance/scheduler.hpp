@@ -33,7 +33,7 @@ public:
     Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest);
     ~Scheduler() { stop(); }
 
-    void add(std::shared_ptr<StoreClient> store);
+    void add(const Shard& shard);
     /// Retries a failed eviction until it succeeds. Returns false if too many are pending.
     bool evict_later(std::shared_ptr<GateClient> gate, std::string trace_id, std::vector<std::string> lock_names);
     void run_in_background();
@@ -47,14 +47,18 @@ public:
 
     /// The last backlog count of that store; empty if it failed or none was made yet.
     std::optional<Backlog> backlog(const StoreClient& store);
+    /// The same for `count_ended_leases`.
+    std::optional<std::vector<Backlog::Open>> ended_leases(const StoreClient& store);
 
 private:
     struct Table {
         std::shared_ptr<StoreClient> store;
+        std::shared_ptr<AdminClient> admin;
         Recovery recovery;
         Cleanup cleanup;
         Clock::time_point next_count;
-        std::optional<Backlog> backlog = std::nullopt;  ///< under `mutex_`
+        std::optional<Backlog> backlog = std::nullopt;                          ///< under `mutex_`
+        std::optional<std::vector<Backlog::Open>> ended_leases = std::nullopt;  ///< likewise
     };
 
     std::vector<std::shared_ptr<Table>> copy_tables();

@@ -65,10 +65,10 @@ TEST(ForwardAuth, SendsEndToEndHeadersAndDescribesTheRequestItself) {
                                                          {"X-Forwarded-For", "10.0.0.1"},
                                                          {"X-Forwarded-Proto", "https"},
                                                          {"X-Real-IP", "10.0.0.1"}});
-    EXPECT_THAT(exchange.lines, testing::ElementsAre("GET /check HTTP/1.1", "User-Agent: nebis", "Accept: text/html", "Cookie: s=1",
-                                                     "X-Forwarded-Method: POST", "X-Forwarded-Uri: /orders?a=1",
-                                                     "X-Forwarded-Host: shop.example", "X-Forwarded-Proto: http",
-                                                     "X-Forwarded-For: 192.0.2.7"));
+    EXPECT_THAT(exchange.lines, testing::ElementsAre("GET /check HTTP/1.1", "User-Agent: nebis", "Accept: text/html",
+                                                     "Cookie: s=1", "X-Forwarded-Method: POST",
+                                                     "X-Forwarded-Uri: /orders?a=1", "X-Forwarded-Host: shop.example",
+                                                     "X-Forwarded-Proto: http", "X-Forwarded-For: 192.0.2.7"));
 }
 
 TEST(ForwardAuth, KeepsWhatATrustedProxySaysAboutTheClient) {

@@ -12,6 +12,7 @@ import { changedHref } from "../../lib/route";
 import { AnswersChart, RateChart } from "./Charts";
 import { Anomalies, Stores } from "./Health";
 import { Observed } from "./Observed";
+import { StoredErrors } from "./StoredErrors";
 import { Tiles } from "./Tiles";
 
 function ByOperation({ stats }: { stats: Stats }) {
@@ -58,6 +59,7 @@ export function Overview({ query }: { query: Parameters }) {
         <RangeFilter value={range} />
       </PageHeader>
       <Tiles totals={stats?.totals} range={range} operation={operation} />
+      <StoredErrors range={range} operation={operation} />
       <div class="columns wide-narrow">
         <div class="stack">
           <Figures query={figures}>

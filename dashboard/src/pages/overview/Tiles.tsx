@@ -29,12 +29,17 @@ export function Tiles({ totals, range, operation }: { totals?: Counts; range: Ra
   function backlog(kind: "unknown" | "processing", noteIfNone: string) {
     // Without all stores, a count of 0 would be a false comfort.
     if (!status || status.backends.some((backend) => backend.kind === "store" && !backend.available)) return {};
-    const open = status.open.filter((row) => row.status === kind && (!operation || row.operation === operation));
-    const records = open.reduce((sum, row) => sum + row.records, 0);
-    const oldest = Math.max(0, ...open.map((row) => row.oldest_millis));
+    const chosen = (row: { operation: string }) => !operation || row.operation === operation;
+    const sum = (rows: typeof status.open) => rows.reduce((sum, row) => sum + row.records, 0);
+    const open = status.open.filter((row) => row.status === kind && chosen(row));
+    // A processing record whose lease has ended is not running. It needs a decision.
+    const abandoned = status.abandoned.filter(chosen);
+    const records = Math.max(0, sum(open) + (kind === "unknown" ? 1 : -1) * sum(abandoned));
+    const oldest = Math.max(0, ...[...open, ...abandoned].map((row) => row.oldest_millis));
+    const age = kind === "processing" && abandoned.length > 0 ? undefined : t.overview.oldest(duration(oldest));
     return {
       value: limitedCount(records, status.count_limit),
-      note: records > 0 ? t.overview.oldest(duration(oldest)) : noteIfNone,
+      note: records > 0 ? age : noteIfNone,
       urgent: kind === "unknown" && records > 0,
     };
   }

@@ -3,7 +3,7 @@ import { Icon } from "../../components/Icon";
 import { Card, Fact, Facts } from "../../components/Layout";
 import { BusinessFields, requestLine } from "../../components/RequestSummary";
 import { Ago, Caller, Text, Timestamp } from "../../components/Text";
-import { t } from "../../i18n";
+import { t, translated } from "../../i18n";
 import { useShell } from "../../lib/context";
 import { visible } from "../../lib/visible";
 
@@ -33,7 +33,7 @@ export function CauseCard({ cause, open }: { cause: Cause; open: boolean }) {
         <p>{t.causes[cause.kind]}</p>
         <Facts>
           <Fact name={t.fields.exception}>{cause.kind === "exception" && mono(cause.exception_type)}</Fact>
-          <Fact name={t.fields.detail}>{cause.detail && <Text value={cause.detail} block />}</Fact>
+          <Fact name={t.fields.detail}>{cause.detail && <Text value={translated(cause.detail)} block />}</Fact>
         </Facts>
       </div>
     </Card>

@@ -2,7 +2,7 @@ import { ActionButtons, settleActions } from "../../actions/ActionButtons";
 import { withQuery } from "../../api/client";
 import type { AuditPage, StoredRecord } from "../../api/types";
 import { useQuery } from "../../api/useQuery";
-import { AuditTable } from "../../components/AuditTable";
+import { asAction, AuditTable } from "../../components/AuditTable";
 import { Badge, StatusBadge, storesError } from "../../components/Badge";
 import { Card, PageHeader } from "../../components/Layout";
 import { Empty, Loaded, Notice } from "../../components/States";
@@ -22,7 +22,7 @@ function History({ id }: { id: string }) {
       about={data.next && <a href={href("audit", { record: id })}>{t.pages.audit.title}</a>}
     >
       {data.entries.length > 0 ? (
-        <AuditTable entries={data.entries} withRecord={false} />
+        <AuditTable actions={data.entries.map(asAction)} withRecord={false} />
       ) : (
         <p class="card-body muted">{t.record.noHistory}</p>
       )}
@@ -53,7 +53,7 @@ function Heading({ id, record }: { id: string; record?: StoredRecord }) {
       <PageHeader
         title={title}
         about={
-          record && !record.archived && (storesError(record) ? t.record.storedError : t.statusMeanings[record.status])
+          record && !record.archived && (storesError(record) ? t.record.storedError : t.statusMeanings[record.awaits_outcome ? "unknown" : record.status])
         }
       >
         {record && <ActionButtons record={record} actions={[...settleActions(record), "purge"]} />}
@@ -68,7 +68,7 @@ export function RecordPage({ id }: { id: string }) {
   return (
     <>
       <Heading id={id} record={query.data} />
-      {session.role !== "operator" && query.data?.status === "unknown" && (
+      {session.role !== "operator" && query.data?.awaits_outcome && (
         <Notice tone="neutral">{t.actions.viewer}</Notice>
       )}
       {query.error?.problem.code === "record-not-found" ? (
@@ -80,7 +80,7 @@ export function RecordPage({ id }: { id: string }) {
           {(record) => (
             <div class="columns">
               <div class="stack">
-                {record.cause && <CauseCard cause={record.cause} open={record.status === "unknown"} />}
+                {record.cause && <CauseCard cause={record.cause} open={record.awaits_outcome} />}
                 <Bodies key={`${record.version} ${record.status}`} record={record} />
                 <Timeline record={record} />
               </div>

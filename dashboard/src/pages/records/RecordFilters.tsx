@@ -1,15 +1,21 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Parameters } from "../../api/client";
-import { statuses } from "../../api/types";
+import { type Parameters, withQuery } from "../../api/client";
+import { type RecordCount, type RecordStatus, statuses } from "../../api/types";
+import { useQuery } from "../../api/useQuery";
 import { statusTones } from "../../components/Badge";
-import { asRange, OperationFilter, ranges, Select } from "../../components/Filters";
+import { asRange, OperationFilter, ranges, Select, TextFilter } from "../../components/Filters";
 import { t } from "../../i18n";
-import { localTime } from "../../lib/format";
+import { localTime, partialCount } from "../../lib/format";
 import { setFilters } from "../../lib/route";
-import type { Filters } from "./useRecordList";
+import { type Filters, readsEachRecord } from "./useRecordList";
 
-function StatusFilter({ value = "" }: { value?: string }) {
-  const chosen = value.toLowerCase().split(",");
+function StatusCount({ status, query: { operation, from, to, archive } }: { status: RecordStatus; query: Parameters }) {
+  const { data } = useQuery<RecordCount>(withQuery("record-count", { status, operation, from, to, archive }), 60);
+  return data ? <span class="count">{partialCount(data)}</span> : null;
+}
+
+function StatusFilter({ query, counted }: { query: Parameters; counted: boolean }) {
+  const chosen = (query.status ?? "").toLowerCase().split(",");
   const toggle = (toggled: string) =>
     statuses.filter((status) => chosen.includes(status) !== (status === toggled)).join();
   return (
@@ -21,6 +27,7 @@ function StatusFilter({ value = "" }: { value?: string }) {
           onClick={() => setFilters({ status: toggle(status) })}
         >
           {t.statuses[status]}
+          {counted && <StatusCount status={status} query={query} />}
         </button>
       ))}
     </div>
@@ -78,43 +85,11 @@ export function TimeFilter({ from, to }: Parameters) {
   );
 }
 
-interface TextFilterProps {
-  name: keyof typeof t.records.filters;
-  value?: string;
-  onChange: (value: string) => void;
-}
-
-/** Applies on Enter, on leaving the field, and as soon as it is emptied. */
-function TextFilter({ name, value = "", onChange }: TextFilterProps) {
-  const field = useRef<HTMLInputElement>(null);
-  useLayoutEffect(() => {
-    if (field.current) field.current.value = value;
-  }, [value]);
-  return (
-    <input
-      ref={field}
-      class="text-filter"
-      type="search"
-      name={name}
-      placeholder={t.records.filters[name]}
-      aria-label={t.records.filters[name]}
-      autocomplete="off"
-      autocapitalize="off"
-      spellcheck={false}
-      onInput={({ currentTarget: input }) => {
-        if (!input.value) onChange("");
-      }}
-      {...(name === "field" && { pattern: "[^=]+=.*", title: t.records.filters.field })}
-      onChange={({ currentTarget: input }) => input.reportValidity() && onChange(input.value.trim())}
-    />
-  );
-}
-
 export function TextFilters({ filters: { typed, change } }: { filters: Filters }) {
   return (
     <>
       {(["contains", "field", "caller"] as const).map((name) => (
-        <TextFilter name={name} value={typed[name]} onChange={(value) => change({ [name]: value })} />
+        <TextFilter name={name} label={t.records.filters[name]} value={typed[name]} onChange={(value) => change({ [name]: value })} />
       ))}
     </>
   );
@@ -123,7 +98,7 @@ export function TextFilters({ filters: { typed, change } }: { filters: Filters }
 export function RecordFilters({ query, filters }: { query: Parameters; filters: Filters }) {
   return (
     <div class="filters">
-      <StatusFilter value={query.status} />
+      <StatusFilter query={query} counted={!readsEachRecord(filters.filter)} />
       <div class="controls">
         <OperationFilter value={query.operation} />
         <TimeFilter from={query.from} to={query.to} />
@@ -149,7 +124,7 @@ export function RecordFilters({ query, filters }: { query: Parameters; filters: 
       <div class="controls text-filters">
         <TextFilters filters={filters} />
         <TextFilter
-          name="response_status"
+          name="response_status" label={t.records.filters.response_status}
           value={query.response_status}
           onChange={(response_status) => setFilters({ response_status })}
         />

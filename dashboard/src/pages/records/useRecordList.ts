@@ -65,8 +65,10 @@ export function useFilters(path: string, address: Parameters, fixed: RecordFilte
 
 export type Filters = ReturnType<typeof useFilters>;
 
+export const readsEachRecord = (filter: RecordFilter) =>
+  Boolean(filter.contains ?? filter.caller ?? filter.fields ?? filter.response_status);
+
 /** A filter without an index reads many records, so its list does not refresh by itself. */
 export function useRecordPage(filter: RecordFilter, cursor?: string) {
-  const scans = filter.contains ?? filter.caller ?? filter.fields ?? filter.response_status;
-  return useQuery(JSON.stringify({ filter, cursor }), !scans, loadPage);
+  return useQuery(JSON.stringify({ filter, cursor }), !readsEachRecord(filter), loadPage);
 }

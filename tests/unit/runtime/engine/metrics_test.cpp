@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "telemetry/metrics.hpp"
 
+#include "identify/request_forms.hpp"
 #include "nebis/admin_store.hpp"
 #include "nebis/messaging_source.hpp"
 #include "nebis/testing.hpp"
@@ -9,7 +10,6 @@
 #include "unit/runtime/faulty_store.hpp"
 #include "unit/runtime/scrape.hpp"
 #include "unit/runtime/support.hpp"
-#include "identify/request_forms.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -274,6 +274,7 @@ Scrapes backlog() {
     ahead = 7'200'000;  // two hours
     EXPECT_TRUE(eventually([&] { return engine.recover_now().value() == 1; })) << "after a lease of grace";
     Scrapes seen{scrape(engine)};
+    EXPECT_EQ(seen[0][R"(nebis_abandoned_records{operation="order"})"], 0);
     EXPECT_EQ(seen[0][R"(nebis_processing_records{operation="order"})"], 1);
     EXPECT_EQ(seen[0][R"(nebis_unknown_records{operation="order"})"], 1);
     EXPECT_NEAR(seen[0][R"(nebis_oldest_processing_age_seconds{operation="order"})"], 7'200, 30);
@@ -288,6 +289,11 @@ Scrapes backlog() {
     seen.push_back(scrape(engine));
     EXPECT_EQ(seen[2][R"(nebis_cleanup_lag_seconds{store="primary"})"], 0);
     EXPECT_EQ(seen[2][R"(nebis_cleanup_deleted_total{store="primary"})"], 1);
+    begin("crashed", 1'000);
+    ahead += 30'000;  // beyond the lease, but too early for recovery
+    EXPECT_EQ(engine.recover_now().value(), 0U);
+    seen.push_back(scrape(engine));
+    EXPECT_EQ(seen[3][R"(nebis_abandoned_records{operation="order"})"], 1);
     return seen;
 }
 TEST(EngineMetrics, what_has_not_ended_is_counted_at_the_pace_of_upkeep) { backlog(); }
@@ -454,7 +460,8 @@ Scrape observed_refusals() {
     engine.run(look, request_with("large", std::string(2048, 'x')), counting.handler());
     for (const unsigned char credential : std::initializer_list<unsigned char>{1, 2}) {
         Request bound = request_with("bound");
-        bound.forms = std::make_shared<identify::RequestForms>(identify::RequestForms{.proxied = {{.binding = {credential}}}});
+        bound.forms =
+            std::make_shared<identify::RequestForms>(identify::RequestForms{.proxied = {{.binding = {credential}}}});
         engine.run(look, bound, counting.handler());
     }
     Request anonymous = request_with("k");

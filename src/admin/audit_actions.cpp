@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "admin/audit_actions.hpp"
+
+#include "base/ascii.hpp"
+#include "base/digest.hpp"
+#include "base/owner_id.hpp"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+namespace nebis::admin {
+namespace {
+
+// An id has 16 digits for the time, 4 for the position and 12 for the action.
+constexpr std::size_t position_at = 16, action_at = 20, id_digits = 32;
+
+bool in_same_action(const AuditEntry& a, const AuditEntry& b) {
+    return a.id.size() == id_digits && b.id.ends_with(std::string_view(a.id).substr(action_at)) && a.actor == b.actor;
+}
+
+bool passes(const AuditEntry& entry, const AuditFilter& filter) {
+    const auto has_text = [&](const std::string* text) {
+        return !std::ranges::search(*text, filter.text, {}, base::lower, base::lower).empty();
+    };
+    const std::array texts{&entry.actor, &entry.source, &entry.reason, &entry.operation, &entry.record_id};
+    return (filter.action.empty() || entry.action == filter.action) &&
+           (filter.text.empty() || std::ranges::any_of(texts, has_text));
+}
+
+}  // namespace
+
+std::string new_action_id() { return base::to_hex(base::new_owner_id().bytes).substr(action_at); }
+
+void put_in_action(AuditEntry& entry, const std::string& action_id, std::size_t position) {
+    const std::array bytes{static_cast<unsigned char>(position >> 8), static_cast<unsigned char>(position)};
+    entry.id = entry.id.substr(0, position_at) + base::to_hex(bytes) + action_id;
+}
+
+Result<AuditActions> audit_actions(const Admin& admin, const AuditFilter& filter) {
+    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(3);
+    AuditActions page;
+    std::optional<AuditAction> current;
+    bool wanted = false;
+    const auto close = [&] {
+        if (std::exchange(wanted, false)) page.actions.push_back(*std::move(current));
+        current.reset();
+    };
+    for (AuditQuery query{.before = filter.cursor, .limit = 1'000};;) {
+        const auto entries = admin.audit(query);
+        if (!entries) return entries.error();
+        for (const AuditEntry& entry : *entries) {
+            if (current && !in_same_action(current->newest, entry)) close();
+            if (page.actions.size() == filter.limit) {
+                page.next = query.before;
+                return page;
+            }
+            if (!current) current = {entry, {}};
+            query.before = current->oldest_id = entry.id;
+            ++current->entries;
+            ++current->actions[entry.action];
+            ++current->results[entry.result];
+            wanted = wanted || passes(entry, filter);
+        }
+        const bool more = entries->size() == query.limit;
+        if (more && std::chrono::steady_clock::now() < until) continue;
+        if (more) page.next = query.before;
+        close();
+        return page;
+    }
+}
+
+}  // namespace nebis::admin

@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "admin/bulk/sheet.hpp"
+
+#include <deque>
+#include <string>
+#include <vector>
+
+namespace nebis::bulk {
+
+/// A record matches a row if its attribute `what` equals the row's cell in `column`.
+struct MatchColumn {
+    std::string what;
+    std::size_t column = 0;
+};
+
+/// Resolves `File::match`. Without it, this finds the one column that names `records`, whose business fields are
+/// `fields`. The first column of the result identifies a record, and the others confirm it. **Errors**:
+/// "column-needed".
+Result<std::vector<MatchColumn>> choose_columns(const Sheet& sheet, const std::vector<std::string>& match,
+                                                const std::deque<RecordView>& records,
+                                                const std::vector<std::string>& fields);
+
+/// True if an attribute's values tell these records apart, and are unlikely to equal a cell by chance.
+bool identifies_requests(const std::string& what, const std::deque<RecordView>& records);
+
+}  // namespace nebis::bulk

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "admin/bulk/matcher.hpp"
+#include "admin/bulk/mentions.hpp"
+#include "admin/bulk/planner.hpp"
+
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+#include <utility>
+#include <vector>
+
+namespace nebis::bulk {
+
+/// Decides which unknown outcomes a file does not mention at all. Only those may be freed without a row.
+class Reconciliation {
+public:
+    /// `identifying` is the first of the matched columns.
+    Reconciliation(Planner& planner, const Sheet& sheet, MatchColumn identifying)
+        : planner_(planner), sheet_(sheet), identifying_(std::move(identifying)) {}
+
+    /// Call it for every row of the table, also for titles and closing lines.
+    void add(const CsvRow& row, const Matcher::Match& match);
+    /// Gives the planner its findings. **Errors**: `rejected_input` if records are to be freed, and this file cannot
+    /// show that they did not happen.
+    Result<void> finish();
+
+private:
+    struct Finding {
+        Mentions::Source source;
+        std::string value;
+        bool is_clear = false;  ///< the operator should look at that line
+    };
+    struct Found {
+        std::unordered_map<std::string, Mentions::Mention> anywhere, in_references;
+    };
+
+    /// The identifying value first, then whatever else a payer or a bank might quote.
+    std::vector<std::string> values_of(const RecordView& view) const;
+    std::optional<Finding> best_finding(const RecordView& view, const Found& found) const;
+    void report(const RecordView& view, const Finding& finding);
+    Result<void> check_freeing() const;
+
+    Planner& planner_;
+    const Sheet& sheet_;
+    const MatchColumn identifying_;
+    std::vector<std::string> other_attributes_;
+    Mentions anywhere_;
+    Mentions references_;  ///< the identifying cells of the rows that name no record
+    std::unordered_set<const RecordView*> named_;
+    std::unordered_map<std::string, std::size_t> listed_;  ///< the line of each value that names some record
+    std::size_t rounded_line_ = 0;                         ///< of a number that a spreadsheet has cut to a few digits
+    bool has_clear_mention_ = false;
+};
+
+}  // namespace nebis::bulk

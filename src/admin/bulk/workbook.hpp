@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "admin/bulk/table.hpp"
+#include "admin/bulk/zip.hpp"
+
+#include <vector>
+
+namespace nebis::bulk {
+
+bool is_workbook(const std::vector<ZipEntry>& parts);
+
+/// Reads the sheets of an .xlsx workbook (ECMA-376, part 1, section 18). A formula reads as its saved result.
+/// **Errors**: `rejected_input` "invalid".
+Result<std::vector<Table>> read_workbook(const std::vector<ZipEntry>& parts, TableBudget& budget);
+
+}  // namespace nebis::bulk

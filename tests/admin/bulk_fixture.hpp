@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/bulk.hpp"
+#include "nebis/starter.hpp"
+
+#include <gtest/gtest.h>
+
+namespace nebis::bulk {
+
+class BulkTest : public ::testing::Test {
+protected:
+    static Engine open_engine() {
+        OpenOptions options;
+        options.sets = {"datasources.primary.driver=memory", "scheduler-enabled=false",
+                        "operations.pay.business-fields.order=#body.order",
+                        "operations.pay.business-fields.amount=#body.amount",
+                        "operations.pay.business-fields.customer=#body.customer"};
+        return Engine::make({.drivers = standard_drivers(), .options = options, .log = [](const std::string&) {}})
+            .value();
+    }
+    /// A status of 0 leaves the outcome unknown.
+    Answer pay(const std::string& order, int status = 201, const std::string& caller = "alice",
+               const std::string& members = "") {
+        const std::string key = "key-" + std::to_string(std::hash<std::string>()(order));
+        return engine_.run(operation_,
+                           {.body = "{\"order\":" + nebis::to_json(order) + members + "}",
+                            .headers = {{"Idempotency-Key", key}},
+                            .principal = caller},
+                           Handler([status](const nebis::Request&, Execution&) {
+                               if (status == 0) throw std::runtime_error("timeout");
+                               return Response{status, {}, "ran", false};
+                           }));
+    }
+    void lose(const std::vector<std::string>& orders) {
+        for (const std::string& order : orders) pay(order, 0);
+    }
+    static Request paid(std::string csv, std::optional<std::string> body = {}) {
+        return {.file = File{std::move(csv)}, .outcome = Outcome::happened, .response = {"201", std::move(body)}};
+    }
+    /// "LINE:CODE" for each row, or the error.
+    std::string codes(const Request& request) {
+        const auto planned = plan(admin_, request);
+        if (!planned) return planned.error().text();
+        std::string text;
+        for (const Row& row : planned->rows)
+            text += (text.empty() ? "" : " ") + std::to_string(row.line) + ":" + row.code;
+        return text;
+    }
+    Summary perform(const Plan& planned, const Control& control = {}) {
+        return bulk::apply(admin_, planned, {"operator", "test", "incident"}, control).value();
+    }
+    Summary perform(const Request& request) { return perform(plan(admin_, request).value()); }
+
+    Engine engine_ = open_engine();
+    Operation operation_ = engine_.operation({.operation = "pay", .key = header("Idempotency-Key")}).value();
+    Admin admin_{engine_};
+};
+
+}  // namespace nebis::bulk
