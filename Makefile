@@ -97,7 +97,7 @@ run-cluster: deps  ## Run three order services while killing them and their serv
 	$(call BUILD,$(PRESET)) --target nebis-order-cluster
 	build/$(PRESET)/bin/nebis-order-cluster --store $(or $(STORE),postgres) $(ARGS)
 
-run-spring: deps  ## Run the Spring Boot services while killing them (ARGS=orders, seata or chain: only that scene)
+run-spring: deps  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout or seata: only that scene)
 	$(call BUILD,$(PRESET)) --target nebis nebis_jni
 	tools/maven compile
 	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis_jni.so --nebis build/$(PRESET)/bin/nebis $(ARGS)

@@ -93,6 +93,8 @@ inline Problem problem_of(const Answer& answer) {
                 return {"rejected", has_text ? refusal.body : "The request was rejected.", {}, refusal.status};
             }
             if (!answer.failure) return not_stored();
+            if (answer.error && answer.error->code() == "unfinished")
+                return {"handler-failed", answer.error->message(), delay};
             // With an error, the exception came from a protected call inside the handler and says nothing about this
             // one.
             return problem_of(answer.error ? std::make_exception_ptr(OutcomeUnknown("")) : answer.failure);

@@ -76,6 +76,8 @@ Problem problem_for(const Answer& answer, const Presentation& presentation) {
         case Outcome::fresh:
             // If `error` is set, the exception came from a nested protected call and does not describe this request.
             problem = answer.error ? Problem{.word = "outcome-unknown"} : problem_for(answer.failure);
+            if (answer.error && answer.error->code() == "unfinished")
+                problem = {.word = "handler-failed", .detail = answer.error->message(), .retry_after = 1};
             break;
         case Outcome::replayed:
             problem = {.word = "done-not-stored", .detail = answer.message, .original_status = answer.response.status};

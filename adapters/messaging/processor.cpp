@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/consumers/crash_counter.hpp"
 #include "admin/consumers/origins.hpp"
+#include "admin/consumers/unfinished.hpp"
 #include "attempt_limits.hpp"
 #include "base/ascii.hpp"
 #include "base/exception_info.hpp"
@@ -13,6 +14,7 @@
 #include "nebis/messaging.hpp"
 #include "outage_detector.hpp"
 #include "parked/entries.hpp"
+#include "parking_rules.hpp"
 #include "telemetry/consumer_metrics.hpp"
 #include "telemetry/log_limit.hpp"
 #include "telemetry/telemetry.hpp"
@@ -41,9 +43,6 @@ using std::chrono::milliseconds;
 /// A sequence has a time limit, because no message is acknowledged before its end.
 constexpr milliseconds sequence_time{200};
 
-constexpr const char* crashing_text =
-    "the message was begun too often without an end, so it may be crashing its consumers";
-
 std::string short_utf8(std::string_view text) {
     constexpr std::size_t longest = 996;
     std::string out;
@@ -62,6 +61,13 @@ std::string failure_text(const std::exception_ptr& failure) {
 
 Decision park_for(std::string_view reason, std::string_view detail) {
     return {.action = Action::dead_letter, .reason = reason, .detail = short_utf8(detail)};
+}
+
+/// The problem type of a refusal, as far as it matters for a message.
+std::string_view problem_of_message(const Error& error) {
+    if (error.kind() == ErrorKind::corrupt) return "corrupt";
+    if (error.kind() != ErrorKind::rejected_input && error.code() != "key-generator-failed") return "unavailable";
+    return error.code() == "key-missing" ? "key-missing" : "bad-request";
 }
 
 /// An operator sends this message again, so its record's earlier attempts do not count.
@@ -155,8 +161,7 @@ private:
             state_.operation.defaults() < DefaultsVersion::v0_3)
             return false;
         const auto record = state_.engine.inspect(state_.operation, items_.front().request);
-        return record && *record &&
-               ((*record)->status == RecordStatus::processing || (*record)->status == RecordStatus::unknown);
+        return record && *record && has_no_end(**record);
     }
 
     std::uint32_t max_excused_failures() const { return state_.retry.max_attempts * excused_failures_factor; }
@@ -269,11 +274,12 @@ private:
         if (!options_.detects_outages && !is_resent(message(i)) && answer.attempt > spare)
             failures = std::max(failures, answer.attempt - spare);
         const std::string text = failure_text(answer.failure);
-        if (excused ? tries_[i].excused_failures + 1 >= max_excused_failures()
-                    : failures >= state_.retry.max_attempts) {
+        const bool last_try =
+            excused ? tries_[i].excused_failures + 1 >= max_excused_failures() : failures >= state_.retry.max_attempts;
+        if (last_try || admin::has_steps(state_.operation)) {
             const auto record = state_.engine.inspect(state_.operation, items_[i].request);
-            const bool unknown = record && *record && (*record)->status == RecordStatus::unknown;
-            return park_for(unknown ? "outcome-unknown" : "poison", text);
+            const Aftermath left = Aftermath::of(record ? *record : std::nullopt);
+            if (last_try || left.step_is_held) return park_for(left.reason(), text);
         }
         return {.reason = "failed",
                 .detail = short_utf8(text),
@@ -304,14 +310,13 @@ private:
         // Another message may just have taken the trimmed form of this one's key.
         const MessageRequest again = request(i);
         if (again.error || again.request.headers != items_[i].request.headers) return later(i, "in-progress", answer);
-        return park_for("mismatch", "the key was used for a message with another body, type or address");
+        return park_for("mismatch", mismatch_text);
     }
 
     Decision decide(std::size_t i, const Answer& answer) const {
         if (!message(i).unreadable.empty()) return park_for("invalid", message(i).unreadable);
         if (steps_[i] == Step::out_of_turn) return {.reason = "order"};
         if (steps_[i] == Step::crashes && answer.failure) return park_for("poison", failure_text(answer.failure));
-        const ErrorKind kind = answer.error ? answer.error->kind() : ErrorKind::unavailable;
         switch (answer.outcome) {
             case Outcome::fresh:
             case Outcome::replayed: return finished(i, answer);
@@ -323,12 +328,8 @@ private:
             case Outcome::unavailable:
             case Outcome::refused: break;
         }
-        if (kind == ErrorKind::corrupt) return park_for("damaged", answer.error->text());
-        if (kind == ErrorKind::rejected_input)
-            return park_for(answer.error->code() == "key-missing" ? "key-missing" : "invalid", answer.error->text());
-        if (answer.error && answer.error->code() == "key-generator-failed")
-            return park_for("invalid", answer.error->text());
-        return later(i, "unavailable", answer);
+        const std::string_view reason = answer.error ? reason_for_problem(problem_of_message(*answer.error)) : "";
+        return reason.empty() ? later(i, "unavailable", answer) : park_for(reason, answer.error->text());
     }
 
     const Processor::State& state_;
@@ -348,20 +349,18 @@ private:
 Decision run_checked(const Processor::State& state, const Try& only, const BatchOptions& options) {
     const Message& message = *only.message;
     if (state.expiry.needs_check(only)) {
-        const MessageRequest made = state.requests.of(message);
-        const auto expired = made.error ? Result<bool>(*made.error) : state.expiry.blocks(message, made.request);
-        if (!expired)
-            return {.reason = "unavailable",
-                    .detail = short_utf8(expired.error().text()),
-                    .delay = state.retry.delay(only.delays)};
-        if (*expired) return park_for("expired", "the message may have run before, and its record has expired");
+        MessageRequest made = state.requests.of(message);
+        const auto request = made.error ? Result<Request>(*made.error) : std::move(made.request);
+        if (auto decision = check_expiry(state.expiry, only, request, state.retry)) {
+            decision->detail = short_utf8(decision->detail);
+            return *std::move(decision);
+        }
     }
     std::optional<admin::CrashCounter> counter;
     if (state.handler.runner() && message.redelivered && !is_resent(message)) {
         counter.emplace(state.engine, state.operation, state.requests.of(message).request);
-        const bool strict = state.operation.defaults() >= DefaultsVersion::v0_3;
         // The first delivery is not counted.
-        if (counter->crashes() + 1 >= (strict ? max_crashed_attempts : state.retry.max_attempts + crash_allowance))
+        if (counter->crashes() + 1 >= crash_limit(state.operation, state.retry))
             return park_for("poison", crashing_text);
     }
     return std::move(Batch(state, {&only, 1}, options).run().front());

@@ -27,6 +27,7 @@ boost::json::object json_of(const Checkup& one) {
     }
     if (one.unknown) row["unknown"] = *one.unknown;
     row["abandoned"] = one.abandoned;
+    row["unfinished"] = one.unfinished;
     if (one.empty) row["empty"] = true;
     row["clock_ahead_millis"] = one.ahead.count();
     row["cautions"] = boost::json::array(one.cautions.begin(), one.cautions.end());
@@ -46,6 +47,9 @@ void print(const Checkup& one) {
     if (one.abandoned > 0)
         std::printf("%s: %zu%s to settle whose leases have ended; see `nebis records list --unsettled`\n",
                     one.table.c_str(), one.abandoned, one.abandoned >= BacklogCensus::most_rows ? " or more" : "");
+    if (one.unfinished > 0)
+        std::printf("%s: %zu unfinished, waiting for a retry; see `nebis records list --unfinished`\n",
+                    one.table.c_str(), one.unfinished);
     if (one.empty && !one.trouble)
         std::printf("%s: no records; if this store was restored or moved, do not start the instances\n",
                     one.table.c_str());

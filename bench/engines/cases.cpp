@@ -20,6 +20,7 @@ std::span<const Case> cases() {
 #endif
         {"postgres-claims", "`atomic` with one business insert, 8 connections to PostgreSQL", postgres_claims},
         {"mariadb-claims", "the same with MariaDB", mariadb_claims},
+        {"postgres-steps", "three steps beside three separate protected calls, one caller", postgres_steps},
         {"postgres-clean-up", "begins while 5 million expired rows are cleaned from PostgreSQL", postgres_clean_up},
         {"mariadb-clean-up", "the same with MariaDB", mariadb_clean_up},
         {"postgres-growth", "begins with 1 million and 20 million rows in PostgreSQL", postgres_growth},

@@ -15,6 +15,7 @@ struct nebis_call {
     using Stage = nebis::c::Steps::Stage;
 
     nebis::Answer& engine_answer() const noexcept { return async ? async->answer() : steps->answer(); }
+    std::optional<nebis::Execution> execution() const { return async ? async->execution() : steps->execution(); }
     bool was_forked() const noexcept { return open->engine.core()->inherited(); }
 
     std::shared_ptr<nebis::c::OpenEngine> open;

@@ -56,7 +56,7 @@ const nebis_attempt* nebis_get_attempt(const nebis_call* call) {
 
 int nebis_holds_lease(const nebis_call* call) {
     if (!call || call->was_forked()) return 0;
-    const auto execution = call->async ? call->async->execution() : call->steps->execution();
+    const auto execution = call->execution();
     return static_cast<int>(execution && execution->holds_lease());
 }
 

@@ -91,6 +91,14 @@ nebis_operation make_operation(const nebis_engine& handle, const std::string& na
     made.settings = settings;
     const std::string dialect = take_dialect(settings);
     made.policy = policy_from(name, settings, engine.core()->drivers(), handle.coordinator, warnings).value();
+    if (auto& parent = made.policy.step_of) {
+        const auto known = handle.operations.find(parent->operation);
+        if (known == handle.operations.end())
+            throw IdempotentException(Error(ErrorKind::misconfigured,
+                                            "operation '" + name + "' is a step of an operation that is not registered",
+                                            {}, "register '" + parent->operation.substr(0, 80) + "' first"));
+        parent = std::make_shared<const Policy>(known->second.policy);
+    }
     if (callback.function) {
         if (made.policy.outcome_resolver)
             throw IdempotentException(Error(ErrorKind::misconfigured, "operation '" + name + "' has two resolvers", {},

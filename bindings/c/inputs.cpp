@@ -2,6 +2,7 @@
 #include "inputs.hpp"
 
 #include "base/credential_headers.hpp"
+#include "call_handle.hpp"
 #include "config/foreign_exceptions.hpp"
 #include "consumers/messages.hpp"
 #include "errors.hpp"
@@ -10,6 +11,7 @@
 #include "identify/request_forms.hpp"
 #include "identify/senders/sender.hpp"
 #include "identify/senders/spring_owner.hpp"
+#include "nebis/step.hpp"
 #include "payload/record_details.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/foreign_exception.hpp"
@@ -172,6 +174,8 @@ nebis_status read_input(const char* function, const nebis_request* given, nebis_
         if (const nebis_status status = check_message(function, known.message)) return status;
     if (known.sender != nullptr)
         if (const nebis_status status = check_sender(function, known.sender)) return status;
+    if (known.parent != nullptr && (known.parent->was_forked() || !known.parent->execution()))
+        return misuse(std::string(function) + ": request.parent must be a call whose handler is running");
     if (known.received == nullptr) return NEBIS_OK;
     nebis_request received{};
     return copy_sized(function, "request.received", first_request_size, known.received, received);
@@ -225,6 +229,8 @@ Request request_of(const nebis_operation& operation, const nebis_request& from) 
             known.flags &= ~std::uint64_t{NEBIS_CALLER_CHANGED};
     }
     request.forms = forms_of(known, request.headers);
+    if (const auto parent = from.parent != nullptr ? from.parent->execution() : std::nullopt)
+        request.step = step_request(*parent, std::string(view(from.item))).step;
     if (from.message != nullptr) add_message_forms(request, *from.message, operation);
     return request;
 }

@@ -106,7 +106,8 @@ config::Value value_from(const config::Row& row, std::string_view text) {
 std::string hint_for_unknown_key(std::string_view key, const std::string& operation) {
     if (const config::Row* row = config::find_row(key))
         return "set it in the configuration" + (row->operation ? ", under operations." + operation : std::string());
-    std::vector<std::string_view> names{"own-key", "own-transaction", "request-forms", "business-fields.NAME"};
+    std::vector<std::string_view> names{"own-key", "own-transaction", "request-forms",
+                                        "steps",   "step-of",         "business-fields.NAME"};
     for (const PolicyKey& known : policy_keys) names.push_back(known.name);
     const auto near = config::nearest(key, names);
     return near ? "did you mean '" + std::string(*near) + "'?" : "see docs/reference/configuration.md";
@@ -146,6 +147,10 @@ Result<Policy> policy_from(const std::string& operation, std::span<const std::st
             } else if (text != "false") {
                 faults.push_back({at, "own-transaction must be true or false", {}});
             }
+        } else if (key == "steps") {
+            while (!text.empty()) policy.steps.emplace_back(base::trim(base::next_piece(text, ',')));
+        } else if (key == "step-of") {
+            policy.step_of = std::make_shared<const Policy>(Policy{.operation = std::string(base::trim(text))});
         } else if (key == "request-forms") {
             policy.has_request_forms = text == "true";
             if (text != "true" && text != "false") faults.push_back({at, "request-forms must be true or false", {}});

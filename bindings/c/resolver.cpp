@@ -59,7 +59,9 @@ Resolution CallbackResolver::resolve_for(const Record& record, const Request& du
                                 .fields = nullptr,
                                 .field_count = 0,
                                 .message = nullptr,
-                                .sender = nullptr};
+                                .sender = nullptr,
+                                .parent = nullptr,
+                                .item = {}};
     const std::string terminated_key(key);
     nebis_question question = question_about(terminated_key, duplicate.principal, duplicate.tenant);
     question.request = &request;

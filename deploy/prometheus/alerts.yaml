@@ -67,6 +67,14 @@ groups:
           summary: "{{ $labels.operation }} has {{ $value }} attempts whose lease has ended"
           description: An instance has crashed or hangs. Their outcomes are unknown.
           runbook_url: docs/operate/troubleshoot.md#a-crash-left-many-unknown-outcomes
+      - alert: NebisRequestsUnfinished
+        expr: max by (job, operation) (nebis_oldest_unfinished_age_seconds) > 3600
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.operation }} has been unfinished for {{ $value | humanizeDuration }}"
+          description: A request has stopped between its steps, and nobody has retried it.
+          runbook_url: docs/operate/troubleshoot.md#a-request-stays-unfinished
       - alert: NebisStuckInProgress
         expr: max by (job, operation) (nebis_oldest_processing_age_seconds) > 900
         for: 5m

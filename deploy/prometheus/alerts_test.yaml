@@ -62,6 +62,17 @@ tests:
           - {labels: '{alertname="NebisAttemptsAbandoned"}', value: 1}
           - {labels: '{alertname="NebisUnknownOutcomes"}', value: 1}
 
+  - name: NebisRequestsUnfinished
+    interval: 1m
+    input_series:
+      - {series: 'nebis_unknown_records{operation="checkout"}', values: 0x80}
+      - {series: 'nebis_oldest_unfinished_age_seconds{operation="checkout"}', values: 0+60x80}
+    promql_expr_test:
+      - {eval_time: 60m, exp_samples: [], expr: *firing }
+      - eval_time: 70m
+        expr: *firing
+        exp_samples: [{labels: '{alertname="NebisRequestsUnfinished"}', value: 1}]
+
   - name: NebisStuckInProgress
     interval: 1m
     input_series:

@@ -72,7 +72,9 @@ Host::Host(const Settings& settings, const Request* request)
              .fields = nullptr,
              .field_count = 0,
              .message = nullptr,
-             .sender = nullptr};
+             .sender = nullptr,
+             .parent = nullptr,
+             .item = {}};
 }
 
 nebis_bytes Host::missing(std::string message) {

@@ -147,7 +147,7 @@ std::string serve_audit_actions(const ApiCall& call) {
         .str();
 }
 
-Action action_of(const ApiCall& call, RecordStatus seen_status) {
+Action action_of(const ApiCall& call, std::optional<RecordStatus> seen_status = {}) {
     call.input.require("version", "send the version of the record as you saw it");
     return {.record_id = record_id_of(call),
             .seen_version = call.input.number("version", 0, INT64_MAX).value_or(0),
@@ -199,7 +199,7 @@ Resolution resolution_of(const Input& input) {
 }
 
 std::string serve_settle(const ApiCall& call) {
-    const Action action = action_of(call, RecordStatus::unknown);
+    const Action action = action_of(call);
     return action_json(call, action, call.admin.settle(action, resolution_of(call.input)).value());
 }
 
@@ -211,7 +211,7 @@ std::string serve_purge(const ApiCall& call) {
 }
 
 std::string serve_ask(const ApiCall& call) {
-    const Action action = action_of(call, RecordStatus::unknown);
+    const Action action = action_of(call);
     return action_json(call, action, call.admin.ask_again(action).value());
 }
 
@@ -227,17 +227,18 @@ const std::vector<ApiRoute>& api_routes() {
         {"GET", "operations", {}, serve_operations},
         {"GET",
          "records",
-         {"status", "operation", "from", "to", "order", "archive", "cursor", "limit", "response_status", "unsettled"},
+         {"status", "operation", "from", "to", "order", "archive", "cursor", "limit", "response_status", "unsettled",
+          "unfinished"},
          serve_records},
         // The filters that can hold a key or personal data exist only here, to keep them out of URLs.
         {"POST",
          "records/list",
          {"status", "operation", "from", "to", "order", "archive", "cursor", "limit", "response_status", "caller",
-          "contains", "fields", "unsettled"},
+          "contains", "fields", "unsettled", "unfinished"},
          serve_records},
         {"GET",
          "record-count",
-         {"status", "operation", "from", "to", "archive", "response_status", "unsettled"},
+         {"status", "operation", "from", "to", "archive", "response_status", "unsettled", "unfinished"},
          serve_count},
         {"POST", "records/search", {"text", "cursor"}, serve_search},
         {"GET", "records/{id}", {"bodies"}, serve_record},

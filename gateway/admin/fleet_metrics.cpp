@@ -15,7 +15,7 @@ std::string fleet_metrics(const Admin& admin) {
     const auto is_down = [](const FleetStatus::Backend& one) { return !one.is_lock && !one.error.empty(); };
     if (std::ranges::any_of(status.backends, is_down)) return {};
     struct Counts {
-        std::size_t unknown = 0, abandoned = 0;
+        std::size_t unknown = 0, abandoned = 0, unfinished = 0;
     };
     std::map<std::string_view, Counts> by_operation;  // with the label that instances use
     for (const Backlog::Open& open : status.open)
@@ -23,17 +23,21 @@ std::string fleet_metrics(const Admin& admin) {
             open.status == RecordStatus::unknown ? open.records : 0;
     for (const Backlog::Open& open : status.abandoned)
         by_operation[config::without_service(open.operation)].abandoned += open.records;
+    for (const Backlog::Open& open : status.unfinished)
+        by_operation[config::without_service(open.operation)].unfinished += open.records;
     telemetry::Metrics metrics;
     for (const auto& [name, counts] : by_operation) {
         telemetry::OperationMetrics& operation = metrics.operation(std::string(name));
         operation.unknown_records.set(static_cast<std::int64_t>(counts.unknown));
         operation.abandoned_records.set(static_cast<std::int64_t>(counts.abandoned));
+        operation.unfinished_records.set(static_cast<std::int64_t>(counts.unfinished));
     }
     std::string text;
     std::istringstream all(metrics.text());
     for (std::string line; std::getline(all, line);) {
         const std::string_view named = std::string_view(line).substr(line.starts_with('#') ? std::size("# HELP") : 0);
-        if (named.starts_with("nebis_unknown_records") || named.starts_with("nebis_abandoned_records"))
+        if (named.starts_with("nebis_unknown_records") || named.starts_with("nebis_abandoned_records") ||
+            named.starts_with("nebis_unfinished_records"))
             text.append(line).append("\n");
     }
     return text;

@@ -29,6 +29,35 @@ struct UnknownCause {
     std::string summary() const;  ///< one English sentence
 };
 
+/// One call of a step.
+struct StepView {
+    std::string name;
+    std::string item = {};
+    std::string record_id = {};  ///< empty if the step has no record; the members below are unset then
+    RecordStatus status = RecordStatus::processing;
+    bool awaits_outcome = false;
+    std::uint32_t attempts = 0;
+    StoreMillis create_time = 0, update_time = 0;
+};
+
+/// How far a request with steps has got.
+struct RequestProgress {
+    bool unfinished = false;  ///< its last attempt has stopped without a result
+    /// A retry would continue it. False after `resume_until`, or if the code no longer has one of its steps.
+    bool resumable = false;
+    StoreMillis resume_until = 0;
+    std::vector<StepView> steps = {};  ///< only their names, unless `Admin::show` returned the record
+    bool truncated = false;            ///< items of a loop may be missing
+    std::string run = {};              ///< links the request's record to those of its steps
+};
+
+/// The request to which a step belongs.
+struct StepParent {
+    std::string record_id;
+    std::string item;
+    std::string trace_id, run;
+};
+
 /// A record as an operator sees it.
 struct RecordView {
     std::string id;  ///< 16 hex digits; `key_hash` in the log
@@ -44,8 +73,13 @@ struct RecordView {
     std::string method = {}, path = {}, request_id = {};  ///< of the request that claimed the key, if they were stored
     std::vector<Header> fields = {};                      ///< the business fields
     std::optional<int> response_status = {};              ///< of the stored response, if it has one
-    /// It can be settled: it is UNKNOWN, or PROCESSING with a lease that has ended, except in `atomic` mode.
+    /// It can be settled: it is UNKNOWN, or PROCESSING with a lease that has ended, except in `atomic` mode. It is
+    /// false for a request with steps, whose steps are settled instead.
     bool awaits_outcome = false;
+    std::optional<RequestProgress> progress = {};  ///< set for a request with steps
+    std::optional<StepParent> parent = {};         ///< set for a step
+
+    bool is_unfinished() const noexcept { return progress && progress->unfinished; }
 };
 
 struct RecordFilter {
@@ -63,6 +97,7 @@ struct RecordFilter {
     std::vector<Header> fields = {};   ///< business fields that must have exactly these values
     std::string response_status = {};  ///< such as "500", "5xx" or "409,5xx"
     bool unsettled = false;            ///< only the records with `RecordView::awaits_outcome`
+    bool unfinished = false;           ///< only the requests with steps that have stopped without a result
 };
 
 struct RecordCount {

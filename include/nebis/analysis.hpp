@@ -89,6 +89,7 @@ struct OperationInfo {
     std::vector<std::string> warnings;
     LeaseAdvice lease;     ///< measured over the last 24 hours
     RequestCounts counts;  ///< likewise
+    std::vector<std::string> steps = {};
 };
 
 struct FleetStatus {
@@ -105,6 +106,8 @@ struct FleetStatus {
     std::vector<Backlog::Open> open;  ///< counted up to `BacklogCensus::most_rows` for each table
     /// Those of the PROCESSING records that can be settled, because their leases have ended.
     std::vector<Backlog::Open> abandoned = {};
+    /// Requests with steps that wait for a retry. They are in neither of the lists above.
+    std::vector<Backlog::Open> unfinished = {};
 };
 
 }  // namespace nebis

@@ -26,8 +26,9 @@ struct Checkup {
     std::chrono::milliseconds ahead{0};  ///< how far the store's clock is ahead of this machine's
     /// UNKNOWN records, counted up to `BacklogCensus::most_rows`; empty if the store cannot count them.
     std::optional<std::size_t> unknown = {};
-    bool empty = false;         ///< the table is known to have no records
-    std::size_t abandoned = 0;  ///< PROCESSING records that can be settled, because their leases have ended
+    bool empty = false;          ///< the table is known to have no records
+    std::size_t abandoned = 0;   ///< PROCESSING records that can be settled, because their leases have ended
+    std::size_t unfinished = 0;  ///< requests with steps that wait for a retry; they are not among `unknown`
 };
 
 /// Checks the tables that the configuration file names for one data source, or only `table` if that is not empty. It

@@ -204,6 +204,9 @@ public:
     /// Wraps a callable in an idempotent one with the same arguments and result. See idempotent.hpp.
     template <class Names, class Fn>
     auto idempotent(Policy policy, Names names, Fn fn) const;
+    /// Wraps a callable as one of the steps that `parent` lists. `policy.operation` is the step's name. See step.hpp.
+    template <class Fn>
+    auto step(const Policy& parent, Policy policy, Fn fn) const;
 
     explicit Engine(std::shared_ptr<runtime::Core> core) : core_(std::move(core)) {}  ///< internal
     const std::shared_ptr<runtime::Core>& core() const noexcept { return core_; }
@@ -211,6 +214,7 @@ public:
 private:
     /// Registers the operation of a wrapped callable. `runner` is null unless the callable is bound to a database.
     Result<Operation> operation(const Policy& policy, const TransactionRunner* runner, const ArgNames& arguments) const;
+    Result<Operation> step_operation(const Policy& parent, Policy policy, const TransactionRunner* runner) const;
 
     std::shared_ptr<runtime::Core> core_;
 };

@@ -21,7 +21,8 @@ class Execution {
 public:
     explicit Execution(std::shared_ptr<runtime::ExecutionState> state) : state_(std::move(state)) {}
 
-    /// The idempotency key as the client sent it or the generator made it. Never log it.
+    /// The idempotency key as the client sent it or the generator made it. Never log it. In a step, it is 32 hex digits
+    /// that are the same in every attempt, to pass to another system as its key.
     const std::string& key() const noexcept;
     const std::string& operation() const noexcept;
     /// The record's primary key (column `trace_id`), made from the scope, the operation and the key.

@@ -76,7 +76,8 @@ class OutcomeResolver {
 public:
     virtual ~OutcomeResolver() = default;
     virtual Resolution resolve(const Record& record, Deadline deadline) = 0;
-    /// Called instead of `resolve` when a duplicate causes the question. `key` is the duplicate's idempotency key.
+    /// Called instead of `resolve` when a duplicate causes the question, and always for a step. `key` is the
+    /// duplicate's idempotency key, or the step's `Execution::key`.
     virtual Resolution resolve_for(const Record& record, const Request& /*duplicate*/, std::string_view /*key*/,
                                    Deadline deadline) {
         return resolve(record, deadline);

@@ -200,12 +200,14 @@ struct Called<void> {
     Answer answer;
 };
 
-template <class Fn, class R, class ArgPack>
+template <class Fn, class R, class ArgPack, bool IsStep = false>
 class Idempotent;
+template <class Fn, class R, class ArgPack>
+class Step;
 
 /// A wrapped callable. **Threads**: safe if the callable is. **Lifetime**: keeps its engine alive.
-template <class Fn, class R, class... A>
-class Idempotent<Fn, R, detail::Pack<A...>> {
+template <class Fn, class R, bool IsStep, class... A>
+class Idempotent<Fn, R, detail::Pack<A...>, IsStep> {
     using Kept = std::tuple<detail::KeptArgument<std::decay_t<A>>...>;
 
 public:
@@ -303,7 +305,20 @@ public:
 
     const Operation& operation() const noexcept { return operation_; }
     /// Returns the request for these arguments, for `Engine::settle`, `inspect` and `purge`.
-    Request request(const std::decay_t<A>&... args) const {
+    Request request([[maybe_unused]] const std::decay_t<A>&... args) const {
+        if constexpr (IsStep)
+            return Request{.step = step_};
+        else
+            return request_of(args...);
+    }
+
+private:
+    friend class Step<Fn, R, detail::Pack<A...>>;
+    using Wrapped = detail::Wrapped<Fn>;
+    using Own = detail::Returned<R>;
+    static constexpr bool has_outputs = (detail::OutputParameter<A> || ...);
+
+    Request request_of(const std::decay_t<A>&... args) const {
         Request made;
         made.arguments = true;
         detail::JsonState& state = detail::json_state();
@@ -319,11 +334,6 @@ public:
         }
         return made;
     }
-
-private:
-    using Wrapped = detail::Wrapped<Fn>;
-    using Own = detail::Returned<R>;
-    static constexpr bool has_outputs = (detail::OutputParameter<A> || ...);
 
     std::string json_of(const std::decay_t<A>&... args) const {
         std::string json = "{";
@@ -498,6 +508,7 @@ private:
     Operation operation_;
     std::shared_ptr<const ArgNames> names_;
     std::shared_ptr<Fn> fn_;
+    std::shared_ptr<const runtime::StepCall> step_;  ///< null unless `IsStep`
 };
 
 /// If `fn` is bound to a database, as by `nebis::sqlite::atomic(db, body)`, the mode is `atomic`.

@@ -11,3 +11,4 @@
 #include "nebis/policy.hpp"     // IWYU pragma: export
 #include "nebis/refusals.hpp"   // IWYU pragma: export
 #include "nebis/request.hpp"    // IWYU pragma: export
+#include "nebis/step.hpp"       // IWYU pragma: export

@@ -227,6 +227,11 @@ struct Policy {
     bool has_request_forms = false;
     /// Stored with the claim, so that operators can list and find the record by them. They change no key or hash.
     Choice<std::vector<BusinessField>> business_fields = {};
+    /// The names of the steps that have this operation's effects, each [A-Za-z0-9_-]{1,32}. A retry runs the handler
+    /// again and replays the finished steps. See step.hpp.
+    std::vector<std::string> steps = {};
+    /// For a step: the policy that lists it. `operation` is then "<parent>.<step>". `Engine::step` sets both.
+    std::shared_ptr<const Policy> step_of = {};
 };
 
 }  // namespace nebis

@@ -14,6 +14,9 @@ namespace identify {
 struct RequestForms;
 struct Sender;
 }  // namespace identify
+namespace runtime {
+struct StepCall;
+}
 
 /// One header or form field, with its bytes as received. Lists of them keep their order and repeats.
 struct Header {
@@ -53,6 +56,8 @@ struct Request {
     std::shared_ptr<const identify::RequestForms> forms = {};
     /// Set by the entry points for HTTP: who sent the request. It decides who may get the stored response.
     std::shared_ptr<const identify::Sender> sender = {};
+    /// Set by `step_request`: the attempt that calls this step.
+    std::shared_ptr<const runtime::StepCall> step = {};
 
     /// Returns the route parameter of that name; empty if the route has none.
     std::string_view parameter(std::string_view name) const noexcept {

@@ -80,6 +80,7 @@ private:
     }
 
     void effects() {
+        if (!key_.steps.empty()) return effects_of_steps();
         std::map<std::size_t, std::size_t> per_window;
         std::uint64_t newest = 0;
         for (const Effect& effect : key_.effects) {
@@ -102,6 +103,20 @@ private:
                 violation(1, "a second effect in one window: " + effect.logical + ", token " +
                                  std::to_string(effect.token) + ", after " + key_.effects.front().logical + ", token " +
                                  std::to_string(key_.effects.front().token));
+        }
+    }
+
+    void effects_of_steps() {
+        std::map<std::size_t, std::map<std::string, std::size_t>> per_window;
+        for (const Effect& effect : key_.effects) {
+            tokens_.insert(effect.token);
+            auto& counts = per_window[window_of(effect.token)];
+            if (++counts[effect.step] == 2 && !key_.at_least_once)
+                violation(1, "a second effect of the step " + effect.step + " in one window: " + effect.logical +
+                                 ", token " + std::to_string(effect.token));
+            if (counts.size() < key_.steps.size()) continue;
+            done_.insert(effect.logical);
+            protected_effect_ = true;
         }
     }
 
@@ -245,7 +260,7 @@ private:
                 if (!fresh && owner->second != now.owner && !settles && !change.by_operator)
                     violation(7, "version " + std::to_string(now.version) + " is written by another owner");
                 // What comes once the lease is over explains nothing: the owner had failed before.
-                if (now.status == RecordStatus::unknown &&
+                if (now.status == RecordStatus::unknown && key_.steps.empty() &&
                     !struck(now.instance, begun, std::min(held_until(), change.latest())))
                     violation(11, "version " + std::to_string(now.version) + " became UNKNOWN without a fault");
                 conclusion(now);
@@ -261,13 +276,14 @@ private:
             // A resource that honours tokens may have done it before, for a run without one.
             if (key_.fenced ? key_.effects.empty() : !protected_effect_) {
                 violation(2, "the row says SUCCESS, but there is no effect");
-            } else if ((key_.atomic || !key_.fenced) && !tokens_.empty() && !tokens_.contains(now.version)) {
+            } else if ((key_.atomic || !key_.fenced) && key_.steps.empty() && !tokens_.empty() &&
+                       !tokens_.contains(now.version)) {
                 violation(7, "version " + std::to_string(now.version) +
                                  " is recorded as success, but the effect is that of version " +
                                  std::to_string(*tokens_.begin()));
             }
         }
-        if ((now.status == RecordStatus::fail || now.status == RecordStatus::rejected) &&
+        if ((now.status == RecordStatus::fail || (now.status == RecordStatus::rejected && key_.steps.empty())) &&
             tokens_.contains(now.version) && !key_.forgotten.claims.contains(now.version))
             violation(9, "version " + std::to_string(now.version) + " is recorded as " +
                              std::string(to_string(now.status)) + ", but it had an effect");
@@ -294,7 +310,7 @@ private:
                              std::to_string(was.lease_expire_time - change.at) + " ms before the lease of " +
                              std::to_string(was.version) + " ends");
         if (!key_.atomic && !key_.at_least_once && !runs_a_forgotten_unknown(change) &&
-            (was.status == RecordStatus::processing || was.status == RecordStatus::unknown))
+            (was.status == RecordStatus::processing || (was.status == RecordStatus::unknown && key_.steps.empty())))
             violation(8, "version " + std::to_string(now.version) + " runs again what may have happened in " +
                              std::to_string(was.version));
     }
@@ -411,7 +427,7 @@ std::vector<Violation> check(const KeyHistory& history, const Circumstances& cir
 }
 
 void UnknownKeys::add(const KeyHistory& history) {
-    const bool retries_run = history.atomic || history.at_least_once;
+    const bool retries_run = history.atomic || history.at_least_once || !history.steps.empty();
     for (const RowChange& change : history.rows) {
         if (!change.after || change.after->status != RecordStatus::unknown) continue;
         if (retries_run && &change != &history.rows.back()) continue;

@@ -12,7 +12,7 @@
 /// seen from outside:
 ///
 ///   I1  at most one effect for each key and retention window; `atomic`: exactly one once a success was answered
-///   I2  no success without its effect
+///   I2  no success without its effect. With steps, I1 and I2 hold for each step
 ///   I3  all successes of one key are equal byte for byte
 ///   I4  an answer never holds another request's logical id
 ///   I5  versions grow, also over deletes; one (key, version) is one attempt

@@ -53,6 +53,7 @@ struct Effect {
     std::uint64_t token = 0;  ///< the fencing token of the attempt that did it; 0 when it has none
     Micros at = 0;
     bool unprotected = false;  ///< by a run that had no record, so that nothing is promised but what it says of itself
+    std::string step = {};     ///< if the request has steps; `token` is then that of the request's attempt
 };
 
 /// A row as one write left it.
@@ -120,6 +121,7 @@ struct KeyHistory {
     bool at_least_once = false;       ///< `execute` with retry: what may have happened runs again
     bool marked = false;              ///< `mark`: begun as seen, never finished, nothing to replay
     bool fenced = false;              ///< the resource refuses a fencing token older than one it has seen
+    std::vector<std::string> steps;   ///< each has one effect, and a retry resumes the request
     std::vector<Fault> faults;        ///< that struck this key alone: its upstream misbehaved, say
     std::vector<Call> calls;          ///< in order of `sent`
     std::vector<Effect> effects;      ///< in order of the ledger

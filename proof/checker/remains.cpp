@@ -39,4 +39,14 @@ std::int64_t sum_of(std::string_view metrics, std::string_view name) {
     return std::llround(sum);
 }
 
+std::int64_t requests_of(std::string_view metrics) {
+    std::string of_clients;
+    for (std::size_t line = 0; line < metrics.size();) {
+        const std::string_view text = metrics.substr(line, metrics.find('\n', line) - line);
+        if (text.substr(0, text.find(',')).find('.') == std::string_view::npos) of_clients.append(text).push_back('\n');
+        line += text.size() + 1;
+    }
+    return sum_of(of_clients, "nebis_requests_total");
+}
+
 }  // namespace nebis::proof

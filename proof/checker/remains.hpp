@@ -34,5 +34,7 @@ private:
 
 /// The sum of all samples of that name in a Prometheus text.
 std::int64_t sum_of(std::string_view metrics, std::string_view name);
+/// The requests that clients have made. The operations of steps, whose names have a dot, are left out.
+std::int64_t requests_of(std::string_view metrics);
 
 }  // namespace nebis::proof

@@ -22,7 +22,7 @@ add_library(nebis_simulator STATIC
     bank.cpp child.cpp clients.cpp coordinator.cpp evidence.cpp gate_server.cpp instance.cpp interpose_chance.cpp
     interpose_threads.cpp interpose_time.cpp knobs.cpp marks.cpp model_gate.cpp model_runner.cpp model_store.cpp
     record_server.cpp run.cpp schedule.cpp settings.cpp shrink.cpp straw_run.cpp tally.cpp troubles.cpp wire.cpp
-    workloads/all.cpp workloads/bookings.cpp workloads/messages.cpp workloads/orders.cpp workloads/payments.cpp)
+    workloads/all.cpp workloads/bookings.cpp workloads/checkouts.cpp workloads/messages.cpp workloads/orders.cpp workloads/payments.cpp)
 nebis_compile_alone(model_store.cpp settings.cpp straw_run.cpp)
 target_compile_definitions(nebis_simulator PRIVATE NEBIS_COVER_COUNT=${mark_count})
 target_include_directories(nebis_simulator PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" ${NEBIS_PRIVATE_INCLUDES}

@@ -53,7 +53,7 @@ void take_down(const Answer& answer, bool harmless, proof::Call& call) {
         case Outcome::fresh:
         case Outcome::replayed:
             if (answer.failure && !answer.rejected) {
-                call.said = word_of(answer.failure, harmless);
+                call.said = answer.error ? Said::unknown : word_of(answer.failure, harmless);
                 return;
             }
             call.said = answer.rejected ? Said::rejected : Said::success;
@@ -179,7 +179,9 @@ void Clients::ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, 
         asked->push([this, asked, replies, items, keys, calls_back, gone, service = wishes.front()->service](
                         const Engine& engine, const Instance::Operations& operations) {
             const Operation& operation = operations[service];
-            const Handler handler = world_.services[service].workload->handler(world_);
+            const Workload& workload = *world_.services[service].workload;
+            const Handler handler =
+                workload.handler ? workload.handler(world_) : workload.handler_with_steps(world_, engine);
             if (items.size() > 1) {
                 const Thread* const here = Schedule::the().self();
                 world_.evidence.batches[here] = keys;

@@ -73,10 +73,20 @@ struct Evidence {
     std::deque<Work> works;
     std::map<const Thread*, std::vector<std::string>> batches;  ///< keys whose handlers run there in turn
 
+    struct Step {
+        std::string request, name;
+        std::map<std::uint64_t, std::uint64_t> tokens;  ///< of the request's attempt, by that of the step's
+    };
+    std::map<std::string, Step> steps;  ///< by trace id
+
     proof::KeyHistory& of(std::string_view trace_id) { return keys[std::string(trace_id)]; }
     /// The deed is done. An attempt without a record has no token.
     void effect(std::string_view trace_id, const std::string& logical, std::uint64_t token) {
         of(trace_id).effects.push_back({logical, token, wall_micros(Schedule::the().now()), token == 0});
+        if (const auto step = steps.find(std::string(trace_id)); step != steps.end())
+            of(step->second.request)
+                .effects.push_back({logical, step->second.tokens.at(token), wall_micros(Schedule::the().now()), false,
+                                    step->second.name});
         if (token == 0) ++troubles[static_cast<std::size_t>(Trouble::ran_unprotected)];
     }
     /// It came to pass. That alone excuses nobody: see below.

@@ -155,7 +155,12 @@ std::optional<Instance::Operations> Instance::operations_of(const Engine& engine
         policy.redactor = std::make_shared<Clumsy>();
         policy.response_producer = std::make_shared<Clumsy>();
         service.workload->policy(world_, policy);
-        const auto operation = engine.operation(policy);
+        auto operation = engine.operation(policy);
+        for (auto name = policy.steps.begin(); operation && name != policy.steps.end(); ++name) {
+            Policy step{.operation = policy.operation + "." + *name, .step_of = std::make_shared<Policy>(policy)};
+            service.workload->step_policy(world_, step);
+            if (auto registered = engine.operation(step); !registered) operation = std::move(registered);
+        }
         if (!operation) {
             if (operation.error().kind() == ErrorKind::misconfigured)
                 world_.evidence.broken.push_back(operation.error().text());
@@ -213,7 +218,9 @@ void Instance::compare_backlog(const Engine& engine) {
     if (records.last_change() != since || Schedule::the().now() < counted_by) return;
     const auto compare = [&](const char* gauge, RecordStatus status) {
         const auto there = static_cast<std::int64_t>(records.count(status));
-        world_.evidence.remains.figure(gauge, proof::sum_of(metrics, gauge), there);
+        const std::int64_t unfinished =
+            status == RecordStatus::unknown ? proof::sum_of(metrics, "nebis_unfinished_records") : 0;
+        world_.evidence.remains.figure(gauge, proof::sum_of(metrics, gauge) + unfinished, there);
         world_.evidence.counted += there;
     };
     compare("nebis_processing_records", RecordStatus::processing);
@@ -241,7 +248,7 @@ void Instance::last_words(const Engine& engine) {
     if (!at_rest_) return;
     compare_backlog(engine);
     for (const char* const name : gauges) world_.evidence.remains.figure(name, proof::sum_of(metrics, name), 0);
-    world_.evidence.remains.figure("nebis_requests_total", proof::sum_of(metrics, "nebis_requests_total"), answers_);
+    world_.evidence.remains.figure("nebis_requests_total", proof::requests_of(metrics), answers_);
 }
 
 void Instance::push(Job job) {

@@ -25,7 +25,7 @@ struct Row {
 
 const std::vector<Row>& rows() {
     static const std::vector<Row> all = {
-        {KNOB(workload), {0, 1, 2, 3, 4, 5, 6, 7}},
+        {KNOB(workload), {0, 1, 2, 3, 4, 5, 6, 7, 8}},
         {KNOB(second), {0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8}},
         {KNOB(third), {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8}},
         {KNOB(nodes), {1, 2, 2, 3}},

@@ -101,6 +101,11 @@ void close_all(World& world, Fleet& fleet) {
 void judge(World& world, Report& report) {
     Evidence& evidence = world.evidence;
     for (const std::string& why : evidence.broken) convict(report, 0, why);
+    // A step may run again if the store has forgotten its record, or that of its request.
+    for (const auto& [trace_id, step] : evidence.steps)
+        if (proof::KeyHistory& request = evidence.of(step.request);
+            request.forgotten.at > 0 || evidence.of(trace_id).forgotten.at > 0)
+            request.at_least_once = true;
     proof::Verdict verdict;
     for (const auto& [key, history] : evidence.keys) {
         if (history.calls.empty() && history.rows.empty()) continue;

@@ -29,6 +29,9 @@ struct Workload {
     /// What an operator finds out about a record that says UNKNOWN; without it the bank is asked.
     std::optional<Resolution> (*truth)(World&, const Record&) = nullptr;
     int trips = 3;  ///< to servers, for an attempt that meets no trouble
+    /// For a policy with steps: completes the policy of one, and makes the handler in place of `handler`.
+    void (*step_policy)(World&, Policy&) = nullptr;
+    Handler (*handler_with_steps)(World&, const Engine&) = nullptr;
 };
 std::span<const Workload> workloads();
 

@@ -2,7 +2,7 @@ if(NOT TARGET nebis_order_service)
     return()  # without the examples there is nothing to torture
 endif()
 
-nebis_program(nebis-torture-service SOURCES torture_service.cpp parts.cpp diary.cpp operators_door.cpp
+nebis_program(nebis-torture-service SOURCES torture_service.cpp checkouts.cpp parts.cpp diary.cpp operators_door.cpp
               LINK nebis_order_service Nebis::etcd Nebis::redis_store Nebis::starter Nebis::zookeeper)
 nebis_program(nebis-torture-upstream SOURCES upstream.cpp "${Nebis_SOURCE_DIR}/examples/order_service/bank/ledger.cpp"
               LINK nebis_order_call Boost::json)
@@ -41,6 +41,7 @@ foreach(store IN ITEMS postgres mysql redis)
     nebis_script_test(torture.full_disk_${store} COMMAND nebis-torture --full-disk --store ${store} --cycles 2
                       LABELS integration TIMEOUT 240)
 endforeach()
+nebis_script_test(torture.steps COMMAND nebis-torture --mode steps --cycles 10 LABELS integration TIMEOUT 240)
 nebis_script_test(torture.starved COMMAND nebis-torture --starved --cycles 6 LABELS integration TIMEOUT 240)
 # A `thread_local` that needs a destructor ends a process that has no memory to note it: there is PerThread instead.
 nebis_script_test(torture.no_thread_local_ends_a_service

@@ -28,11 +28,13 @@ void look_at(int instance, HttpTarget& target, Evidence& evidence, proof::Remain
     target.secrets().search("/metrics", metrics);
     for (const char* const name : {"nebis_waiting_duplicates", "nebis_attempts_in_flight", "nebis_queue_depth"})
         remains.figure(name, proof::sum_of(metrics, name), 0);
-    for (const auto& [name, status] : {std::pair{"nebis_processing_records", RecordStatus::processing},
-                                       {"nebis_unknown_records", RecordStatus::unknown}})
-        remains.figure(name, proof::sum_of(metrics, name), evidence.count(status));
+    remains.figure("nebis_processing_records", proof::sum_of(metrics, "nebis_processing_records"),
+                   evidence.count(RecordStatus::processing));
+    remains.figure("nebis_unknown_records",
+                   proof::sum_of(metrics, "nebis_unknown_records") + proof::sum_of(metrics, "nebis_unfinished_records"),
+                   evidence.count(RecordStatus::unknown));
     // Whether it ever heard of a call that has no answer nobody knows.
-    const std::int64_t told = proof::sum_of(metrics, "nebis_requests_total");
+    const std::int64_t told = proof::requests_of(metrics);
     remains.figure("nebis_requests_total", told, std::clamp(told, asked.answered, asked.sent));
 }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <set>
+#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -28,8 +29,11 @@ Evidence::Evidence(std::unique_ptr<Witness> database, const Papers& papers)
     : database_(std::move(database)), ledger_(papers.ledger), starts_(papers.starts), transactions_(papers.diaries) {}
 
 void Evidence::effect(std::string logical, std::uint64_t token, proof::Micros at) {
+    std::string step;
+    if (logical.find(' ') != std::string::npos)
+        std::istringstream(logical) >> logical >> step >> token;  // checkouts.hpp
     auto& all = effects_[logical];
-    all.push_back({std::move(logical), token, at});
+    all.push_back({std::move(logical), token, at, false, std::move(step)});
 }
 
 /// No two orders have the same, so that those of one key can be put in their order again.

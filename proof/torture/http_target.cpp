@@ -62,10 +62,12 @@ proof::Call HttpTarget::ask(const Ask& ask) {
     call.instance = ask.instance;
     call.sent = now_micros();
     ++asked->sent;
-    const auto result = shop::call(asked->at, "POST", ask.order ? "/orders" : "/payments", headers, body, ask.patience);
+    const char* const path = ask.order ? "/orders" : ask.steps ? "/checkouts" : "/payments";
+    const auto result = shop::call(asked->at, "POST", path, headers, body, ask.patience);
     call.answered = now_micros();
     if (result.reply) {
         call.said = meaning(*result.reply, ask.order);
+        if (ask.steps && problem_word(*result.reply) == "handler-failed") call.said = proof::Said::unavailable;
         call.replayed = result.reply->header("Idempotency-Replayed") == "true";
         call.recorded = result.reply->header("Idempotency-Status") != "not-recorded";
         call.answer = comparable(*result.reply);

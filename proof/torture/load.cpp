@@ -119,6 +119,7 @@ std::shared_ptr<Load::Wish> Load::new_wish(std::mt19937_64& chance) {
     wish->history.key = wish->key;
     wish->history.atomic = wish->order;
     wish->history.fenced = wish->order;  // the bank believes everybody
+    if (options_.steps) wish->history.steps = {"deposit", "balance"};
     wishes_.push_back(wish);
     return wish;
 }
@@ -155,6 +156,7 @@ void Load::ask(Wish& wish, std::mt19937_64& chance, bool settling) {
         const std::lock_guard lock(mutex_);
         ask.key = wish.key;
         ask.order = wish.order;
+        ask.steps = options_.steps;
         ask.logical = wish.logical;
         if (!settling && wish.begun && happens(chance, 0.06)) {
             if (wish.other.empty()) wish.other = wish.logical.substr(0, wish.logical.size() - 1) + "f~";

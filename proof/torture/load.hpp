@@ -22,6 +22,7 @@ struct LoadOptions {
     bool orders = true;
     bool payments = true;
     bool purges = false;  ///< operators purge now and then
+    bool steps = false;   ///< each payment is a checkout with two steps
 };
 
 /// Clients as they really are: each wants one thing done at a time and asks again when the answer is lost or "later";

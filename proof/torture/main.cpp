@@ -166,8 +166,9 @@ int main(int argc, char** argv) {
     app.add_option("--claim", options.claim, "before, inside, or both in turn")
         ->check(CLI::IsMember({"before", "inside", "both"}))
         ->capture_default_str();
-    app.add_option("--mode", trial.mode, "orders (atomic), payments (execute), or both")
-        ->check(CLI::IsMember({"orders", "payments", "both"}))
+    app.add_option("--mode", trial.mode,
+                   "orders (atomic), payments (execute), both, or steps (two payments in one request)")
+        ->check(CLI::IsMember({"orders", "payments", "both", "steps"}))
         ->capture_default_str();
     app.add_option("--clients", trial.clients, "threads that ask")->check(CLI::Range(1, 64))->capture_default_str();
     app.add_option("--lease-millis", lease_millis)->check(CLI::Range(200, 60'000))->capture_default_str();
@@ -237,8 +238,8 @@ int main(int argc, char** argv) {
             throw std::invalid_argument("--gateway needs --store sqlite, postgres or a document store");
         if (gateway && trial.gate != "local" && trial.gate != "redis")
             throw std::invalid_argument("--gateway needs --gate local or --gate redis");
-        if (gateway && trial.mode == "orders")
-            throw std::invalid_argument("--gateway sends only payments; leave out --mode orders");
+        if (gateway && (trial.mode == "orders" || trial.mode == "steps"))
+            throw std::invalid_argument("--gateway sends only payments; leave out --mode " + trial.mode);
         if (gateway) trial.mode = "payments";
         if (straw_man) return nebis::torture::convict_straw_man(trial.chaos.seed, trial.store, trial.gate) ? 0 : 1;
         return nebis::torture::Torture(options).run();

@@ -18,6 +18,7 @@ struct Ask {
     int instance = 0;
     std::chrono::milliseconds patience{4'000};
     std::chrono::milliseconds packing{0};  ///< how long its transaction stays open; orders only
+    bool steps = false;                    ///< the payment is a checkout
 };
 
 /// The same of an operator who wants its record gone.

@@ -8,6 +8,7 @@
 // Operators may purge (operators_door.hpp).
 #include "base/failpoint.hpp"
 #include "call.hpp"
+#include "checkouts.hpp"
 #include "diary.hpp"
 #include "operators_door.hpp"
 #include "order_book.hpp"
@@ -115,6 +116,7 @@ int main(int argc, char** argv) {
         settings.listening = [&](const nebis::Engine&) { listens = true; };
         settings.opening = [&](auto& web, const nebis::Engine& engine) {
             nebis::torture::open_operators_door(web, engine);
+            nebis::torture::take_checkouts(web, engine, shop::Endpoint::parse(settings.bank));
             if (leaks) return;
             // Made now: once it has said that it listens, there may be no thread to be had.
             cleaner = std::jthread([engine, &listens](std::stop_token stop) {

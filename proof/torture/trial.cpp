@@ -41,9 +41,10 @@ Trial::Trial(const TrialOptions& options)
           {.small_disk = options.chaos.about == About::full_disk, .islands = options.chaos.about == About::partition}),
       load_(target_, {.seed = options.chaos.seed,
                       .clients = options.clients,
-                      .orders = options.mode != "payments" && engines_.has_orders(),
+                      .orders = options.mode != "payments" && options.mode != "steps" && engines_.has_orders(),
                       .payments = options.mode != "orders",
-                      .purges = !options.chaos.services.gateway}),
+                      .purges = !options.chaos.services.gateway && options.mode != "steps",
+                      .steps = options.mode == "steps"}),
       chaos_(options.chaos, engines_, folder_, target_) {
     if (options_.keep) folder_.keep();
 }

@@ -17,7 +17,7 @@ namespace nebis::torture {
 struct TrialOptions {
     std::string store = "sqlite";
     std::string gate = "local";
-    std::string mode = "both";  ///< orders, payments, both
+    std::string mode = "both";  ///< orders, payments, both, steps
     unsigned clients = 6;
     std::chrono::seconds patience{30};  ///< how long a start, or a last answer, may take
     bool keep = false;

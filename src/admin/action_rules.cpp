@@ -77,6 +77,12 @@ Result<void> check_response(Admin::State& state, const runtime::OperationNote& o
     return {};
 }
 
+Result<void> check_step_value(const RecordView& view, const Resolution& resolution) {
+    if (!view.parent || resolution.kind != Resolution::Kind::happened || !resolution.response.body.empty()) return {};
+    return invalid("a step needs its value, because the retry continues with it",
+                   "give the value that the step would have returned as the body, or null if it returns nothing");
+}
+
 Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record) {
     if (record.status == RecordStatus::unknown) return true;
     auto found = runtime::find_record(*target.store, target.trace_id);

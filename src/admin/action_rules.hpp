@@ -21,6 +21,9 @@ Result<void> add_lock_service(Admin::State& state, const Fleet& fleet, const run
 Result<void> check_response(Admin::State& state, const runtime::OperationNote& operation, const Table& table,
                             const Response& response);
 
+/// Checks that a step is settled as happened only with a value.
+Result<void> check_step_value(const RecordView& view, const Resolution& resolution);
+
 /// Makes such a record UNKNOWN, if it is not yet. Returns false if it has changed, or its lease was renewed.
 Result<bool> ensure_unknown(const runtime::RecordTarget& target, Record& record);
 /// The cause for a record that `ensure_unknown` has changed.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The operator actions that change data. Each is written to the audit table before it starts.
 #include "admin/action_rules.hpp"
+#include "admin/step_records.hpp"
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "identify/upgrade.hpp"
@@ -74,14 +75,15 @@ public:
     /// `run` for a record that awaits its outcome. `work` gets it as UNKNOWN.
     Result<ActionResult> decide(std::string_view verb,
                                 const std::function<Result<Kind>(const Record&, AuditTrail&)>& work) const {
-        return run(verb, found.view.awaits_outcome, [&](AuditTrail& trail) -> Result<Kind> {
-            Record unknown = record();
-            const auto ready = ensure_unknown(target(), unknown);
-            if (!ready) return ready.error();
-            if (!*ready) return Kind::stale;
-            if (record().status != unknown.status) (void)state.core.notes().put({lost_owner_note(unknown)});
-            return work(unknown, trail);
-        });
+        return run(verb, found.view.awaits_outcome || found.view.is_unfinished(),
+                   [&](AuditTrail& trail) -> Result<Kind> {
+                       Record unknown = record();
+                       const auto ready = ensure_unknown(target(), unknown);
+                       if (!ready) return ready.error();
+                       if (!*ready) return Kind::stale;
+                       if (record().status != unknown.status) (void)state.core.notes().put({lost_owner_note(unknown)});
+                       return work(unknown, trail);
+                   });
     }
 
     /// Runs `work` if the record is `eligible` and still as the operator saw it. For results other than `done` and
@@ -188,6 +190,9 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
     if (resolution.kind == Resolution::Kind::dont_know) return admin::invalid("an outcome is required");
     const auto change = admin::Change::prepare(*state_, action);
     if (!change) return change.error();
+    if (resolution.kind == Resolution::Kind::did_not_happen && change->found.view.is_unfinished())
+        return runtime::steps_would_run_again();
+    if (auto given = admin::check_step_value(change->found.view, resolution); !given) return std::move(given).error();
     if (resolution.kind != Resolution::Kind::did_not_happen)
         if (auto fits = admin::check_response(*state_, change->operation, change->found.table, resolution.response);
             !fits)
@@ -202,6 +207,9 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
 Result<ActionResult> Admin::purge(const Action& action) const {
     const auto change = admin::Change::prepare(*state_, action);
     if (!change) return change.error();
+    const auto needed = admin::is_needed_by_request(change->fleet, change->found.view);
+    if (!needed) return needed.error();
+    if (*needed) return admin::invalid(admin::step_is_needed, "finish or purge the request first");
     runtime::RecordTarget target = change->target();
     if (auto added = admin::add_lock_service(*state_, change->fleet, change->operation, change->found.table, target);
         !added)

@@ -85,6 +85,11 @@ bool Fleet::is_atomic(std::string_view operation) const {
     return known == operations.end() ? atomic_by_default : known->second.info.mode == "atomic";
 }
 
+bool Fleet::has_steps(std::string_view operation) const {
+    const auto known = operations.find(operation);
+    return known != operations.end() && !known->second.info.steps.empty();
+}
+
 RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     RecordView view = runtime::view_of(std::move(record), runtime::ViewFor::operators);
     view.data_source = table.name.data_source;
@@ -94,6 +99,15 @@ RecordView Fleet::view(Record record, const Table& table, bool archived) const {
     view.has_resolver = operation != operations.end() && operation->second.info.has_resolver;
     const bool abandoned = runtime::lease_has_ended(view.record) && !is_atomic(view.record.operation);
     view.awaits_outcome = !archived && (abandoned || view.record.status == RecordStatus::unknown);
+    if (view.progress) {
+        RequestProgress& progress = *view.progress;
+        progress.unfinished = std::exchange(view.awaits_outcome, false);
+        const auto is_declared = [&](const StepView& step) {
+            return operation == operations.end() || std::ranges::count(operation->second.info.steps, step.name) > 0;
+        };
+        progress.resumable = progress.unfinished && view.record.now < progress.resume_until &&
+                             std::ranges::all_of(progress.steps, is_declared);
+    }
     if (abandoned)
         view.cause = {.kind = "lost-owner", .request_id = view.request_id, .method = view.method, .path = view.path};
     return view;

@@ -30,6 +30,7 @@ struct Fleet {
     bool atomic_by_default = false;
 
     bool is_atomic(std::string_view operation) const;
+    bool has_steps(std::string_view operation) const;
     /// Builds the view of an opened record, without its cause.
     RecordView view(Record record, const Table& table, bool archived) const;
     /// Adds the configured service to the name of an operation that is known only with it.

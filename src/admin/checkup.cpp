@@ -8,6 +8,7 @@
 #include "runtime/backend/admin_client.hpp"
 #include "runtime/engine/startup_advice.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
+#include "runtime/reporting/note_store.hpp"
 #include "runtime/reporting/operation_note.hpp"
 
 #include <algorithm>
@@ -31,35 +32,66 @@ Result<milliseconds> ahead_of_here(Store& store, Deadline deadline) {
     return milliseconds(*there) - (asked + here()) / 2;
 }
 
-/// Empty if the store's driver cannot count.
-Result<std::optional<std::size_t>> count_unknown(Store& store, Deadline deadline) {
+/// Returns the UNKNOWN records by operation; nothing if the store's driver cannot count.
+Result<std::optional<std::vector<Backlog::Open>>> count_unknown(Store& store, Deadline deadline) {
     const auto session = store.open(deadline);
     if (!session) return session.error();
     auto* const census = dynamic_cast<BacklogCensus*>(session->get());
-    if (!census) return std::optional<std::size_t>();
-    const auto backlog = census->backlog(deadline);
+    if (!census) return std::optional<std::vector<Backlog::Open>>();
+    auto backlog = census->backlog(deadline);
     if (!backlog) return backlog.error();
-    std::size_t unknown = 0;
-    for (const Backlog::Open& open : backlog->open) unknown += open.status == RecordStatus::unknown ? open.records : 0;
-    return std::optional(unknown);
+    std::erase_if(backlog->open, [](const Backlog::Open& open) { return open.status != RecordStatus::unknown; });
+    return std::optional(std::move(backlog->open));
 }
 
-/// An announcement has the mode that the service's code sets. It is only in the default data source.
-bool runs_atomically(AdminSession& session, const config::Settings& settings, const std::string& operation,
-                     Deadline deadline) {
-    const auto notes = session.notes(runtime::operation_topic, operation, operation, 1, deadline);
-    if (notes && !notes->empty()) return runtime::OperationNote::read(notes->front()).info.mode == "atomic";
-    const auto written = config::resolve_written(settings, config::without_service(operation));
-    return written && written->mode == Mode::atomic;
+/// What running instances have announced about their operations, which includes what their code sets.
+class Announcements {
+public:
+    Announcements(const config::Settings& settings, const Drivers& drivers, Deadline deadline)
+        : settings_(settings), deadline_(deadline) {
+        const std::string& table = settings.defaults.table;
+        if (const auto stores = runtime::stores_of({settings, {table}}, drivers, settings.defaults.data_source))
+            notes_.emplace(std::make_shared<runtime::AdminClient>(stores->at(table)), table);
+    }
+
+    bool has_steps(const std::string& operation) const {
+        const auto info = of(operation);
+        return info && !info->steps.empty();
+    }
+
+    /// True if a retry continues after an attempt that had no end.
+    bool recovers_by_itself(const std::string& operation) const {
+        if (const auto info = of(operation)) return info->mode == "atomic" || !info->steps.empty();
+        const auto written = config::resolve_written(settings_, config::without_service(operation));
+        return written && written->mode == Mode::atomic;
+    }
+
+private:
+    std::optional<OperationInfo> of(const std::string& operation) const {
+        if (!notes_) return std::nullopt;
+        const auto found = notes_->get(runtime::operation_topic, operation, operation, 1, deadline_);
+        if (!found || found->empty()) return std::nullopt;
+        return runtime::OperationNote::read(found->front()).info;
+    }
+
+    const config::Settings& settings_;
+    Deadline deadline_;
+    std::optional<runtime::NoteStore> notes_;
+};
+
+void add_unknown(const std::vector<Backlog::Open>& groups, const Announcements& announced, Checkup& found) {
+    std::size_t& unknown = found.unknown.emplace(0);
+    for (const Backlog::Open& open : groups)
+        (announced.has_steps(open.operation) ? found.unfinished : unknown) += open.records;
 }
 
-Result<void> count_abandoned(AdminStore& store, const config::Settings& settings, Checkup& found, Deadline deadline) {
+Result<void> count_abandoned(AdminStore& store, const Announcements& announced, Checkup& found, Deadline deadline) {
     const auto session = store.open_admin(deadline);
     if (!session) return session.error();
     const auto ended = runtime::count_ended_leases(**session, deadline);
     if (!ended) return ended.error();
     for (const Backlog::Open& open : *ended)
-        if (!runs_atomically(**session, settings, open.operation, deadline)) found.abandoned += open.records;
+        if (!announced.recovers_by_itself(open.operation)) found.abandoned += open.records;
     return {};
 }
 
@@ -96,15 +128,15 @@ Error damaged(const std::string& table, const KeyReport& key) {
         .with_code("key-damaged");
 }
 
-Result<void> look(Store& store, Checkup& found, Deadline deadline) {
+Result<void> look(Store& store, const Announcements& announced, Checkup& found, Deadline deadline) {
     if (auto fits = store.verify(deadline); !fits) return fits;
     found.cautions = store.cautions();
     auto ahead = ahead_of_here(store, deadline);
     if (!ahead) return std::move(ahead).error();
     found.ahead = *ahead;
-    if (const auto unknown = count_unknown(store, deadline))
-        found.unknown = *unknown;
-    else if (unknown.error().kind() != ErrorKind::unsupported)
+    const auto unknown = count_unknown(store, deadline);
+    if (unknown && *unknown) add_unknown(**unknown, announced, found);
+    if (!unknown && unknown.error().kind() != ErrorKind::unsupported)
         found.cautions.push_back("the unknown outcomes could not be counted: " + unknown.error().text());
     auto* const index = dynamic_cast<KeyCheck*>(&store);
     if (!index) return {};
@@ -162,16 +194,18 @@ Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& dr
                                       const std::string& data_source, const std::string& table, Deadline deadline) {
     auto configured = runtime::configured_tables(file, drivers, options, data_source, table);
     if (!configured) return std::move(configured).error();
-    configured->settings.data_sources.at(data_source).values.erase("create-schema");  // a check must not create tables
+    for (auto& [name, source] : configured->settings.data_sources)
+        source.values.erase("create-schema");  // a check must not create tables
     auto stores = runtime::stores_of(*configured, drivers, data_source);
     if (!stores) return std::move(stores).error();
+    const Announcements announced(configured->settings, drivers, deadline);
     std::vector<Checkup> all;
     std::map<std::string, Result<void>> probed;
     for (const auto& [name, store] : *stores) {
         Checkup& found = all.emplace_back();
         found.table = name;
         const config::Settings& settings = configured->settings;
-        auto well = look(*store, found, deadline);
+        auto well = look(*store, announced, found, deadline);
         if (well && settings.reporting.admin_tables)
             well = check_admin_reads(*store, found, data_source == settings.defaults.data_source, deadline);
         if (!well) {
@@ -179,7 +213,7 @@ Result<std::vector<Checkup>> check_up(const std::string& file, const Drivers& dr
             continue;
         }
         if (auto* const admin = dynamic_cast<AdminStore*>(store.get()); admin && settings.reporting.admin_tables)
-            if (const auto counted = count_abandoned(*admin, settings, found, deadline); !counted)
+            if (const auto counted = count_abandoned(*admin, announced, found, deadline); !counted)
                 found.cautions.push_back("the ended leases could not be counted: " + counted.error().text());
         const Needs needs = needs_of(configured->settings, data_source, name);
         if (auto warning = runtime::check_response_limit(*store, needs.response_bytes))

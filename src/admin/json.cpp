@@ -68,6 +68,35 @@ std::string cause_json(const std::optional<UnknownCause>& cause) {
         .str();
 }
 
+std::string step_json(const StepView& step) {
+    const bool started = !step.record_id.empty();
+    return JsonObject()
+        .text("name", step.name)
+        .text("item", step.item)
+        .raw("id", text_or_null(started, step.record_id))
+        .raw("status", text_or_null(started, status_word(step.status)))
+        .flag("awaits_outcome", step.awaits_outcome)
+        .number("attempts", step.attempts)
+        .raw("created", text_or_null(started, format_time(step.create_time)))
+        .raw("updated", text_or_null(started, format_time(step.update_time)))
+        .str();
+}
+
+std::string progress_json(const std::optional<RequestProgress>& progress) {
+    if (!progress) return "null";
+    return JsonObject()
+        .flag("unfinished", progress->unfinished)
+        .flag("resumable", progress->resumable)
+        .text("resume_until", format_time(progress->resume_until))
+        .array("steps", progress->steps, step_json)
+        .flag("truncated", progress->truncated)
+        .str();
+}
+
+std::string parent_json(const std::optional<StepParent>& parent) {
+    return parent ? JsonObject().text("id", parent->record_id).text("item", parent->item).str() : "null";
+}
+
 std::string with_counts(JsonObject json, const RequestCounts& counts) {
     return json.number("requests", counts.requests())
         .number("fresh", counts.fresh)
@@ -139,6 +168,8 @@ std::string to_json(const RecordView& view, bool bodies) {
         .flag("archived", view.archived)
         .flag("has_resolver", view.has_resolver)
         .flag("awaits_outcome", view.awaits_outcome)
+        .raw("progress", progress_json(view.progress))
+        .raw("parent", parent_json(view.parent))
         .raw("cause", cause_json(view.cause))
         .raw("response", response_json(record.response, bodies))
         .raw("request", request_json(record.request_body, bodies))
@@ -264,6 +295,7 @@ std::string to_json(const FleetStatus& status) {
         .array("backends", status.backends, backend)
         .array("open", status.open, open)
         .array("abandoned", status.abandoned, open)
+        .array("unfinished", status.unfinished, open)
         .number("unknown", unknown)
         .number("processing", processing)
         .number("count_limit", BacklogCensus::most_rows)

@@ -134,7 +134,8 @@ Result<RecordPage> list_page(Admin::State& state, const Fleet& fleet, const Reco
                       {},
                       (details->empty() ? filter.limit : max_page) + 1,
                       true};
-    if (filter.unsettled && query.statuses.empty()) query.statuses = {RecordStatus::processing, RecordStatus::unknown};
+    if ((filter.unsettled || filter.unfinished) && query.statuses.empty())
+        query.statuses = {RecordStatus::processing, RecordStatus::unknown};
     std::ranges::sort(query.statuses);
     query.statuses.erase(std::unique(query.statuses.begin(), query.statuses.end()), query.statuses.end());
     if (!filter.cursor.empty())

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/listing.hpp"
+#include "admin/step_records.hpp"
 #include "base/ascii.hpp"
 #include "nebis/record_lookup.hpp"
 #include "runtime/reporting/record_notes.hpp"
@@ -172,6 +173,13 @@ Result<RecordView> Admin::show(std::string_view record_id) const {
     if (!fleet) return fleet.error();
     auto found = state_->locate_id(*fleet, record_id);
     if (!found) return std::move(found).error();
+    if (auto added = admin::add_steps(*state_, *fleet, found->view); !added) return std::move(added).error();
+    if (const auto& parent = found->view.parent) {
+        RecordView request;
+        request.id = parent->record_id;
+        request.record.trace_id = parent->trace_id;
+        state_->remember(request);
+    }
     return std::move(found->view);
 }
 

@@ -27,6 +27,14 @@ void add_open(std::vector<Backlog::Open>& all, const Backlog::Open& more) {
     same->oldest_millis = std::max(same->oldest_millis, more.oldest_millis);
 }
 
+void count_as_unfinished(FleetStatus& status, Backlog::Open ended) {
+    for (Backlog::Open& open : status.open)
+        if (open.operation == ended.operation) open.records -= std::min(open.records, ended.records);
+    std::erase_if(status.open, [](const Backlog::Open& open) { return open.records == 0; });
+    ended.status = RecordStatus::unknown;
+    add_open(status.unfinished, ended);
+}
+
 template <class Probe>
 auto timed(FleetStatus::Backend& backend, Probe probe) {
     const auto start = std::chrono::steady_clock::now();
@@ -44,12 +52,19 @@ FleetStatus::Backend probe_table(const Fleet& fleet, const Table& table, FleetSt
     const auto backlog = timed(backend, [&] { return count_open(*table.shard.store); });
     if (!backend.error.empty()) return backend;
     const std::vector<Backlog::Open> open = backlog ? backlog->open : std::vector<Backlog::Open>();
-    for (const Backlog::Open& more : open) add_open(status.open, more);
+    for (const Backlog::Open& more : open) {
+        const bool unfinished = more.status == RecordStatus::unknown && fleet.has_steps(more.operation);
+        add_open(unfinished ? status.unfinished : status.open, more);
+    }
     if (std::ranges::count(open, RecordStatus::processing, &Backlog::Open::status) > 0) {
         const auto ended = table.shard.admin->run(runtime::count_ended_leases);
         if (!ended && ended.error().kind() != ErrorKind::unsupported) backend.error = ended.error().text();
-        for (const Backlog::Open& more : ended ? *ended : std::vector<Backlog::Open>())
-            if (!fleet.is_atomic(more.operation)) add_open(status.abandoned, more);
+        for (const Backlog::Open& more : ended ? *ended : std::vector<Backlog::Open>()) {
+            if (fleet.has_steps(more.operation))
+                count_as_unfinished(status, more);
+            else if (!fleet.is_atomic(more.operation))
+                add_open(status.abandoned, more);
+        }
     }
     const auto schema =
         table.shard.admin->run([](AdminSession& session, Deadline deadline) { return session.schema(deadline); });

@@ -62,6 +62,8 @@ struct OperationSettings {
     // effect
     Mode mode = Mode::execute;
     Claim claim = Claim::before;
+    std::vector<std::string> steps;  ///< see `Policy::steps`
+    std::string parent, step;        ///< for a step: the two parts of `operation`
 
     // lease
     std::chrono::milliseconds lease{10'000};

@@ -4,6 +4,7 @@
 #include "config/diagnostics.hpp"
 #include "config/key_table.hpp"
 #include "config/settings.hpp"
+#include "config/step_settings.hpp"
 #include "config/value_checks.hpp"
 #include "payload/record_details.hpp"
 
@@ -78,9 +79,12 @@ Location place_in_code(std::string_view operation) {
 // Computes the settings of one operation, layer by layer.
 class Resolver {
 public:
-    Resolver(const Settings& settings, const Policy& policy)
-        : settings_(settings), policy_(policy), op_(settings.defaults) {
+    /// `parent` is null unless the operation is a step.
+    Resolver(const Settings& settings, const Policy& policy, const OperationSettings* parent = nullptr)
+        : settings_(settings), policy_(policy), parent_(parent), op_(settings.defaults) {
         op_.operation = policy.operation;
+        op_.steps = policy.steps;
+        if (parent) inherit_from_parent(op_, *parent);
         const auto own = settings.operations.find(policy.operation);
         if (own != settings.operations.end()) own_ = &own->second;
     }
@@ -112,11 +116,12 @@ public:
         apply_policy();
         apply_own();
         check_fields();
+        apply_steps();
         if (faults_.empty() && whole) check();
         if (!faults_.empty()) return to_error(faults_);
         bend();
-        op_.default_noise_chosen = layer("default-noise") != Layer::built_in;
-        op_.defaults_chosen = layer("defaults") != Layer::built_in;
+        op_.default_noise_chosen = parent_ || layer("default-noise") != Layer::built_in;
+        op_.defaults_chosen = parent_ || layer("defaults") != Layer::built_in;
         return std::move(op_);
     }
 
@@ -207,6 +212,13 @@ private:
         }
     }
 
+    void apply_steps() {
+        if (parent_ && (policy_.key != KeyRule() || policy_.key_generator))
+            blame({}, "a step has the key of its request", "remove its key rule");
+        for (auto& found : apply_step_rules(op_, parent_, [this](std::string_view key) { return layer(key); }))
+            blame(found.keys.front(), found.complaint.what, found.complaint.hint);
+    }
+
     void check() {
         const Checked checked{settings_, op_, [this](std::string_view key) { return layer(key); }};
         for (auto& found : contradictions(checked))
@@ -236,6 +248,7 @@ private:
 
     const Settings& settings_;
     const Policy& policy_;
+    const OperationSettings* const parent_;
     const Overrides* own_ = nullptr;
     OperationSettings op_;
     Settings unused_;
@@ -302,7 +315,9 @@ std::vector<Diagnostic> contradictions_written(const Settings& settings) {
 }
 
 Result<OperationSettings> resolve(const Settings& settings, const Policy& policy) {
-    return Resolver(settings, policy).run(true);
+    if (!policy.step_of) return Resolver(settings, policy).run(true);
+    const auto parent = Resolver(settings, *policy.step_of).run(true);
+    return parent ? Resolver(settings, policy, &*parent).run(true) : parent;
 }
 
 Result<OperationSettings> resolve_written(const Settings& settings, std::string_view operation) {

@@ -17,7 +17,23 @@ bool is_clean(std::string_view text) noexcept {
 
 bool is_clean_part(std::string_view text) noexcept { return is_clean(text) && text.find(separator) == text.npos; }
 
+/// Five parts, so it never equals the digest of a trace id or of a lock's name.
+std::string step_digest(std::string_view use, std::string_view of, std::string_view step, std::string_view item) {
+    std::string framed;
+    for (const std::string_view part : {std::string_view("step"), use, of, step, item})
+        base::append_framed(framed, part);
+    return base::to_hex(base::sha256(framed));
+}
+
 }  // namespace
+
+std::string make_step_trace_id(std::string_view run, std::string_view step, std::string_view item) {
+    return std::string(hashed_tag) + step_digest("record", run, step, item);
+}
+
+std::string make_step_key(std::string_view parent_trace_id, std::string_view step, std::string_view item) {
+    return step_digest("key", parent_trace_id, step, item).substr(0, 32);
+}
 
 std::string make_trace_id(std::string_view tenant, std::string_view principal, std::string_view operation,
                           std::string_view key) {

@@ -20,6 +20,11 @@ inline constexpr std::string_view hashed_tag = "sha256:";
 std::string make_trace_id(std::string_view tenant, std::string_view principal, std::string_view operation,
                           std::string_view key);
 
+/// The trace id of a step's record, which is always hashed. `run` is that of its request's record.
+std::string make_step_trace_id(std::string_view run, std::string_view step, std::string_view item);
+/// The key that a step offers to another system. It does not change when the request's record is purged or fails.
+std::string make_step_key(std::string_view parent_trace_id, std::string_view step, std::string_view item);
+
 /// The name of a record in a lock service, which several record tables may share. It has the form of a hashed trace id.
 /// Releases up to 0.2.0 use the trace id itself.
 std::string make_lock_name(std::string_view table_id, std::string_view trace_id);

@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
+#include "base/number.hpp"
 
 #include <algorithm>
 #include <array>
@@ -51,6 +52,18 @@ std::string unescaped_detail(std::string_view text) {
     return value += text;
 }
 
+void read_step_detail(RecordDetails& details, std::string_view name, std::string_view value) {
+    if (name == "steps") {
+        details.steps = {};
+        while (!value.empty()) details.steps.names.emplace_back(base::next_piece(value, ','));
+    } else if (name == "resume") {
+        details.steps.resume_millis = base::parse_number<std::int64_t>(value).value_or(0);
+    } else if (name == "sender") {
+        const std::string header(base::next_piece(value, ':'));
+        details.steps.binding.push_back({header, unescaped_detail(value)});
+    }
+}
+
 }  // namespace
 
 bool is_field_name(std::string_view name) noexcept {
@@ -72,6 +85,21 @@ void append_field(std::string& line, std::string_view name, std::string_view val
     if (value.size() <= max_field_bytes) return append_pair(line, name, value);
     // The ellipsis keeps the shortened value from being equal to a complete one.
     append_pair(line, name, base::valid_text(value, max_field_bytes) + "…");
+}
+
+void append_steps(std::string& line, const StoredSteps& steps) {
+    std::string names;
+    for (const std::string& name : steps.names) names.append(names.empty() ? "" : ",").append(name);
+    append_detail(line, "steps", names);
+    append_detail(line, "run", steps.run);
+    append_detail(line, "resume", std::to_string(steps.resume_millis));
+    for (const Header& header : steps.binding) append_detail(line, "sender", header.name + ":" + header.value);
+}
+
+void append_parent(std::string& line, const StoredParent& parent) {
+    append_detail(line, "parent", parent.trace_id);
+    append_detail(line, "parent-run", parent.run);
+    append_detail(line, "item", parent.item);
 }
 
 std::string start_details() {
@@ -96,7 +124,7 @@ std::size_t details_size(std::string_view stored, const RequestHash& hash) noexc
     return end == std::string_view::npos ? 0 : end + 1;
 }
 
-RecordDetails take_details(Record& record) {
+RecordDetails read_details(const Record& record) {
     RecordDetails details;
     const std::size_t size = details_size(record.request_body, record.request_hash);
     if (size == 0) return details;
@@ -113,10 +141,20 @@ RecordDetails take_details(Record& record) {
                                             {"id", &details.request_id},
                                             {"tenant", &details.tenant},
                                             {"caller", &details.caller},
-                                            {"key", &details.key}})
+                                            {"key", &details.key},
+                                            {"run", &details.steps.run},
+                                            {"parent", &details.parent.trace_id},
+                                            {"parent-run", &details.parent.run},
+                                            {"item", &details.parent.item}})
             if (name == known) *member = unescaped_detail(value);
+        read_step_detail(details, name, value);
     }
-    record.request_body.erase(0, size);
+    return details;
+}
+
+RecordDetails take_details(Record& record) {
+    RecordDetails details = read_details(record);
+    record.request_body.erase(0, details_size(record.request_body, record.request_hash));
     return details;
 }
 

@@ -22,11 +22,27 @@ inline constexpr std::size_t max_fields = 8;
 /// A list has at most this many bytes of a stored request or response.
 inline constexpr std::size_t listed_bytes = 4096;
 
+/// What the record of a request with steps says about them.
+struct StoredSteps {
+    std::string run;  ///< random, and part of each step's trace id; empty if the request has no steps
+    std::vector<std::string> names;
+    std::int64_t resume_millis = 0;  ///< after its creation, all finished steps are certainly kept for this long
+    std::vector<Header> binding;     ///< of the sender, who alone may resume it
+};
+
+/// What the record of a step says about its request.
+struct StoredParent {
+    std::string trace_id;  ///< empty if the record is not a step
+    std::string run, item;
+};
+
 struct RecordDetails {
     std::string method, path, request_id;
     std::string tenant, caller, key;  ///< only if the trace id is a digest
     bool caller_is_secret = false;    ///< the caller is a credential, and was left out
     std::vector<Header> fields;
+    StoredSteps steps;
+    StoredParent parent;
 };
 
 bool is_field_name(std::string_view name) noexcept;
@@ -34,6 +50,8 @@ bool is_field_name(std::string_view name) noexcept;
 /// These append to a line, and skip an empty value. A field's value is trimmed and shortened to 256 bytes.
 void append_detail(std::string& line, std::string_view name, std::string_view value);
 void append_field(std::string& line, std::string_view name, std::string_view value);
+void append_steps(std::string& line, const StoredSteps& steps);
+void append_parent(std::string& line, const StoredParent& parent);
 
 /// Returns the start of a line, without its hash.
 std::string start_details();
@@ -43,6 +61,8 @@ bool starts_with_details(std::string_view stored, const RequestHash& hash) noexc
 /// The size of the line with its line feed; 0 if there is no complete line.
 std::size_t details_size(std::string_view stored, const RequestHash& hash) noexcept;
 
+/// Reads the line of an opened record.
+RecordDetails read_details(const Record& record);
 /// Removes the line from an opened record, which then has only the request's own body.
 RecordDetails take_details(Record& record);
 

@@ -232,6 +232,8 @@ std::vector<Row> operation_rows() {
                 operation_field(&O::recoveries, "to", recovered_words)),
         counter("nebis_takeovers_total", "operation", "Attempts that took over a record from an earlier attempt.",
                 operation_field(&O::takeovers)),
+        counter("nebis_resumes_total", "operation", "Attempts that continued an unfinished request with steps.",
+                operation_field(&O::resumes)),
         counter("nebis_fenced_off_total", "operation",
                 "Attempts whose result was not recorded because another attempt had taken over.",
                 operation_field(&O::fenced_off)),
@@ -273,6 +275,13 @@ std::vector<Row> operation_rows() {
               "Those of nebis_processing_records whose lease has ended, as after a crash. They can be settled before "
               "recovery makes them UNKNOWN.",
               operation_field(&O::abandoned_records)),
+        gauge("nebis_unfinished_records", "operation",
+              "Requests with steps that wait for a retry, counted like nebis_processing_records. They are not among "
+              "nebis_unknown_records.",
+              operation_field(&O::unfinished_records)),
+        gauge("nebis_oldest_unfinished_age_seconds", "operation",
+              "Time since the last attempt of the oldest unfinished request when the records were last counted.",
+              operation_millis(&O::oldest_unfinished_millis)),
         gauge("nebis_oldest_processing_age_seconds", "operation",
               "Age of the oldest attempt that was in progress when the records were last counted.",
               operation_millis(&O::oldest_processing_millis)),

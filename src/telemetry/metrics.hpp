@@ -79,6 +79,7 @@ struct OperationMetrics {
     By<ConflictState> conflicts;
     By<RecoveredTo> recoveries;
     Counter takeovers;
+    Counter resumes;
     Counter fenced_off;
     Counter finish_failures;
     Counter give_backs;
@@ -97,6 +98,8 @@ struct OperationMetrics {
     Reading processing_records;
     Reading unknown_records;
     Reading abandoned_records;
+    Reading unfinished_records;
+    Reading oldest_unfinished_millis;
     Reading oldest_processing_millis;
     Reading oldest_unknown_millis;
     // For summaries only.

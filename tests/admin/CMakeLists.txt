@@ -23,3 +23,8 @@ nebis_test(bulk_test SOURCES bulk_test.cpp reconciliation_test.cpp LINK rapidche
 nebis_script_test(admin.alerts COMMAND promtool test rules "${Nebis_SOURCE_DIR}/deploy/prometheus/alerts_test.yaml"
                   LABELS integration TIMEOUT 120)
 nebis_test(admin_test SOURCES admin_test.cpp details_test.cpp LINK Nebis::starter Nebis::sqlite Nebis::messaging Nebis::core LABELS integration)
+if(TARGET nebis AND TARGET nebis_c)
+    nebis_program(steps_checkout SOURCES checkout.cpp LINK Nebis::c GTest::gmock)
+    nebis_script_test(admin.steps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/steps_test.py" $<TARGET_FILE:nebis> NEEDS steps_checkout
+                      LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
+endif()

@@ -2,6 +2,7 @@
 """The operator's subcommands accept every shipped and documented configuration of the gateway."""
 import json
 import re
+import subprocess
 import textwrap
 
 import yaml
@@ -9,6 +10,7 @@ from admin_support import NEBIS, ROOT, AdminTest, main
 
 SUBCOMMANDS = ["migrate up", "migrate status", "doctor", "drain", "stats", "records list", "records audit",
                "records reindex", "records settle --all --happened --dry-run", "parked list"]
+SECRET = "x" * 32
 ASKING = {"gateway": {"upstream": "http://127.0.0.1:9",
                       "routes": {"pay": {"paths": "/pay", "caller": "public", "on-unknown": "ask",
                                          "resolver-url": "http://127.0.0.1:9/outcome"}}}}
@@ -42,11 +44,16 @@ class Configurations(AdminTest):
     def test_subcommands_accept_what_the_gateway_runs(self):
         found = {json.dumps(settings): file for file, text in texts() if "routes:" in text or "gateway:" in text
                  for document in yaml.safe_load_all(text) for settings in gateway_settings(document)}
-        self.assertGreater(len(found), 15)
+        self.assertLessEqual({"sidecar.yaml", "nebis.yaml", "gateway.md", "webhooks.md"},
+                             {file.name for file in found.values()})
         found |= {json.dumps(ASKING): "a route's resolver", json.dumps(ASKING | {"on-unknown": "ask"}): "all routes"}
+        (self.folder / "secret").write_text(SECRET)
+        subprocess.run(["cc", "-shared", "-fPIC", f"-I{ROOT}/bindings/c/include", "-o", "biz_seq_no.so",
+                        ROOT / "examples/plugin/biz_seq_no.c"], cwd=self.folder, check=True)
         for number, (text, file) in enumerate(found.items()):
             # No server is needed to accept a file, so the store is a local one.
-            settings = json.loads(re.sub(r"\$\{\w+\}", "x" * 32, text))
+            text = re.sub(r"/run/secrets/[\w-]+", "secret", re.sub(r"\$\{\w+\}", SECRET, text))
+            settings = json.loads(re.sub(r'[^"]*biz_seq_no.so', "biz_seq_no.so", text))
             settings.pop("lock", None)
             settings["datasources"] = {"primary": {"driver": "sqlite", "path": f"{number}.db"}}
             (self.folder / "nebis.yaml").write_text(json.dumps({"nebis": {"idempotent": settings}}))

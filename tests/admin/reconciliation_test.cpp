@@ -75,11 +75,12 @@ TEST_F(Reconciling, FreesNothingUnlessAsked) {
 
 TEST_F(Reconciling, FindsOrdersAsPayersWriteThem) {
     lose_three();
-    for (const char* text : {"Order SO-1002 thank you", "so 1002", "SO1002", "订单ＳＯ－１００２", "SO\u20131002",
+    for (const char* text : {"Order SO-1002 thank you", "order so 1002", "SO1002", "订单ＳＯ－１００２", "SO\u20131002",
                              "Order 1002", "SO-10 02", "\"SO-10\n02\"", "xSO-10021", "SO-1002/SO-7"})
         EXPECT_EQ(groups(statement("Reference;Sum\nSO-1001;49,99\n" + std::string(text) + ";12,50\n")),
                   "SO-1001 | SO-1002:mentioned | SO-1003")
             << text;
+    EXPECT_EQ(groups(statement("Reference\nSO-1001\nso 1002\n")), "SO-1001 | so 1002:altered-value | SO-1003");
     EXPECT_EQ(codes(statement("Reference;Sum\nSO-1001;49,99\nOrder SO-1002 thank you;12,50\n")),
               "2:happened 3:mentioned");
     EXPECT_EQ(groups(statement("Reference;Note\nSO-1001;and SO-1002\n")), "SO-1001 | SO-1002:mentioned | SO-1003");

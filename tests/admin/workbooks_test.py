@@ -13,7 +13,7 @@ from admin_support import NEBIS, ORDER_FIELD, AdminTest, main
 BILL = """#支付宝业务明细查询
 #-----------------业务明细列表-----------------
 支付宝交易号,商户订单号,订单金额（元）,备注
-`2026013122001,SO-1001\t,¥12.50,
+`2026013122001,SO-1001\t,￥12.50,
 #-----------------业务明细列表结束-----------------
 #交易合计：1笔
 """
@@ -91,7 +91,7 @@ class Workbooks(AdminTest):
     def test_what_cannot_be_read_is_explained(self):
         good = archive({"a.csv": "order\nSO-1001\n"}, zipfile.ZIP_STORED)
         directory = good.index(b"PK\1\2")
-        workbook = zipfile.ZipFile(io.BytesIO(with_openpyxl([["x" * 30_000]])))
+        workbook = zipfile.ZipFile(io.BytesIO(with_xlsxwriter([["x" * 30_000]])))
         parts = {name: workbook.read(name) for name in workbook.namelist()}
 
         def with_sheet(xml):

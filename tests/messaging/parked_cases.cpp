@@ -2,6 +2,7 @@
 // `nebis parked`, and settled messages, for the consumer of every broker.
 #include "messaging/fixture.hpp"
 #include "nebis/parked.hpp"
+#include "nebis/step.hpp"
 
 #include <gmock/gmock.h>
 
@@ -63,6 +64,28 @@ TEST_F(ParkedMessages, a_running_consumer_takes_up_what_is_settled) {
     std::vector<Message> left;
     ASSERT_TRUE(eventually([&] { return (left = parked(*running)).size() == 1; }));
     EXPECT_EQ(left[0].header("nebis-record"), record_of("open"));
+}
+
+TEST_F(ParkedMessages, a_message_with_steps_resumes_when_its_unknown_step_is_settled) {
+    policy_.steps = {"reserve", "charge", "points"};
+    const auto step = [&](const char* name) {
+        return engine_.step(policy_, {.operation = name}, [this, name = std::string(name)] {
+            if (name == "reserve" && broken_.exchange(false)) throw NotExecuted("busy");
+            effects_.add(name);
+            if (name == "charge") throw OutcomeUnknown("no answer");
+        });
+    };
+    const Running running(consumer(
+        [steps = std::vector{step("reserve"), step("charge"), step("points")}](const Message&, Execution& request) {
+            for (const auto& one : steps) one(request);
+        }));
+    publish({points("o1")});
+    ASSERT_TRUE(lists(1));
+    EXPECT_EQ(listed()[0].reason, "outcome-unknown");
+    const RecordView request = Admin(engine_).show(listed()[0].record_id).value();
+    cli("records settle --yes --reason checked --happened " + request.progress.value().steps.at(1).record_id);
+    ASSERT_TRUE(lists(0));
+    EXPECT_THAT(effects_.all(), testing::UnorderedElementsAre("reserve", "charge", "points"));
 }
 
 TEST_F(ParkedMessages, an_operator_lists_resends_and_discards) {

@@ -78,10 +78,16 @@ nebis_script_test(spring.chain
 set_tests_properties(spring.chain PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 nebis_script_test(spring.checkout
-    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" seata --short --library $<TARGET_FILE:nebis_jni>
+    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" checkout --short --library $<TARGET_FILE:nebis_jni>
             --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/checkout"
     LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 set_tests_properties(spring.checkout PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
+nebis_script_test(spring.seata
+    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" seata --short --library $<TARGET_FILE:nebis_jni>
+            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/seata"
+    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set_tests_properties(spring.seata PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
 nebis_script_test(spring.installed
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis --

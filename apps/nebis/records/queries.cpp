@@ -27,7 +27,7 @@ record has changed; 5 invalid configuration; 6 store unavailable.)";
 struct ListFlags : OperatorFlags {
     FilterFlags filter;
     std::size_t limit = 0;  ///< 0: not given
-    bool all = false, oldest_first = false, archive = false, csv = false, unsettled = false;
+    bool all = false, oldest_first = false, archive = false, csv = false, unsettled = false, unfinished = false;
 };
 
 struct LookupFlags : OperatorFlags {
@@ -38,7 +38,7 @@ struct LookupFlags : OperatorFlags {
 
 /// After a crash, records stay PROCESSING for minutes although they can be settled.
 void note_abandoned(const Admin& admin, RecordFilter filter) {
-    if (filter.unsettled || filter.archive ||
+    if (filter.unsettled || filter.unfinished || filter.archive ||
         (!filter.statuses.empty() && std::ranges::all_of(filter.statuses, is_final)))
         return;
     filter.statuses = {RecordStatus::processing};
@@ -57,6 +57,7 @@ ExitCode list_records(const Admin& admin, const ListFlags& flags) {
     filter->oldest_first = flags.oldest_first;
     filter->archive = flags.archive;
     filter->unsettled = flags.unsettled;
+    filter->unfinished = flags.unfinished;
     if (!filter->operation.empty())
         if (const auto known = check_operation_exists(admin, filter->operation); !known) return report(known.error());
     const std::size_t limit = flags.limit > 0          ? flags.limit
@@ -126,6 +127,7 @@ ExitCode show_record(const Admin& admin, const LookupFlags& flags) {
         return ExitCode::done;
     }
     print_rows(record_rows(*view));
+    if (view->progress) print_steps(*view->progress);
     if (flags.bodies) {
         const Response response = view->record.response.value_or(Response{});
         std::string headers;
@@ -212,6 +214,7 @@ void add_records(CLI::App& app, ExitCode& code) {
     for (const char* name : {"--operation", "--since", "--until"})
         list->get_option(name)->get_validator(0)->active(false);
     list->add_flag("--unsettled", filter->unsettled, "Unknown records, and processing ones whose lease has ended");
+    list->add_flag("--unfinished", filter->unfinished, "Requests with steps that have stopped without a result");
     list->add_flag("--oldest-first", filter->oldest_first, "Reverse the order");
     list->add_flag("--archive", filter->archive, "List the archive instead");
     auto* const limit =

@@ -70,6 +70,30 @@ Result<RecordView> find_one(const Admin& admin, const std::string& text, bool by
 
 std::string status_name(RecordStatus status) { return CLI::detail::to_lower(std::string(to_string(status))); }
 
+namespace {
+
+std::string shown_status(const RecordView& view) {
+    return view.is_unfinished() ? "unfinished" : status_name(view.record.status);
+}
+
+}  // namespace
+
+void print_steps(const RequestProgress& progress) {
+    std::vector<Row> rows{{"STEP", "STATUS", "ATTEMPTS", "STARTED", "UPDATED", "ID"}};
+    for (const StepView& step : progress.steps) {
+        const std::string name = step.item.empty() ? step.name : step.name + "[" + step.item + "]";
+        if (step.record_id.empty())
+            rows.push_back({name, "no record", "-", "-", "-", "-"});
+        else
+            rows.push_back({name, step.awaits_outcome ? "unknown" : status_name(step.status),
+                            std::to_string(step.attempts), format_time(step.create_time), format_time(step.update_time),
+                            step.record_id});
+    }
+    print_line("");
+    print_rows(rows);
+    if (progress.truncated) print_note("items may be missing; `nebis records list --operation PARENT.STEP` has all");
+}
+
 void print_records(const std::vector<RecordView>& records) {
     std::vector<Row> rows{{"ID", "OPERATION", "STATUS", "RESPONSE", "AGE", "VERSION", "CALLER", "KEY"}};
     if (std::ranges::any_of(records, [](const auto& view) { return !view.path.empty() || !view.fields.empty(); }))
@@ -80,7 +104,7 @@ void print_records(const std::vector<RecordView>& records) {
         std::string request = view.path;
         for (const Header& field : view.fields)
             request += (request.empty() ? "" : " ") + field.name + "=" + field.value;
-        rows.push_back({view.id, record.operation, status_name(record.status),
+        rows.push_back({view.id, record.operation, shown_status(view),
                         view.response_status ? std::to_string(*view.response_status) : "-",
                         short_duration(std::chrono::milliseconds(record.now - record.create_time)),
                         std::to_string(record.version), caller.empty() ? "-" : caller,
@@ -97,9 +121,18 @@ std::vector<Row> record_rows(const RecordView& view) {
     };
     add("id", view.id);
     add("operation", record.operation);
-    add("status", status_name(record.status) + (view.archived ? ", archived" : ""));
+    add("status", shown_status(view) + (view.archived ? ", archived" : ""));
+    if (view.is_unfinished())
+        add("next", view.progress->resumable
+                        ? "a retry before " + format_time(view.progress->resume_until) + " continues it"
+                        : "it is too old to resume, or its steps have changed; finish it by hand, and settle it");
+    if (view.parent) {
+        add("step of", view.parent->record_id);
+        add("item", view.parent->item);
+    }
     if (const auto& cause = view.cause) {
-        add(view.awaits_outcome || record.status == RecordStatus::unknown ? "why" : "was unknown", cause->summary());
+        const bool open = view.awaits_outcome || view.is_unfinished() || record.status == RecordStatus::unknown;
+        add(open ? "why" : view.progress ? "was stopped" : "was unknown", cause->summary());
         add("detail", cause->detail);
     }
     add("request", view.method.empty() ? view.path : view.method + " " + view.path);

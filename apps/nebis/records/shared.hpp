@@ -45,6 +45,7 @@ Result<RecordView> find_one(const Admin& admin, const std::string& text, bool by
 
 std::string status_name(RecordStatus status);
 void print_records(const std::vector<RecordView>& records);
+void print_steps(const RequestProgress& progress);
 /// The fields of a record, without its bodies.
 std::vector<Row> record_rows(const RecordView& view);
 

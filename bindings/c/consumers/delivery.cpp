@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consumers/delivery.hpp"
 
-#include "attempt_limits.hpp"
+#include "admin/consumers/unfinished.hpp"
 #include "base/json_writer.hpp"
 #include "binding_processor.hpp"
 #include "consumers/messages.hpp"
@@ -10,6 +10,7 @@
 #include "identify/request_forms.hpp"
 #include "inputs.hpp"
 #include "parked/entries.hpp"
+#include "parking_rules.hpp"
 #include "runtime/context/operation_state.hpp"
 
 namespace messaging = nebis::messaging;
@@ -67,7 +68,8 @@ void nebis_delivery::check_delivery_limit() {
     if ((message_flags_ & NEBIS_NEAR_DELIVERY_LIMIT) == 0) return;
     const auto record = read_record();
     if (record && record->status == nebis::RecordStatus::success && record->expire_time > record->now) return;
-    park_if(true, record && !is_final(record->status) ? "outcome-unknown" : "delivery-limit",
+    const bool unknown = record && (messaging::has_no_end(*record) || messaging::Aftermath::of(record).unknown);
+    park_if(true, unknown ? "outcome-unknown" : "delivery-limit",
             "the broker has delivered the message so often that it may drop it");
 }
 
@@ -84,31 +86,31 @@ void nebis_delivery::check_expiry() {
     messaging::ExpiryGuard& expiry = messaging::BindingProcessor::expiry(processor_);
     const messaging::Try attempt = resend_ ? resend_->attempt : messaging::Try{&message_};
     if (!expiry.needs_check(attempt)) return;
-    const auto expired = expiry.blocks(*attempt.message, request_);
-    if (!expired) return decide(NEBIS_RETRY, "unavailable", consumer_->state.settings.retry.delay(1));
-    if (*expired) park_if(true, "expired", "the message may have run before, and its record has expired");
+    const messaging::RetryRules& retry = consumer_->state.settings.retry;
+    const auto stop = messaging::check_expiry(expiry, attempt, request_, retry);
+    if (!stop) return;
+    if (stop->action == messaging::Action::dead_letter) return park_if(true, stop->reason, stop->detail);
+    decide(NEBIS_RETRY, stop->reason, retry.delay(1));
 }
 
 void nebis_delivery::check_crashes() {
-    if (processor_.operation().mode() == nebis::Mode::execute && !reruns_unknown()) return;
+    if (processor_.operation().mode() == nebis::Mode::execute && !reruns_unknown() &&
+        !nebis::admin::has_steps(processor_.operation()))
+        return;
     if (!consumer_->may_be_redelivered(message_) || consumer_->failures->has_failed(trace_id())) return;
-    const std::uint32_t limit = has_defaults(nebis::DefaultsVersion::v0_3)
-                                    ? messaging::max_crashed_attempts
-                                    : consumer_->state.settings.retry.max_attempts + messaging::crash_allowance;
-    constexpr const char* crashing =
-        "the message was begun too often without an end, so it may be crashing its consumers";
+    const std::uint32_t limit = messaging::crash_limit(processor_.operation(), consumer_->state.settings.retry);
     // With `claim: inside`, a crash leaves no record. The first delivery may not be counted.
     if (consumer_->operation.claims &&
         crashes_.emplace(processor_.engine(), processor_.operation(), request_).crashes() + 1 >= limit)
-        return park_if(true, "poison", crashing);
+        return park_if(true, "poison", messaging::crashing_text);
     const auto found = processor_.engine().inspect(processor_.operation(), request_);
     if (!found) return;  // the call reports the failure, and later messages are still checked
     const std::optional<nebis::Record>& record = *found;
     if (!record) return consumer_->found_no_record(message_);
-    if (is_final(record->status) || record->attempts < limit) return;
+    if (!messaging::has_no_end(*record) || record->attempts < limit) return;
     if (record->status == nebis::RecordStatus::processing && record->lease_expire_time > record->now)
         return decide(NEBIS_RETRY, "in-progress", consumer_->state.settings.retry.delay(1));
-    park_if(true, "poison", crashing);
+    park_if(true, "poison", messaging::crashing_text);
 }
 
 void nebis_delivery::report(nebis_handling handling, std::string_view problem, std::string_view detail) {
@@ -131,7 +133,8 @@ void nebis_delivery::after_failure(bool refused, std::string_view detail) {
     const bool own_handling = has(NEBIS_OWN_ERROR_HANDLING) || !has_defaults(nebis::DefaultsVersion::v0_3);
     const auto record = read_record();
     if (record && is_terminal(record->status)) return park_if(!own_handling, "rejected", detail);
-    const bool unknown = record && record->status == nebis::RecordStatus::unknown;
+    const auto left = messaging::Aftermath::of(record);
+    const bool unknown = left.unknown;
     if (resend_) return park_if(true, unknown ? "outcome-unknown" : "failed", detail);
 
     std::uint64_t flags = consumer_->flags | (own_handling ? std::uint64_t{NEBIS_OWN_ERROR_HANDLING} : 0);
@@ -139,22 +142,20 @@ void nebis_delivery::after_failure(bool refused, std::string_view detail) {
     const auto verdict = consumer_->failures->failed(trace_id(), flags);
     const bool last_try = verdict.action == NEBIS_PASS_ON;
     if (last_try && own_handling) return decide(NEBIS_PASS_ON, "failed");
-    if (!last_try && (!unknown || reruns_unknown())) return decide(verdict.action, "failed", verdict.delay);
-    park_if(!unknown || parks_unknown(), unknown ? "outcome-unknown" : "poison", detail);
+    const bool held = left.has_steps ? left.step_is_held : unknown && !reruns_unknown();
+    if (!last_try && !held) return decide(verdict.action, "failed", verdict.delay);
+    park_if(!unknown || parks_unknown(), left.reason(), detail);
     if (shown_.action == NEBIS_PARK) consumer_->failures->give_up(trace_id(), decision_);
 }
 
 void nebis_delivery::after_problem(std::string_view problem, std::string_view detail) {
-    if (problem == "outcome-unknown") return after_unknown(detail);
-    if (problem == "corrupt") return park_if(parks_unknown(), "damaged", detail);
-    if (nebis_redelivery_for({problem.data(), problem.size()}) != NEBIS_REDELIVERY_FAIL)
-        return decide(NEBIS_PASS_ON, problem == "in-progress" ? "in-progress" : "unavailable");
+    const std::string_view reason = messaging::reason_for_problem(problem);
+    if (reason.empty()) return decide(NEBIS_PASS_ON, problem == "in-progress" ? "in-progress" : "unavailable");
+    if (reason == "outcome-unknown") return after_unknown(detail);
+    if (reason == "damaged") return park_if(parks_unknown(), reason, detail);
     // A default error handler would drop a distinct message, so this one does not depend on `defaults`.
-    if (problem == "mismatch")
-        return park_if(!has(NEBIS_OWN_ERROR_HANDLING), "mismatch",
-                       "the key was used for a message with another body, type or address");
-    park_if(!has(NEBIS_OWN_ERROR_HANDLING) && has_defaults(nebis::DefaultsVersion::v0_3),
-            problem == "key-missing" ? "key-missing" : "invalid", detail);
+    if (reason == "mismatch") return park_if(!has(NEBIS_OWN_ERROR_HANDLING), reason, messaging::mismatch_text);
+    park_if(!has(NEBIS_OWN_ERROR_HANDLING) && has_defaults(nebis::DefaultsVersion::v0_3), reason, detail);
 }
 
 void nebis_delivery::after_unknown(std::string_view detail) {

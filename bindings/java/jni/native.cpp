@@ -59,6 +59,8 @@ nebis_request read_request(Reader& in, nebis_request& received) {
     const auto& fields = in.fields();
     request.fields = fields.data();
     request.field_count = fields.size();
+    request.parent = as_call(in.number());
+    request.item = in.bytes();
     if (in.number() == 0) return request;
     received.size = sizeof received;
     for (nebis_bytes* part :
@@ -117,7 +119,7 @@ void resolve(void* context, const nebis_question* question, nebis_resolution* re
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
 
-JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 7; }
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 8; }
 
 JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
 

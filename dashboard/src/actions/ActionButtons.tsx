@@ -3,6 +3,8 @@ import { t } from "../i18n";
 import { useShell } from "../lib/context";
 
 export function settleActions(record: StoredRecord): Action[] {
+  // Its steps are settled instead, as long as a retry can continue it.
+  if (record.progress?.unfinished && !record.progress.resumable) return ["happened"];
   if (!record.awaits_outcome) return [];
   return record.has_resolver ? ["happened", "did-not-happen", "ask"] : ["happened", "did-not-happen"];
 }

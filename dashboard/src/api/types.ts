@@ -39,6 +39,26 @@ export interface StoredResponse extends StoredBody {
   headers?: { name: string; value: string }[];
 }
 
+/** The nulls stand for a step without a record. */
+export interface Step {
+  name: string;
+  item: string;
+  id: string | null;
+  status: RecordStatus | null;
+  awaits_outcome: boolean;
+  attempts: number;
+  created: string | null;
+  updated: string | null;
+}
+
+export interface Progress {
+  unfinished: boolean;
+  resumable: boolean;
+  resume_until: string;
+  steps: Step[];
+  truncated: boolean;
+}
+
 export interface StoredRecord {
   id: string;
   operation: string;
@@ -68,6 +88,10 @@ export interface StoredRecord {
   has_resolver: boolean;
   /** It is unknown, or its lease has ended. */
   awaits_outcome: boolean;
+  /** Set for a request with steps. */
+  progress: Progress | null;
+  /** Set for a step. */
+  parent: { id: string; item: string } | null;
   cause: Cause | null;
   response: StoredResponse | null;
   request: StoredBody | null;
@@ -86,6 +110,7 @@ export interface RecordFilter {
   contains?: string;
   fields?: Record<string, string>;
   unsettled?: string;
+  unfinished?: string;
 }
 
 export interface RecordCount {
@@ -200,6 +225,7 @@ export interface Status {
   open: { operation: string; status: "unknown" | "processing"; records: number; oldest_millis: number }[];
   /** Those of the processing records whose lease has ended. */
   abandoned: Status["open"];
+  unfinished: Status["open"];
   unknown: number;
   processing: number;
   count_limit: number;

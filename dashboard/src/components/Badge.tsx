@@ -25,6 +25,7 @@ export const isAbandoned = (record: StoredRecord) => record.status === "processi
 
 export function StatusBadge({ record }: { record: StoredRecord }) {
   const { status, response_status: code } = record;
+  if (record.progress?.unfinished) return <Badge tone="info">{t.steps.unfinished}</Badge>;
   if (isAbandoned(record)) return <Badge tone="warning">{t.records.abandoned}</Badge>;
   if (code && storesError(record))
     return <Badge tone={code >= 500 ? "bad" : "neutral"}>{`${t.records.storedError} · ${code}`}</Badge>;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "bookings.hpp"
+#include "checkouts.hpp"
 #include "messages.hpp"
 #include "orders.hpp"
 #include "payments.hpp"
@@ -9,8 +10,8 @@
 namespace nebis::sim {
 
 std::span<const Workload> workloads() {
-    static const std::array all = {payments_ask,   payments_hold,   orders_before,   orders_inside,
-                                   payments_retry, payments_fenced, messages_marked, bookings_hooked};
+    static const std::array all = {payments_ask,    payments_hold,   orders_before,   orders_inside,     payments_retry,
+                                   payments_fenced, messages_marked, bookings_hooked, checkouts_in_steps};
     return all;
 }
 

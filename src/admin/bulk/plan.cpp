@@ -80,8 +80,11 @@ Result<void> plan_filter(Planner& planner) {
     const Outcome outcome = planner.request.outcome.value_or(Outcome::skip);
     for (const RecordView& view : planner.candidates.records()) {
         const Row row{.value = view.key, .record_id = view.id};
+        if (planner.request.verb != Verb::purge && view.is_unfinished())
+            planner.plan.rows.push_back(with_state(row, Row::State::unchanged, "has-steps",
+                                                   "the request has steps; settle its unknown step instead"));
         // Requests in progress are normal in a service that is running.
-        if (planner.request.verb != Verb::purge && !view.awaits_outcome)
+        else if (planner.request.verb != Verb::purge && !view.awaits_outcome)
             planner.plan.rows.push_back(
                 with_state(row, Row::State::unchanged, "skipped", "the request is still running"));
         else if (auto added = planner.consider(row, view, outcome, nullptr); !added)

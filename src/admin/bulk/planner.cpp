@@ -3,6 +3,7 @@
 
 #include "admin/action_rules.hpp"
 #include "admin/bulk/cells.hpp"
+#include "admin/step_records.hpp"
 #include "base/digest.hpp"
 
 #include <algorithm>
@@ -100,6 +101,7 @@ std::optional<Row> Planner::obstacle(const Row& row, const RecordView& view, Out
             return with_state(row, Row::State::unchanged, "already-done", status + " already");
         return as_problem(row, "conflict", status + ", which contradicts '" + std::string(to_string(outcome)) + "'");
     }
+    if (view.progress) return as_problem(row, "has-steps", "the request has steps; settle its unknown step instead");
     if (!view.awaits_outcome)
         return as_problem(row, "still-running",
                           record.lease_expire_time < record.now
@@ -118,14 +120,22 @@ Result<Resolution> Planner::resolve(const RecordView& view, Outcome outcome, con
     if (!response) return std::move(response).error();
     if (auto fits = admin::check_response(state_, operation(view), *table_of(fleet_, view), *response); !fits)
         return std::move(fits).error();
-    return Resolution{outcome == Outcome::happened ? Resolution::Kind::happened : Resolution::Kind::refused,
-                      *std::move(response)};
+    Resolution resolution{outcome == Outcome::happened ? Resolution::Kind::happened : Resolution::Kind::refused,
+                          *std::move(response)};
+    if (auto given = admin::check_step_value(view, resolution); !given) return std::move(given).error();
+    return resolution;
 }
 
 Result<void> Planner::consider(Row row, const RecordView& view, Outcome outcome, const CsvRow* cells) {
     row.record_id = view.id;
     if (auto ruled_out = obstacle(row, view, outcome)) {
         plan.rows.push_back(*std::move(ruled_out));
+        return {};
+    }
+    const auto needed = request.verb == Verb::purge ? admin::is_needed_by_request(fleet_, view) : Result(false);
+    if (!needed) return needed.error();
+    if (*needed) {
+        plan.rows.push_back(as_problem(row, "open", admin::step_is_needed));
         return {};
     }
     auto resolution = resolve(view, outcome, cells);

@@ -2,6 +2,7 @@
 #include "admin/consumers/parked_index.hpp"
 
 #include "admin/admin_state.hpp"
+#include "admin/consumers/unfinished.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 
 #include <algorithm>
@@ -90,7 +91,11 @@ Result<std::optional<RecordStatus>> ParkedIndex::settled_status(const ParkedEntr
     const auto target = runtime::RecordTarget::of(*engine_.core()->context(), *operation_.state(), entry.trace_id);
     const auto record = runtime::find_record(*target.store, entry.trace_id);
     if (!record && record.error().kind() != ErrorKind::corrupt) return record.error();
-    if (record && *record && is_final((*record)->status)) status = (*record)->status;
+    if (!record || !*record) return status;
+    if (is_final((*record)->status)) status = (*record)->status;
+    const auto can_continue = is_step_settled(engine_, operation_, **record);
+    if (!can_continue) return can_continue.error();
+    if (*can_continue) status = RecordStatus::fail;
     return status;
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/erase/record_eraser.hpp"
 
+#include "admin/step_records.hpp"
 #include "identify/trace_id.hpp"
 #include "payload/spill_files.hpp"
 #include "runtime/engine/fleet_checks.hpp"
@@ -57,7 +58,7 @@ std::optional<RecordEraser::Match> RecordEraser::match(Record stored) {
     if (view.caller != request_.caller) return std::nullopt;
     if (view.tenant != request_.tenant)
         ++other_tenants_;
-    else if (!is_final(stored.status))
+    else if (const auto needed = is_needed_by_request(fleet_, view); !is_final(stored.status) || !needed || *needed)
         open_.insert(view.id);
     else if (!opened)  // its response may name a file
         ++unreadable_;

@@ -21,6 +21,8 @@ class Sealer;
 
 namespace nebis::runtime {
 
+class StepRun;
+
 /// The state behind an `Execution`. The call and the LeaseRenewer write it, and handlers read it on any thread.
 ///
 /// Losing the lease is permanent: it happens when `lose()` is called or `holds_lease()` finds the lease expired.
@@ -53,6 +55,8 @@ struct ExecutionState {
     std::string refusal_type;             ///< `atomic`: the type of the `Rejected` that the body threw
     std::vector<Header> refusal_headers;  ///< its headers, if it was a `DetailedRejection`
     std::vector<Header> binding;          ///< stored with the response; see identify/senders/response_binding.hpp
+
+    std::shared_ptr<StepRun> steps;  ///< null unless the operation has steps
 
     std::uint32_t lease_slot = 0;  ///< used only by the LeaseRenewer
 

@@ -3,6 +3,7 @@
 
 #include "identify/request_forms.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
+#include "runtime/call/parts/step_part.hpp"
 #include "runtime/call/request_log.hpp"
 #include "runtime/call/request_report.hpp"
 #include "runtime/call/senders.hpp"
@@ -95,13 +96,20 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
         admission.answer = std::move(answer);
     };
     if (!operation.settings.defaults_chosen) engine.defaults_notice.flush(*engine.telemetry->log);
-    if (engine.drain.closed()) {
+    if (engine.drain.closed() && !request.step) {
         refuse(Error(ErrorKind::unavailable, "the engine is shutting down").with_code("unavailable"),
                Outcome::unavailable);
         return admission;
     }
     if (auto error = check_handler_of_call(engine, operation, handler)) {
         refuse(*std::move(error));
+        return admission;
+    }
+    if (request.step || !operation.settings.parent.empty()) {
+        if (auto error = admit_step(operation, request, admission)) {
+            const Outcome outcome = error->kind() == ErrorKind::unavailable ? Outcome::unavailable : Outcome::refused;
+            refuse(*std::move(error), outcome);
+        }
         return admission;
     }
     if (operation.settings.enforcement == Enforcement::off) {

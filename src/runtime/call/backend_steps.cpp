@@ -152,7 +152,7 @@ BeginRequest Call::begin_request(const Action& action) {
     request.retention_millis = settings.retention.count();
     request.unknown_retention_millis = settings.unknown_retention ? settings.unknown_retention->count() : 0;
     request.take_over_lease = action.take_over_lease && !grace;
-    request.take_over_unknown = action.take_over_unknown;
+    request.take_over_unknown = steps_.take_over() || action.take_over_unknown;
     request.lapse = action.lapse && !grace;
     request.not_after = ctx_.store().clock().at(to_deadline(action.until));
     request.instance = ctx_.engine->instance;
@@ -185,7 +185,8 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
         if (auto error = hash_.adopt_scheme(*outcome)) return not_begun(*std::move(error), false);
         return begin(action_);
     }
-    if (retry_late_begin(*outcome) || hash_.try_other_noise(*outcome)) return begin(action_);
+    if (retry_late_begin(*outcome) || hash_.try_other_noise(*outcome) || steps_.resumes(*outcome))
+        return begin(action_);
     // With `claim: inside` a begin only finds out what became of an ambiguous commit.
     if (!ctx_.rules().claim_inside && correction_.applies_to(*outcome)) return correct();
     if (outcome->kind == BeginOutcome::Kind::acquired) ctx_.store().begin_worked();
@@ -244,7 +245,9 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
             ctx_.execution.attempt.store(outcome.attempts, std::memory_order_release);
             metrics.inserts.add();
             if (!snapshot_.empty()) metrics.stored_bytes[telemetry::Part::request].add(snapshot_.size());
-            if (outcome.took_over) {
+            if (outcome.took_over && steps_.resumed()) {
+                metrics.resumes.add();
+            } else if (outcome.took_over) {
                 NEBIS_COVER("took over an attempt that had not finished");
                 metrics.takeovers.add();
                 metrics.recoveries[telemetry::RecoveredTo::retry].add();
@@ -313,6 +316,9 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
                       Error(ErrorKind::unavailable, "this version of Nebis does not know the record's hash scheme"));
     Event event = make_event(Event::Kind::found, !ctx_.store().direct());
     event.row = view(outcome->record, outcome->now);
+    // The holder of the lock is about to resume it.
+    if (outcome->record && steps_.is_unfinished(*outcome->record, outcome->now))
+        event.row.status = RecordStatus::processing;
     awaited_version_ = event.row.version;
     if (event.row.ours)
         count_ambiguous_write(telemetry::Resolved::applied);
@@ -368,6 +374,7 @@ Call::Next Call::finish(const Action& action) {
     request.retention_millis = settings.retention.count();
     request.outcome_ref = runner_.transaction_id();
     if (request.status == RecordStatus::unknown && !hold_mark_.empty()) request.outcome_ref = hold_mark_;
+    steps_.complete(request);
     if (stores_response(action)) request.response = &result_.stored();
     if (note) {
         request.from_unknown = false;

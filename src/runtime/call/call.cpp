@@ -134,13 +134,14 @@ void Call::adopt(Admission admission) {
     correction_.set_key_source(identity.source);
     previous_keys_ = std::move(admission.previous_keys);
     observer_.set_verdict(admission.would);
-    snapshot_.set_fields(std::move(admission.fields));
     ctx_.execution.request_id = identify::request_id_for(*ctx_.request, identity);
     ctx_.execution.key = std::move(identity.key);
     ctx_.execution.trace_id = std::move(identity.trace_id);
     ctx_.shard = &ctx_.operation->shards.of(ctx_.execution.trace_id);
     ctx_.execution.operation = ctx_.operation->name;
     ctx_.execution.owner = base::new_owner_id();
+    steps_.adopt(admission.fields);
+    snapshot_.set_fields(std::move(admission.fields));
 }
 
 void Call::enter_drain_latch() {
@@ -183,7 +184,8 @@ Call::Next Call::first_step() {
     };
     EngineContext& engine = *ctx_.engine;
     enter_drain_latch();
-    if (engine.drain.closed())
+    const bool is_step = ctx_.request->step != nullptr;  // its request has been let in, and must be able to finish
+    if (engine.drain.closed() && !is_step)
         return refuse(Error(ErrorKind::unavailable, "the engine is shutting down"), Outcome::unavailable);
     if (!ctx_.enforced()) return make_event(Event::Kind::start);
     if (const std::string& table_id = ctx_.operation->table_id; !table_id.empty())
@@ -193,8 +195,8 @@ Call::Next Call::first_step() {
             Error(ErrorKind::unsupported, "a protected call cannot run inside an atomic body of the same database", {},
                   "make the call before or after the body, or use another database"),
             Outcome::refused);
-    if (engine.attempts.load(std::memory_order_relaxed) >=
-        static_cast<std::int64_t>(engine.settings.limits.attempts_max))
+    if (!is_step && engine.attempts.load(std::memory_order_relaxed) >=
+                        static_cast<std::int64_t>(engine.settings.limits.attempts_max))
         return refuse(Error(ErrorKind::overloaded, "too many attempts are running in this process", {},
                             "retry later, or raise `limits.attempts-max`"),
                       Outcome::unavailable);
@@ -380,6 +382,7 @@ void Call::end_with(Answer answer) {
 void Call::deliver(Answer answer) {
     log_answer(ctx_, result_, answers_, answer);
     report_answer(ctx_, result_, answers_, answer);
+    steps_.report(result_, answer);
     if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));
     prepare_response(*ctx_.engine, answer);
     owned_.emplace<Answer>(std::move(answer));

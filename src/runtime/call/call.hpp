@@ -9,6 +9,7 @@
 #include "runtime/call/parts/correction.hpp"
 #include "runtime/call/parts/handler_runner.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
+#include "runtime/call/parts/step_part.hpp"
 #include "runtime/call/parts/time_budget.hpp"
 #include "runtime/call/parts/unprotected.hpp"
 #include "runtime/call/previous_keys.hpp"
@@ -141,6 +142,7 @@ private:
     Next dispatch(Event::Kind ends_with, std::function<Next()> work);
     Event task_dropped(Event::Kind ends_with);
     Event not_started(Event::Kind kind, const char* reason);
+    Next refuse_late_step(Event::Kind kind);
     void start_attempt(const Action& action);
     Next run_handler(const Action& action);
     Event call_handler();
@@ -207,6 +209,7 @@ private:
     HandlerRunner runner_{ctx_, result_, flight_};
     Observer observer_{ctx_, hash_, correction_, quota_, answers_};
     UnprotectedMachine unprotected_{ctx_, observer_};
+    StepPart steps_{ctx_};
     Waiter waiter_;
 
     std::vector<PreviousKey> previous_keys_;  ///< until they are reserved

@@ -72,6 +72,15 @@ protocol::Event Call::not_started(Event::Kind kind, const char* reason) {
     return event;
 }
 
+Call::Next Call::refuse_late_step(Event::Kind kind) {
+    auto reason = steps_.reason_not_to_start();
+    if (!reason) return std::nullopt;
+    Event event = failed(kind, *std::move(reason));
+    event.not_started = true;
+    event.report = AtomicReport::Kind::rolled_back;
+    return event;
+}
+
 void Call::start_attempt(const Action& action) {
     if (!runner_.start_attempt(action)) return;
     // With `claim: inside` there is no lease, and only the insert in the transaction shows whether the handler runs.
@@ -89,6 +98,7 @@ Call::Next Call::run_handler(const Action& action) {
     return dispatch(Event::Kind::handled, [this, later]() -> Next {
         if (!blocking() && came_too_late(ctx_.execution))
             return not_started(Event::Kind::handled, "the lease expired before the executor started the handler");
+        if (Next refused = refuse_late_step(Event::Kind::handled)) return refused;
         return later ? call_async_handler() : Next(call_handler());
     });
 }
@@ -168,6 +178,7 @@ Call::Next Call::run_atomic(const Action& action) {
     start_attempt(action);
     if (HostRunner* const host = host_runner()) return run_hosted(*host);
     return dispatch(Event::Kind::atomic_ended, [this, action]() -> Next {
+        if (Next refused = refuse_late_step(Event::Kind::atomic_ended)) return refused;
         AtomicReport report = transact(action);
         if (report.error && report.error->code() == shard_moved && !result_.handler_ran())
             if (const Shard* const moved = ctx_.operation->shards.moved(ctx_.execution.trace_id, *ctx_.shard)) {

@@ -155,6 +155,9 @@ private:
     }
 
     Next offer() {
+        if (Next refused =
+                call_->refuse_late_step(claim_.unprotected ? Event::Kind::handled : Event::Kind::atomic_ended))
+            return refused;
         if (auto error = call_->runner_.complete_claim(claim_, sealed_request_)) return unavailable(*std::move(error));
         if (std::string_view& snapshot = claim_.begin.request_snapshot;
             snapshot.size() > payload::largest_body(ctx_.execution.store_limit))

@@ -75,10 +75,11 @@ public:
         : ctx_(context), record_(record), request_id_(request_id) {}
 
     void exception(const std::exception_ptr& failure, const AttemptResult& result) const {
-        const bool unknown = result.thrown_as() == RecordStatus::unknown;
+        const bool unknown = result.thrown_as() == RecordStatus::unknown && !ctx_.execution.steps;
         telemetry::Event event{.level = unknown ? telemetry::Level::error : telemetry::Level::warn,
                                .message = "the handler threw an exception",
                                .outcome = to_string(result.thrown_as())};
+        if (result.thrown_as() == RecordStatus::unknown && !unknown) event.outcome = "UNFINISHED";
         if (result.thrown_as() == RecordStatus::rejected) event.level = telemetry::Level::info;
         if (!(unknown ? ctx_.operation->unknown_exception_lines : ctx_.operation->exception_lines).admit(event)) return;
         base::Thrown thrown = describe_any(failure);

@@ -48,7 +48,7 @@ void report_answer(const CallContext& context, const AttemptResult& result, cons
     const ExecutionState& execution = context.execution;
     const bool threw_unknown =
         answer.outcome == Outcome::fresh && result.thrown() && result.thrown_as() == RecordStatus::unknown;
-    if (threw_unknown) context.metrics().fresh_unknown.add();
+    if (threw_unknown && !execution.steps) context.metrics().fresh_unknown.add();
     if (answer.handler_ran)
         feed.add({execution.trace_id, execution.key, answer.request_id, context.settings().retention.count()}, false);
     else if (answer.outcome != Outcome::fresh && context.request)

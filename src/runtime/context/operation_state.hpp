@@ -6,6 +6,7 @@
 #include "identify/identify.hpp"
 #include "identify/noise.hpp"
 #include "nebis/policy.hpp"
+#include "nebis/step.hpp"
 #include "protocol/lease_schedule.hpp"
 #include "protocol/request_machine.hpp"
 #include "runtime/admission/dry_run_table.hpp"
@@ -53,6 +54,12 @@ public:
     std::vector<identify::Identifier> previous_names;
     Arrival arrival;  ///< set at registration, with only those moves whose records are looked up
 
+    /// Returns whether a test has asked for this fault of a step, and removes it.
+    bool take_fault(fakes::StepFault fault) noexcept {
+        return next_fault.load(std::memory_order_relaxed) == fault && next_fault.compare_exchange_strong(fault, {});
+    }
+
+    std::atomic<fakes::StepFault> next_fault{};
     identify::NoiseWatch noise_watch;
     std::atomic<std::uint64_t> first_origin{0};  ///< see admin/consumers/origins.hpp
     std::atomic<bool> watches_credentials;       ///< until the warning about credentials without a principal is written

@@ -60,9 +60,12 @@ void set_backlog_gauges(const OperationState& operation, Scheduler& scheduler) {
         complete ? reading.set(value) : reading.clear();
     };
     put(metrics.processing_records, records[0]);
-    put(metrics.unknown_records, records[1]);
+    const bool has_steps = !operation.settings.steps.empty();
+    put(metrics.unknown_records, has_steps ? 0 : records[1]);
+    put(metrics.unfinished_records, has_steps ? records[1] : 0);
     put(metrics.oldest_processing_millis, oldest[0]);
-    put(metrics.oldest_unknown_millis, oldest[1]);
+    put(metrics.oldest_unknown_millis, has_steps ? 0 : oldest[1]);
+    put(metrics.oldest_unfinished_millis, has_steps ? oldest[1] : 0);
 }
 
 void set_abandoned_gauge(const OperationState& operation, Scheduler& scheduler) {
@@ -75,7 +78,8 @@ void set_abandoned_gauge(const OperationState& operation, Scheduler& scheduler) 
         for (const Backlog::Open& open : *ended)
             if (open.operation == operation.stored_name) records += static_cast<std::int64_t>(open.records);
     }
-    operation.metrics.abandoned_records.set(operation.settings.mode == Mode::atomic ? 0 : records);
+    const bool runs_again = operation.settings.mode == Mode::atomic || !operation.settings.steps.empty();
+    operation.metrics.abandoned_records.set(runs_again ? 0 : records);
 }
 
 }  // namespace

@@ -19,8 +19,9 @@ identify::DefaultNoise default_noise_of(const config::OperationSettings& setting
 
 bool same_settings(config::OperationSettings one, config::OperationSettings other) {
     config::Settings unused;
-    return one.caller_rule == other.caller_rule && one.key == other.key && one.key_generator == other.key_generator &&
-           one.default_noise_chosen == other.default_noise_chosen && one.business_fields == other.business_fields &&
+    return one.steps == other.steps && one.caller_rule == other.caller_rule && one.key == other.key &&
+           one.key_generator == other.key_generator && one.default_noise_chosen == other.default_noise_chosen &&
+           one.business_fields == other.business_fields &&
            one.response_producer.object == other.response_producer.object &&
            one.exception_classifier.object == other.exception_classifier.object &&
            one.outcome_resolver.object == other.outcome_resolver.object &&
@@ -90,6 +91,10 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::add(Policy policy, co
             return Error(ErrorKind::misconfigured,
                          "operation '" + policy.operation + "' is already registered with a different key rule", {},
                          "use a different name or the same key rule");
+        if (!policy.steps.empty() && known->policy.steps != policy.steps)
+            return Error(ErrorKind::misconfigured,
+                         "operation '" + policy.operation + "' is already registered with other steps", {},
+                         "use a different name or the same steps");
         if (!handler) return known;
         const config::Settings& global = context_.settings;
         if (handler->checks_names)
@@ -197,7 +202,8 @@ Result<std::shared_ptr<OperationState>> OperationRegistry::build(const config::S
     auto settings = config::resolve(global, policy);
     if (!settings) return std::move(settings).error();
     if (auto found = find_extensions(global, *settings, drivers_); !found) return std::move(found).error();
-    auto gate = backends_.gate(settings->lock_name);
+    // The lock of a request also covers its steps.
+    auto gate = policy.step_of ? std::shared_ptr<GateClient>() : backends_.gate(settings->lock_name);
     if (!gate) return std::move(gate).error();
     if (settings->fail_open && *gate && (*gate)->gate()->traits().keeps_others_out)
         return Error(ErrorKind::misconfigured,

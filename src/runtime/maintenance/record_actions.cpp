@@ -5,6 +5,7 @@
 #include "identify/trace_id.hpp"
 #include "nebis/batch_purge.hpp"
 #include "payload/credentials.hpp"
+#include "payload/record_details.hpp"
 #include "runtime/backend/parallel.hpp"
 
 #include <utility>
@@ -183,9 +184,17 @@ Result<std::optional<Record>> find_record(StoreClient& store, const std::string&
     return std::move(found->record);
 }
 
+Error steps_would_run_again() {
+    return Error(ErrorKind::rejected_input, "the request has steps, and the finished ones would run again", {},
+                 "settle its unknown step, if it has one, and retry the request")
+        .with_code("invalid");
+}
+
 Result<bool> settle_record(const RecordTarget& target, const Record& seen, const Resolution& resolution,
                            std::string_view reason) {
     if (seen.status != RecordStatus::unknown || resolution.kind == Resolution::Kind::dont_know) return false;
+    if (resolution.kind == Resolution::Kind::did_not_happen && !payload::read_details(seen).steps.run.empty())
+        return steps_would_run_again();
     auto shared = std::make_shared<const std::pair<std::string, Response>>(
         seen.trace_id, payload::without_credentials(resolution.response));
     FinishRequest finish;

@@ -38,6 +38,9 @@ Result<Outcome> run_job(StoreClient& store, const std::shared_ptr<StoreJob>& job
 
 Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id);
 
+/// Why a request with steps cannot be settled as "did not happen".
+Error steps_would_run_again();
+
 /// Returns false if the record is no longer the UNKNOWN one that was `seen`.
 Result<bool> settle_record(const RecordTarget& target, const Record& seen, const Resolution& resolution,
                            std::string_view reason);

@@ -104,9 +104,11 @@ Result<std::size_t> Scheduler::recover(StoreClient& store, const RecoverRequest&
     if (!(*rows)->empty()) base::failpoint("in-recovery");
     for (const Record& record : **rows) {
         const auto operation = find_(record.operation);
-        if (operation) operation->metrics.recoveries[telemetry::RecoveredTo::unknown].add();
+        const bool has_steps = operation && !operation->settings.steps.empty();
+        if (operation && !has_steps) operation->metrics.recoveries[telemetry::RecoveredTo::unknown].add();
         context_->telemetry->log->write({.level = telemetry::Level::warn,
-                                         .message = "an attempt never ended; its outcome is unknown",
+                                         .message = has_steps ? "an attempt never ended; its request is unfinished"
+                                                              : "an attempt never ended; its outcome is unknown",
                                          .operation = record.operation,
                                          .key_hash = telemetry::key_hash(record.trace_id),
                                          .attempt = record.attempts,

@@ -35,6 +35,7 @@ std::string describe_key_source(const KeyRule& rule) {
 }
 
 std::string describe_key_rule(const config::OperationSettings& settings) {
+    if (!settings.parent.empty()) return "a step of " + settings.parent;
     std::string text = describe_key_source(settings.key_generator ? generator({}) : settings.key);
     text += settings.scope == Scope::caller   ? ", per caller"
             : settings.scope == Scope::tenant ? ", per tenant"
@@ -61,6 +62,7 @@ OperationNote OperationNote::of(const config::Settings& global, const config::Op
     for (const config::TableName& name : config::record_tables_of(settings))
         note.info.tables.push_back(name.data_source + "/" + name.table);
     note.info.warnings = std::move(warnings);
+    note.info.steps = settings.steps;
     note.info.lease.lease = settings.lease;
     note.lock = settings.lock_name;
     note.local_cache = settings.local_cache;
@@ -84,6 +86,7 @@ Note OperationNote::write() const {
         .number("local_cache", local_cache.count())
         .number("max_response_bytes", max_response_bytes)
         .flag("sealed", sealed);
+    if (!info.steps.empty()) json.array("steps", info.steps, base::json_string);
     return {std::string(operation_topic), info.name, json.str(), info.retention.count() + 90 * day_millis};
 }
 
@@ -100,6 +103,7 @@ OperationNote OperationNote::read(const Note& note) {
     read.info.has_resolver = note_json::flag(json, "resolver");
     read.info.tables = note_json::texts(json, "tables");
     read.info.warnings = note_json::texts(json, "warnings");
+    read.info.steps = note_json::texts(json, "steps");
     read.info.lease.lease = millis("lease");
     read.lock = note_json::text(json, "lock");
     read.local_cache = millis("local_cache");

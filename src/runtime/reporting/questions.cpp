@@ -27,7 +27,9 @@ Resolution call_resolver(const config::OperationSettings& settings, const Record
         if (settings.mode == Mode::hooked) return ask_coordinator(*settings.transaction_hooks.object, view.record);
         OutcomeResolver& resolver = *settings.outcome_resolver.object;
         auto* const by_view = dynamic_cast<RecordResolver*>(&resolver);
-        return by_view ? by_view->resolve_record(view, deadline) : resolver.resolve(view.record, deadline);
+        if (by_view) return by_view->resolve_record(view, deadline);
+        if (!view.parent) return resolver.resolve(view.record, deadline);
+        return resolver.resolve_for(view.record, {.principal = view.caller, .tenant = view.tenant}, view.key, deadline);
     } catch (...) {
         return {};
     }

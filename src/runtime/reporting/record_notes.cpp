@@ -61,7 +61,9 @@ RecordView view_of(Record record, ViewFor reader) {
     }
     if (view.readable) view.key = rest;  // the rows of an adopted table may have a bare key
     payload::RecordDetails details = payload::take_details(record);
-    if (!view.readable && !details.key.empty() && (!details.caller_is_secret || reader == ViewFor::operators)) {
+    const bool is_step = !details.parent.trace_id.empty();  // its key alone identifies it
+    if (!view.readable && !details.key.empty() &&
+        (!details.caller_is_secret || reader == ViewFor::operators || is_step)) {
         view.readable = !details.caller_is_secret;
         view.tenant = std::move(details.tenant);
         view.caller = std::move(details.caller);
@@ -73,6 +75,14 @@ RecordView view_of(Record record, ViewFor reader) {
     // With a path, an id of the request's own would have been stored too.
     if (view.request_id.empty() && !view.path.empty()) view.request_id = derived_request_id(record);
     view.fields = std::move(details.fields);
+    if (is_step)
+        view.parent = {telemetry::key_hash(details.parent.trace_id), std::move(details.parent.item),
+                       details.parent.trace_id, std::move(details.parent.run)};
+    if (!details.steps.run.empty()) {
+        view.progress = {.resume_until = record.create_time + details.steps.resume_millis, .run = details.steps.run};
+        for (std::string& name : details.steps.names) view.progress->steps.push_back({.name = std::move(name)});
+        record.outcome_ref.clear();  // it is no transaction id
+    }
     if (record.response && record.response->status != payload::sealed_status)
         view.response_status = record.response->status;
     view.record = std::move(record);

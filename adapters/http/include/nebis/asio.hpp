@@ -36,8 +36,8 @@ namespace detail {
 
 template <class Wrapped>
 struct CalledOf;
-template <class Fn, class R, class Args>
-struct CalledOf<Idempotent<Fn, R, Args>> {
+template <class Fn, class R, class Args, bool IsStep>
+struct CalledOf<Idempotent<Fn, R, Args, IsStep>> {
     using Value = R;
     using type = Called<R>;
 };

@@ -112,7 +112,7 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 
 /// Registers an operation. `settings` is its policy in code: a null-terminated list of "key=value" with the operation
 /// keys of the configuration, such as "mode=atomic" or "retryable-exceptions=A,B". The configuration's section
-/// `operations.<name>` overrides them. Four keys exist only here:
+/// `operations.<name>` overrides them. These keys exist only here:
 ///
 /// - "own-key=<description>": the key is `nebis_request.key`. The store records the description as the key rule.
 /// - "own-transaction=true": `hooked` mode, in which the program begins and ends the global transaction itself.
@@ -120,6 +120,8 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 ///   "claim=inside" is allowed. Choose "mysql" for a MariaDB with innodb_rollback_on_timeout.
 /// - "request-forms=true": every instance sets `nebis_request.received` and names callers as this one does. If the
 ///   store does not know the operation yet, requests then never look for records under their earlier keys.
+/// - "steps=reserve,charge": the operation's effects are in these steps. See docs/guide/steps.md.
+/// - "step-of=<parent>": the operation "<parent>.<step>" is a step. Register the parent first.
 nebis_status nebis_register(nebis_engine* engine, const char* name, const char* const* settings,
                             nebis_operation** operation);
 /// The effective value of one of the operation's settings, such as "duplicate-handler".
@@ -199,6 +201,10 @@ typedef struct nebis_request {
     size_t field_count;
     const struct nebis_message* message;  ///< the broker's message that causes the request, or null
     const nebis_sender* sender;           ///< set it for every HTTP request; otherwise null
+    /// For a step: the call of its request, whose handler is running. Several threads may use it for this at once. The
+    /// other members are then optional, and only reach the step's resolver and business fields.
+    const nebis_call* parent;
+    nebis_bytes item;  ///< tells apart the calls of a step in a loop; at most 256 bytes
 } nebis_request;
 
 /// What is stored and replayed. Credentials, such as Set-Cookie and Authorization, reach only the first caller.
@@ -237,7 +243,7 @@ typedef struct nebis_result {
 } nebis_result;
 
 typedef struct nebis_attempt {
-    nebis_bytes key;  ///< never log it
+    nebis_bytes key;  ///< never log it; a step passes it to another system as that system's key
     nebis_bytes trace_id;
     nebis_bytes transaction_id;  ///< from a configured coordinator, to pass to its branches
     uint64_t fencing_token;      ///< 0: the handler runs without a record

@@ -14,6 +14,7 @@ import { Anomalies, Stores } from "./Health";
 import { Observed } from "./Observed";
 import { StoredErrors } from "./StoredErrors";
 import { Tiles } from "./Tiles";
+import { Unfinished } from "./Unfinished";
 
 function ByOperation({ stats }: { stats: Stats }) {
   const answers = ["replays", "in_progress", "mismatches", "unknown"] as const;
@@ -59,6 +60,7 @@ export function Overview({ query }: { query: Parameters }) {
         <RangeFilter value={range} />
       </PageHeader>
       <Tiles totals={stats?.totals} range={range} operation={operation} />
+      <Unfinished operation={operation} />
       <StoredErrors range={range} operation={operation} />
       <div class="columns wide-narrow">
         <div class="stack">

@@ -1,6 +1,7 @@
 import type { Cause, StoredRecord } from "../../api/types";
 import { Icon } from "../../components/Icon";
 import { Card, Fact, Facts } from "../../components/Layout";
+import { RecordLink } from "../../components/RecordLink";
 import { BusinessFields, requestLine } from "../../components/RequestSummary";
 import { Ago, Caller, Text, Timestamp } from "../../components/Text";
 import { t, translated } from "../../i18n";
@@ -25,10 +26,9 @@ function Copyable({ value }: { value: string }) {
   );
 }
 
-/** `open` is false once the record has been settled. */
-export function CauseCard({ cause, open }: { cause: Cause; open: boolean }) {
+export function CauseCard({ cause, title }: { cause: Cause; title: string }) {
   return (
-    <Card title={open ? t.unknown.why : t.record.whyItWas}>
+    <Card title={title}>
       <div class="card-body">
         <p>{t.causes[cause.kind]}</p>
         <Facts>
@@ -51,6 +51,8 @@ export function Details({ record }: { record: StoredRecord }) {
           <Fact name={t.fields.key}>
             {record.key ? <Copyable value={record.key} /> : <span class="muted">{t.common.digestOnly}</span>}
           </Fact>
+          <Fact name={t.steps.parent}>{record.parent && <RecordLink id={record.parent.id} />}</Fact>
+          <Fact name={t.steps.item}>{record.parent && mono(record.parent.item)}</Fact>
           <Fact name={t.fields.businessFields}>
             {Object.keys(record.fields).length > 0 && <BusinessFields record={record} />}
           </Fact>

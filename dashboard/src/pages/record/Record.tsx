@@ -12,6 +12,18 @@ import { useShell } from "../../lib/context";
 import { href } from "../../lib/route";
 import { Bodies } from "./Bodies";
 import { CauseCard, Details, Timeline } from "./Details";
+import { Steps } from "./Steps";
+
+function meaningOf(record: StoredRecord) {
+  if (record.progress?.unfinished) return record.progress.resumable ? t.steps.resumable : t.steps.notResumable;
+  if (storesError(record)) return t.record.storedError;
+  return t.statusMeanings[record.awaits_outcome ? "unknown" : record.status];
+}
+
+function causeTitle(record: StoredRecord) {
+  if (record.progress) return t.steps.why;
+  return record.awaits_outcome ? t.unknown.why : t.record.whyItWas;
+}
 
 function History({ id }: { id: string }) {
   const { data } = useQuery<AuditPage>(withQuery("audit", { record: id }));
@@ -53,7 +65,7 @@ function Heading({ id, record }: { id: string; record?: StoredRecord }) {
       <PageHeader
         title={title}
         about={
-          record && !record.archived && (storesError(record) ? t.record.storedError : t.statusMeanings[record.awaits_outcome ? "unknown" : record.status])
+          record && !record.archived && meaningOf(record)
         }
       >
         {record && <ActionButtons record={record} actions={[...settleActions(record), "purge"]} />}
@@ -68,6 +80,7 @@ export function RecordPage({ id }: { id: string }) {
   return (
     <>
       <Heading id={id} record={query.data} />
+      {query.data?.progress && <Steps progress={query.data.progress} />}
       {session.role !== "operator" && query.data?.awaits_outcome && (
         <Notice tone="neutral">{t.actions.viewer}</Notice>
       )}
@@ -80,7 +93,7 @@ export function RecordPage({ id }: { id: string }) {
           {(record) => (
             <div class="columns">
               <div class="stack">
-                {record.cause && <CauseCard cause={record.cause} open={record.awaits_outcome} />}
+                {record.cause && <CauseCard cause={record.cause} title={causeTitle(record)} />}
                 <Bodies key={`${record.version} ${record.status}`} record={record} />
                 <Timeline record={record} />
               </div>

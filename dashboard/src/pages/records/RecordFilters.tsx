@@ -120,6 +120,14 @@ export function RecordFilters({ query, filters }: { query: Parameters; filters: 
           />
           {t.records.archive}
         </label>
+        <label class="inline-field">
+          <input
+            type="checkbox"
+            checked={query.unfinished === "true"}
+            onChange={(event) => setFilters({ unfinished: event.currentTarget.checked ? "true" : undefined })}
+          />
+          {t.steps.unfinished}
+        </label>
       </div>
       <div class="controls text-filters">
         <TextFilters filters={filters} />

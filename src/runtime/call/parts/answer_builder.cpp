@@ -4,6 +4,7 @@
 #include "base/coverage_point.hpp"
 #include "base/resource_errors.hpp"
 #include "identify/body/body.hpp"
+#include "runtime/attempt/step_run.hpp"
 #include "runtime/call/request_log.hpp"
 
 #include <algorithm>
@@ -136,6 +137,13 @@ void AnswerBuilder::set_fresh(Answer& answer, const Action& action) {
     if (result_.from_inner_call() && action.status == RecordStatus::unknown)
         answer.error =
             Error(ErrorKind::maybe_applied, "a protected call inside the handler failed").with_code("outcome-unknown");
+    // The same goes for a step's: "not executed" would invite the client to send a new key.
+    if (const StepRun* const steps = ctx_.execution.steps.get(); steps && action.status == RecordStatus::unknown) {
+        const bool held = steps->mark().kind == payload::StepMark::Kind::held;
+        answer.error =
+            Error(ErrorKind::maybe_applied, "The request has stopped part-way. Retry with the same key to continue it.")
+                .with_code(held ? "outcome-unknown" : "unfinished");
+    }
     if (!action.unprotected && action.version == 0)
         answer.fencing_token = ctx_.execution.version.load(std::memory_order_relaxed);
 }

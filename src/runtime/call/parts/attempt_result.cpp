@@ -9,6 +9,7 @@
 #include "public/inner_failures.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/classify_exception.hpp"
+#include "runtime/attempt/step_run.hpp"
 #include "runtime/attempt/stored_response.hpp"
 
 namespace nebis::runtime {
@@ -20,15 +21,28 @@ std::exception_ptr failure_of(const AtomicReport& report) {
     return std::make_exception_ptr(Rejected(report.response.body, report.response.status));
 }
 
+/// The effects of a request are those of its steps, so they decide what its exception means.
+Classification classify_with_steps(const StepRun& run, const std::exception_ptr& failure) noexcept try {
+    Classification classified = classify(run.settings(), failure);
+    if (is_terminal(classified.status)) return classified;
+    if (auto refusal = run.refusal_for(failure)) return {RecordStatus::rejected, *std::move(refusal)};
+    return {run.has_effects() ? RecordStatus::unknown : RecordStatus::fail, {}};
+} catch (const std::exception&) {
+    return {RecordStatus::unknown, {}};
+}
+
 }  // namespace
 
 RecordStatus AttemptResult::set_exception(std::exception_ptr failure, CallContext::Clock::time_point started) {
     const config::OperationSettings& settings = ctx_.settings();
-    from_inner_call_ = came_from_inner_call(failure, *ctx_.operation->name, started);
+    const StepRun* const steps = ctx_.execution.steps.get();
+    from_inner_call_ = came_from_inner_call(failure, *ctx_.operation->name, started) && !steps;
     // An inner call's exception says nothing about this handler's effect, but a transaction is rolled back in any case.
     const bool rolls_back = settings.mode == Mode::atomic || settings.mode == Mode::hooked;
     const RecordStatus unclassified = rolls_back ? RecordStatus::fail : RecordStatus::unknown;
-    Classification classified = from_inner_call_ ? Classification{unclassified, {}} : classify(settings, failure);
+    Classification classified = steps              ? classify_with_steps(*steps, failure)
+                                : from_inner_call_ ? Classification{unclassified, {}}
+                                                   : classify(settings, failure);
     thrown_ = failure;
     thrown_as_ = classified.status;
     failure_ = std::move(failure);

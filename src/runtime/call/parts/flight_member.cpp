@@ -94,7 +94,8 @@ FlightResult::Kind FlightMember::kind_of(const Answer& answer, protocol::Verdict
         case Verdict::fresh:
             if (answer.unprotected) return Kind::answer;
             if (!answer.recorded) return Kind::running;
-            if (answered_as_ == RecordStatus::unknown) return held ? Kind::dated_answer : Kind::begin_again;
+            if (answered_as_ == RecordStatus::unknown)
+                return held && !ctx_.execution.steps ? Kind::dated_answer : Kind::begin_again;
             return is_terminal(answered_as_) ? Kind::answer : Kind::dated_answer;
         case Verdict::in_progress: return Kind::dated_busy;
         case Verdict::mismatch: return Kind::dated_answer;
@@ -103,7 +104,7 @@ FlightResult::Kind FlightMember::kind_of(const Answer& answer, protocol::Verdict
         case Verdict::abandoned: return Kind::begin_again;
         case Verdict::unavailable:
             return result_.handler_ran() || answer.fencing_token == 0 ? Kind::answer : Kind::begin_again;
-        case Verdict::unknown: return held ? Kind::dated_answer : Kind::begin_again;
+        case Verdict::unknown: return held && !ctx_.execution.steps ? Kind::dated_answer : Kind::begin_again;
         default: return Kind::answer;
     }
 }

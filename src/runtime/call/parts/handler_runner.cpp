@@ -11,6 +11,7 @@
 #include "payload/sealed_store.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/coordinator.hpp"
+#include "runtime/attempt/step_run.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -19,6 +20,8 @@
 
 namespace nebis::runtime {
 namespace {
+
+constexpr const char* interrupted_in_step = "a test has interrupted the request in a step";
 
 /// If the child went on, the transaction runner would commit or roll back on the parent's connection.
 [[noreturn]] void exit_forked_child() {
@@ -71,6 +74,9 @@ HandlerExit HandlerRunner::run_blocking(Execution& execution) {
 }
 
 RecordStatus HandlerRunner::accept(HandlerExit&& exit) {
+    if (ctx_.execution.steps) ctx_.execution.steps->close();
+    if (!exit.failure && ctx_.operation->take_fault(fakes::StepFault::in))
+        exit.failure = std::make_exception_ptr(OutcomeUnknown(interrupted_in_step));
     RecordStatus status = RecordStatus::success;
     if (exit.failure)
         status = result_.set_exception(std::move(exit.failure), started_);
@@ -112,7 +118,9 @@ Response HandlerRunner::run_body(void* transaction, Execution& execution) {
     ctx_.execution.refusal_type.clear();  // the body runs again after a deadlock
     ctx_.execution.refusal_headers.clear();
     try {
-        return handler_->in_transaction()(*ctx_.request, transaction, execution);
+        Response response = handler_->in_transaction()(*ctx_.request, transaction, execution);
+        if (ctx_.operation->take_fault(fakes::StepFault::in)) throw NotExecuted(interrupted_in_step);
+        return response;
     } catch (const Rejected& refusal) {
         ctx_.execution.refusal_type = refusal_type(refusal);
         if (const auto* detailed = dynamic_cast<const base::DetailedRejection*>(&refusal))

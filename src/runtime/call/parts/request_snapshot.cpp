@@ -6,6 +6,7 @@
 #include "identify/trace_id.hpp"
 #include "payload/record_details.hpp"
 #include "payload/redaction.hpp"
+#include "runtime/attempt/step_run.hpp"
 
 #include <algorithm>
 
@@ -67,9 +68,10 @@ bool caller_is_credential(const config::OperationSettings& settings, const Reque
     });
 }
 
-/// Adds what the trace id does not show. `line` may be empty, and stays so if there is nothing to add.
+/// Adds what the trace id does not show; that of a step shows nothing. `line` may be empty, and stays so if there is
+/// nothing to add.
 void add_details(std::string& line, const config::OperationSettings& settings, const Request& request,
-                 const ExecutionState& execution) {
+                 const ExecutionState& execution, bool for_steps = false) {
     const auto add = [&](std::string_view name, std::string_view value) {
         if (value.empty()) return;
         if (line.empty()) line = payload::start_details();
@@ -81,8 +83,8 @@ void add_details(std::string& line, const config::OperationSettings& settings, c
         add("path", received.path);
     }
     if (execution.request_id == request.request_id) add("id", request.request_id);
-    if (!execution.trace_id.starts_with(identify::hashed_tag)) return;
-    add("key", execution.key);
+    if (!for_steps && !execution.trace_id.starts_with(identify::hashed_tag)) return;
+    if (!for_steps) add("key", execution.key);
     if (settings.scope == Scope::shared) return;
     const bool by_caller = settings.scope == Scope::caller;
     if (request.tenant.size() > max_detail_bytes ||
@@ -105,16 +107,43 @@ std::string read_business_fields(const OperationState& operation, const Request&
     return evaluate_fields(operation, redacted, parsed);
 }
 
+std::string details_for_steps(const OperationState& operation, const Request& request,
+                              const ExecutionState& execution) {
+    std::string line = payload::start_details();
+    const std::size_t start = line.size();
+    if (stores_details(operation, request)) {
+        add_details(line, operation.settings, request, execution, true);
+    } else if (execution.trace_id.starts_with(identify::hashed_tag)) {
+        payload::append_detail(line, "secret", "caller");
+    } else {  // only what the request's trace id shows
+        add_details(line, operation.settings, {.principal = request.principal, .tenant = request.tenant}, execution,
+                    true);
+    }
+    return line.substr(start);
+}
+
 std::string_view RequestSnapshot::for_claim(const OperationState& operation, const Request* request,
                                             const ExecutionState& execution, const RequestHash& hash) {
     if (complete_) {
-        if (!has_details_ || payload::starts_with_details(bytes_, hash)) return bytes_;
-        payload::bind_details(rebound_.emplace_front(bytes_), hash);
-        return rebound_.front();
+        const bool resumed = execution.steps && execution.steps->resumed();
+        if (!resumed && (!has_details_ || payload::starts_with_details(bytes_, hash))) return bytes_;
+        std::string& copy = rebound_.emplace_front(bytes_);
+        payload::bind_details(copy, hash);
+        std::string steps;
+        if (resumed) payload::append_steps(steps, execution.steps->stored());
+        if (resumed) copy.replace(steps_at_, steps_size_, steps);
+        return copy;
     }
     if (!request) return {};
     // The step is repeated if memory runs out. Details that are then added twice read the same.
-    if (stores_details(operation, *request)) add_details(bytes_, operation.settings, *request, execution);
+    if (!request->step && stores_details(operation, *request))
+        add_details(bytes_, operation.settings, *request, execution);
+    if (execution.steps) {
+        if (bytes_.empty()) bytes_ = payload::start_details();
+        steps_at_ = bytes_.size();
+        payload::append_steps(bytes_, execution.steps->stored());
+        steps_size_ = bytes_.size() - steps_at_;
+    }
     std::string body;
     if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
     if (bytes_.empty() && body.starts_with(payload::details_mark)) bytes_ = payload::start_details();

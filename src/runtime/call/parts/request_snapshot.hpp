@@ -19,6 +19,9 @@ inline bool has_business_fields(const OperationState& operation, const Request& 
 /// Starts a line of details with the request's business fields. `body` is the one that was parsed for the hash.
 std::string read_business_fields(const OperationState& operation, const Request& request, identify::Body& body);
 
+/// The details that the steps of this request store too, so that they are found and erased with it.
+std::string details_for_steps(const OperationState& operation, const Request& request, const ExecutionState& execution);
+
 /// What a claim writes into the column `request_body`: the details (payload/record_details.hpp), and the redacted body
 /// if `store-request` is on.
 class RequestSnapshot {
@@ -34,8 +37,10 @@ public:
 
 private:
     std::string bytes_;
-    /// Copies for claims that were repeated with another hash. A job that timed out may still be reading `bytes_`.
+    /// Copies for claims that were repeated with another hash or run. A job that timed out may still be reading
+    /// `bytes_`.
     std::forward_list<std::string> rebound_;
+    std::size_t steps_at_ = 0, steps_size_ = 0;  ///< the part of `bytes_` that is about the request's steps
     bool complete_ = false, has_details_ = false;
 };
 

@@ -3,6 +3,7 @@ package io.nebis.jni;
 
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /** One request. It is thread-safe and must be closed. After that, methods fail with {@link Status#MISUSE}. */
@@ -13,6 +14,9 @@ public final class NativeCall implements AutoCloseable {
     private Answer answer;
     private Attempt attempt;
     private volatile boolean lostClaim;
+    /** The steps that are being claimed. They use the handle without the lock. */
+    private int claimingSteps;
+    private boolean closeWanted;
 
     NativeCall(long handle) {
         this.handle = handle;
@@ -111,6 +115,10 @@ public final class NativeCall implements AutoCloseable {
     @Override
     public void close() {
         runLocked(() -> {
+            closeWanted = true;
+            if (claimingSteps > 0) {
+                return;
+            }
             long open = handle;
             handle = 0;
             if (open != 0 && answer != null) {
@@ -119,6 +127,23 @@ public final class NativeCall implements AutoCloseable {
                 Blocking.run(() -> Native.freeCall(open));
             }
         });
+    }
+
+    <T> T asParent(LongFunction<T> claimStep) {
+        long open = locked(() -> {
+            long valid = handle();
+            claimingSteps++;
+            return valid;
+        });
+        try {
+            return claimStep.apply(open);
+        } finally {
+            runLocked(() -> {
+                if (--claimingSteps == 0 && closeWanted) {
+                    close();
+                }
+            });
+        }
     }
 
     void finishAsync(Result result) {

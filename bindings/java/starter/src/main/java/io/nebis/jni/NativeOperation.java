@@ -43,14 +43,13 @@ public final class NativeOperation {
 
     /** Like {@link #begin}, but returns at once. Not for an operation with its own transaction. */
     public AsyncCall beginAsync(Request request) {
-        byte[] packed = request.pack();
-        return engine.use(unused -> engine.queue().begin(handle, packed));
+        return request.packFor(packed -> engine.use(unused -> engine.queue().begin(handle, packed)));
     }
 
     /** Claims the request's key, or answers from its record. Run the handler if the call has no answer. */
     public NativeCall begin(Request request) {
-        byte[] packed = request.pack();
-        return new NativeCall(Blocking.claim(() -> engine.use(unused -> Native.begin(handle, packed))));
+        return request.packFor(packed ->
+                new NativeCall(Blocking.claim(() -> engine.use(unused -> Native.begin(handle, packed)))));
     }
 
     /** Returns whether this same request has a record that would answer it. */

@@ -3,6 +3,7 @@ package io.nebis.jni;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 
 /** The input of {@link NativeOperation#begin}. Every part is optional. */
 public final class Request {
@@ -31,6 +32,8 @@ public final class Request {
     private String senderPrincipal;
     private String senderTenant;
     private int senderFlags;
+    private NativeCall parent;
+    private String item;
 
     /** Sets the key of an operation that was registered with "own-key". */
     public Request key(String value) {
@@ -155,7 +158,23 @@ public final class Request {
         return this;
     }
 
+    /** Makes this the call of a step. The item tells the calls of a loop apart, and may be null. */
+    public Request stepOf(NativeCall request, String itemOfLoop) {
+        parent = request;
+        item = itemOfLoop;
+        return this;
+    }
+
+    /** Passes the packed request to a function. A step's parent stays allocated until that returns. */
+    <T> T packFor(Function<byte[], T> function) {
+        return parent == null ? function.apply(pack()) : parent.asParent(handle -> function.apply(pack(handle)));
+    }
+
     byte[] pack() {
+        return pack(0);
+    }
+
+    private byte[] pack(long parentHandle) {
         Packer out = new Packer(packedSize()).flag(message != null);
         if (message != null) {
             message.pack(out);
@@ -167,7 +186,8 @@ public final class Request {
         }
         out.text(key).text(method).text(path).text(query).text(contentType)
                 .bytes(body).headers(headers).text(principal).text(tenant).text(requestId).flag(arguments)
-                .text(previousPrincipal).text(previousTenant).number(flags).headers(fields).flag(received != null);
+                .text(previousPrincipal).text(previousTenant).number(flags).headers(fields).number(parentHandle)
+                .text(item).flag(received != null);
         if (received != null) {
             out.text(received.method).text(received.path).text(received.query).text(received.contentType)
                     .bytes(received.body).flag(received.arguments);

@@ -28,6 +28,12 @@ public @interface Idempotent {
      */
     String effects() default "";
 
+    /**
+     * The names of the {@link IdempotentStep} methods that have all of this method's effects. A retry runs the method
+     * again, gets the stored values of the finished steps, and continues. It takes the place of {@link #effects}.
+     */
+    String[] steps() default {};
+
     /** A SpEL expression for the key, such as {@code #request.orderId + ':' + #request.userId}. */
     String keyExpression() default "";
 

@@ -25,6 +25,11 @@ public interface IdempotentContext {
         return false;
     }
 
+    /** Returns whether the method is an {@link IdempotentStep}. Its key is then meant for another system. */
+    default boolean isStep() {
+        return false;
+    }
+
     /**
      * Says that this attempt had no effect, for a method that returns its failures. The caller gets the method's value
      * or exception, nothing is stored, and a retry runs.

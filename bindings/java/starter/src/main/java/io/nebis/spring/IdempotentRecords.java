@@ -8,4 +8,9 @@ public interface IdempotentRecords {
 
     /** Returns how many calls have got a stored response, value or exception since the start or {@link #clear}. */
     long replays();
+
+    /** Fails the next call of a step, such as "checkout.charge", that gets this far. */
+    default void failStep(String step, StepFault fault) {
+        throw new UnsupportedOperationException("this implementation has no steps");
+    }
 }

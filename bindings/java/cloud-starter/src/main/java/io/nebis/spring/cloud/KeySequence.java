@@ -6,13 +6,15 @@ import io.nebis.spring.IdempotentContext;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.WeakHashMap;
 
 /**
  * Makes the keys of one attempt's calls, or of one call outside a protected method. A call that repeats a failed one
- * gets its key. One that repeats a successful or running call is a new call. The monitor guards both maps.
+ * gets its key. One that repeats a successful or running call is a new call. The monitor guards the collections.
  */
 final class KeySequence {
     private static final int MAX_CALLS = 100_000;
@@ -21,6 +23,9 @@ final class KeySequence {
 
     private final String root;
     private final boolean derived;
+    /** The root is a step's key, which its resolver gets too. */
+    private final boolean ofStep;
+    private final Set<String> servicesWithStepKey = new HashSet<>();
     private final Map<String, Integer> bodiesByTarget = new HashMap<>();
     private final Map<String, Repeats> repeatsByContent = new HashMap<>();
 
@@ -30,7 +35,8 @@ final class KeySequence {
     /** Identical calls. A bit is set for each one that is running or has succeeded. */
     private record Repeats(String identity, BitSet taken) { }
 
-    private KeySequence(String root, boolean derived) {
+    private KeySequence(String root, boolean derived, boolean ofStep) {
+        this.ofStep = ofStep;
         this.root = root;
         this.derived = derived;
     }
@@ -41,12 +47,15 @@ final class KeySequence {
             return known;
         }
         Attempt attempt = context.attempt();
+        if (context.isStep()) {
+            return OF_ATTEMPTS.computeIfAbsent(context, unused -> new KeySequence(attempt.key(), true, true));
+        }
         if (attempt == null || attempt.traceId().isEmpty()) {
-            return new KeySequence(UUID.randomUUID().toString(), false);
+            return new KeySequence(UUID.randomUUID().toString(), false, false);
         }
         // After a window the same trace id is a new request, while the called service still has its records.
         String root = context.isWindowed() ? UUID.randomUUID().toString() : Digests.of(attempt.traceId());
-        return OF_ATTEMPTS.computeIfAbsent(context, unused -> new KeySequence(root, true));
+        return OF_ATTEMPTS.computeIfAbsent(context, unused -> new KeySequence(root, true, false));
     }
 
     /** Returns whether the keys belong to a protected method. */
@@ -63,6 +72,9 @@ final class KeySequence {
      * attempt is a mismatch instead of a second effect. Other calls have no stable position; their body counts.
      */
     synchronized Key next(Destination to, String bodyDigest, boolean ordered) {
+        if (ofStep) {
+            return stepKey(to);
+        }
         String target = Digests.of(root, to.application(), to.service(), to.method(), to.path());
         Repeats repeats = repeatsByContent.computeIfAbsent(Digests.of(target, bodyDigest), unused -> {
             if (repeatsByContent.size() >= MAX_CALLS) {
@@ -76,6 +88,19 @@ final class KeySequence {
         repeats.taken().set(number);
         return new Key(Digests.of(target, repeats.identity(), Integer.toString(number)),
                 () -> release(repeats, number));
+    }
+
+    /** Which of two calls got the key would depend on their order, so a second one is refused. */
+    private Key stepKey(Destination to) {
+        if (!servicesWithStepKey.add(to.service())) {
+            throw new IllegalStateException(to + " is the second call of one step to that service. Give it its own "
+                    + "step, or name it with the header " + OutgoingCalls.NAME + ".");
+        }
+        return new Key(root, () -> releaseStepKey(to.service()));
+    }
+
+    private synchronized void releaseStepKey(String service) {
+        servicesWithStepKey.remove(service);
     }
 
     private synchronized void release(Repeats repeats, int number) {

@@ -118,6 +118,18 @@ class ClientsTest {
 
     @ParameterizedTest
     @EnumSource
+    void aStepSendsItsOwnKeyInEveryAttempt(Kind client) {
+        work = () -> {
+            client.pay("tea");
+            assertThatThrownBy(() -> client.pay("cake")).hasStackTraceContaining("the second call of one step");
+        };
+        String key = catchThrowable(() -> shop.getBean(Shop.Checkouts.class).attempt(order)).getMessage();
+        assertThatThrownBy(() -> shop.getBean(Shop.Checkouts.class).attempt(order)).hasMessage(key);
+        assertThat(Bank.SEEN).extracting(Bank.Seen::key).containsExactly('"' + key + '"', '"' + key + '"');
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void aRetryLoopKeepsItsKey(Kind client) {
         Bank.answer(500, "{}");
         Bank.answer(200, "{\"code\":500,\"msg\":\"balance too low\"}");

@@ -2,8 +2,11 @@
 package io.nebis.spring.cloud;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.NotExecutedException;
 import java.util.Map;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cloud.client.loadbalancer.LoadBalanced;
 import org.springframework.cloud.openfeign.EnableFeignClients;
@@ -22,7 +25,7 @@ import org.springframework.web.reactive.function.client.WebClient;
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
 @EnableFeignClients(clients = Shop.BankClient.class)
-@Import(Shop.Orders.class)
+@Import({Shop.Orders.class, Shop.Checkouts.class, Shop.Charges.class})
 class Shop {
     @FeignClient("bank")
     interface BankClient {
@@ -36,6 +39,24 @@ class Shop {
         public void attempt(String key) {
             ClientsTest.work.run();
             throw new NotExecutedException("try again");
+        }
+    }
+
+    static class Checkouts {
+        @Autowired
+        private Charges charges;
+
+        @Idempotent(bizType = "checkout", keyExpression = "#p0", steps = "charge")
+        public void attempt(String key) {
+            charges.charge();
+        }
+    }
+
+    static class Charges {
+        @IdempotentStep(value = "charge", effects = "external")
+        public void charge() {
+            ClientsTest.work.run();
+            throw new NotExecutedException(IdempotentContext.current().attempt().key());
         }
     }
 

@@ -19,8 +19,14 @@ public final class DeclaredOperations {
 
     static Set<String> names(ConfigurableListableBeanFactory beans) {
         Set<String> names = new TreeSet<>();
-        annotations(beans).stream().map(Idempotent::bizType).filter(name -> !name.isEmpty())
-                .forEach(name -> names.add(beans.resolveEmbeddedValue(name)));
+        for (Idempotent annotation : annotations(beans)) {
+            if (!annotation.bizType().isEmpty()) {
+                names.add(beans.resolveEmbeddedValue(annotation.bizType()));
+                for (String step : annotation.steps()) {
+                    names.add(beans.resolveEmbeddedValue(annotation.bizType() + "." + step));
+                }
+            }
+        }
         return names;
     }
 

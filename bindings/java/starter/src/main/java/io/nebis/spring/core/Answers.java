@@ -66,6 +66,17 @@ final class Answers {
         }
     }
 
+    /** Is called when an attempt's own exception, which may be null, has been recorded and goes to its caller. */
+    void noteOwnFailure(Throwable failure, NativeCall call, Invocation invocation) {
+        if (failure != null && call.answer().rejected()) {
+            invocation.refused(failure);
+        }
+        // A step's exception gets the response of its request: that one step was not executed says too little.
+        if (failure instanceof IdempotentException own && invocation.caller() == null) {
+            own.initHttpResponse(call.httpResponse());
+        }
+    }
+
     /** Returns or throws a copy of a replay's result, for the aspects that run before it is delivered. */
     Object preview(NativeCall call, Invocation invocation) throws Throwable {
         Answer answer = call.answer();
@@ -119,6 +130,9 @@ final class Answers {
         if (replayed && !answer.notStored()) {
             return replay(call, invocation);
         }
+        if (replayed && invocation.caller() != null && values.isVoid() && !answer.rejected()) {
+            return null;  // a step that was settled without a value
+        }
         // A listener that returns acknowledges its message, which is right only if the work is finished.
         Object acknowledgment = ListenerResults.acknowledgment(values.valueClass());
         if (kind == MethodKind.LISTENER && finished && (values.isVoid() || acknowledgment != null)) {
@@ -170,6 +184,7 @@ final class Answers {
         if (refusal instanceof IdempotentException own && answer.rejected()) {
             own.initHttpResponse(call.httpResponse());
         }
+        invocation.refused(refusal);
         throw refusal;
     }
 

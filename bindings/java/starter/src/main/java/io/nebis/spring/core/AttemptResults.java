@@ -43,6 +43,7 @@ final class AttemptResults {
     /** What the method itself last threw. Advice, such as a fallback, may replace it. */
     private volatile Throwable thrown;
     private volatile Throwable nestedFailure;
+    private volatile Throwable stepRefusal;
 
     /** {@code writes} is asked only if the method's writes are watched. */
     AttemptResults(ProtectedMethod method, Invocation invocation, Supplier<Writes> writes) {
@@ -76,6 +77,10 @@ final class AttemptResults {
     /** An exception leaves a protected method that this one called. */
     void nestedCallFailed(Throwable failure) {
         nestedFailure = failure;
+    }
+
+    void stepRefused(Throwable refusal) {
+        stepRefusal = refusal;
     }
 
     void markNotExecuted() {
@@ -175,7 +180,7 @@ final class AttemptResults {
     }
 
     private Certainty chosen(Throwable failure) {
-        return method.classifier().chosen(failure, isNested(failure));
+        return failure == stepRefusal ? Certainty.REJECTED : method.classifier().chosen(failure, isNested(failure));
     }
 
     /** An exception that already has its response has left another protected method, on whatever thread. */

@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.web.ControllerExchange;
+import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
 import java.lang.reflect.Method;
 import org.aopalliance.intercept.MethodInvocation;
@@ -18,6 +19,7 @@ final class Invocation implements IdempotentInvocation {
     private RequestBuilder.Built built;
     private RuntimeException buildFailure;
     private volatile ReplayRules.Arrival arrival;
+    private StepCaller caller;
 
     Invocation(ProtectedMethod owner, MethodInvocation target, InboundRequest request, ControllerExchange exchange,
                boolean nested) {
@@ -26,6 +28,28 @@ final class Invocation implements IdempotentInvocation {
         this.request = request;
         this.exchange = exchange;
         this.nested = nested;
+    }
+
+    static Invocation ofStep(ProtectedMethod step, MethodInvocation target, StepCaller caller) {
+        Invocation invocation = new Invocation(step, target, CurrentRequest.get(), null, true);
+        invocation.caller = caller;
+        return invocation;
+    }
+
+    ProtectedMethod owner() {
+        return owner;
+    }
+
+    /** Returns null unless the method is a step. */
+    StepCaller caller() {
+        return caller;
+    }
+
+    /** The method has ended for good with this exception. If it is a step, its request ends with it too. */
+    void refused(Throwable refusal) {
+        if (caller != null) {
+            caller.stepRefused(refusal);
+        }
     }
 
     ProxyMethodInvocation target() {
@@ -68,6 +92,7 @@ final class Invocation implements IdempotentInvocation {
     Invocation copy(boolean inAttempt) {
         Invocation copy = new Invocation(owner, target, request, exchange, nested || inAttempt);
         copy.built = built;
+        copy.caller = caller;
         copy.buildFailure = buildFailure;
         return copy;
     }

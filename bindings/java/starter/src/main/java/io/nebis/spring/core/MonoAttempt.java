@@ -5,13 +5,14 @@ import io.nebis.jni.AsyncCall;
 import io.nebis.jni.Attempt;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
+import io.nebis.jni.NativeCall;
 import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
+import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.reactive.ReactiveTransactions;
 import io.nebis.spring.web.ControllerExchange;
@@ -28,7 +29,7 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A subscription that has claimed its key. It runs the method's Mono to its end, even if the subscriber cancels. */
-final class MonoAttempt implements IdempotentContext {
+final class MonoAttempt implements IdempotentContext, StepCaller {
     private static final Log LOG = LogFactory.getLog(MonoAttempt.class);
 
     private final MonoCall subscription;
@@ -99,6 +100,26 @@ final class MonoAttempt implements IdempotentContext {
     }
 
     @Override
+    public NativeCall call() {
+        return call.call();
+    }
+
+    @Override
+    public boolean isStep() {
+        return method.step().isPresent();
+    }
+
+    @Override
+    public ProtectedMethod protectedMethod() {
+        return method;
+    }
+
+    @Override
+    public void stepRefused(Throwable refusal) {
+        results.stepRefused(refusal);
+    }
+
+    @Override
     public void markNotExecuted() {
         results.markNotExecuted();
     }
@@ -130,7 +151,7 @@ final class MonoAttempt implements IdempotentContext {
             running.incrementAndGet();
             subscribed = true;
             results.starting();
-            return ended ? late : watchTransaction().then(work);
+            return ended ? late : watchTransaction().then(work).doOnSuccess(value -> method.reach(StepFault.IN));
         }).doOnError(results::threw).doOnTerminate(running::decrementAndGet)
                 .contextWrite(context -> context.put(ReactiveEffects.class, effects));
     }
@@ -179,9 +200,7 @@ final class MonoAttempt implements IdempotentContext {
         if (call.call().answer().outcome() != Outcome.FRESH) {
             return subscription.answer(call.call(), failure);
         }
-        if (failure instanceof IdempotentException refusal) {
-            refusal.initHttpResponse(call.call().httpResponse());
-        }
+        method.answers().noteOwnFailure(failure, call.call(), invocation);
         return own;
     }
 

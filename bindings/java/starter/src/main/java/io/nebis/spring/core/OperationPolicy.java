@@ -22,23 +22,32 @@ final class OperationPolicy {
             List.of("key-expression", "key-from-header", "key-from-token", "key-fields", "key-generator", "key-rule");
 
     private static final String EFFECTS = "effects";
+    /** The engine gives a step these settings of its request. */
+    private static final List<String> INHERITED = List.of("defaults", "datasource-name", "table-name", "shards");
     private static final int LONGEST_NAME = 64;
     private static final int FIRST_SCHEME_OF_0_3 = 4;
 
     private final String name;
     private final ApplicationSettings application;
     private final UnaryOperator<String> placeholders;
+    private final OperationPolicy parent;
+    private final List<String> steps;
     private final boolean hasWindow;
     private final Defaults defaults;
     private final DeclaredEffects effects;
     private final Map<String, String> annotated = new LinkedHashMap<>();
 
+    /** {@code parent} is null unless the method is a step. */
     OperationPolicy(Idempotent annotation, Method method, Class<?> targetClass, ApplicationSettings application,
-                    UnaryOperator<String> placeholders) {
+                    UnaryOperator<String> placeholders, OperationPolicy parent) {
+        this.parent = parent;
         this.application = application;
         this.placeholders = placeholders;
         name = annotation.bizType().isEmpty() ? defaultName(method, targetClass)
-                : placeholders.apply(annotation.bizType());
+                : (parent == null ? "" : parent.name + ".") + placeholders.apply(annotation.bizType());
+        steps = Arrays.stream(annotation.steps()).map(placeholders).toList();
+        put("steps", String.join(",", steps));
+        put("step-of", parent == null ? "" : parent.name);
         put("key-from-header", annotation.keyFromHeader());
         put("key-from-token", annotation.keyFromToken());
         put("key-generator", annotation.keyGenerator());
@@ -69,8 +78,8 @@ final class OperationPolicy {
             put(BusinessFields.PREFIX + parts[0].strip(), parts[1].strip());
         }
         defaults = Defaults.parse(requested("defaults"));
-        effects = chooseEffects();
         hasWindow = !annotation.window().isEmpty();
+        effects = steps.isEmpty() ? chooseEffects() : effectsOfSteps();
         if (hasWindow) {
             putWindow(placeholders.apply(annotation.window()).strip());
         }
@@ -106,7 +115,12 @@ final class OperationPolicy {
 
     String requested(String key) {
         String section = inSection(key);
-        return section != null ? section : annotated.getOrDefault(key, inGeneral(key));
+        return section != null ? section : annotated.getOrDefault(key,
+                parent != null && INHERITED.contains(key) ? parent.requested(key) : inGeneral(key));
+    }
+
+    List<String> steps() {
+        return steps;
     }
 
     boolean isOwn(String key) {
@@ -204,6 +218,16 @@ final class OperationPolicy {
             annotated.put("mode", "execute");
         }
         return chosen;
+    }
+
+    /** The engine decides what a failure means, by what the steps have done. */
+    private DeclaredEffects effectsOfSteps() {
+        if (hasWindow || isOwn(EFFECTS)) {
+            throw new IllegalArgumentException("it has steps, and so cannot have " + (hasWindow
+                    ? "a window; give it a key" : "effects; set them on each step"));
+        }
+        annotated.putIfAbsent("mode", "execute");
+        return DeclaredEffects.EXTERNAL;
     }
 
     private DeclaredEffects yieldTo(String setting) {

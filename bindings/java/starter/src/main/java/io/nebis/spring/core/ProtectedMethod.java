@@ -14,6 +14,7 @@ import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.IdempotentResponseProducer;
+import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.ListenerMethod;
@@ -27,6 +28,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
@@ -34,7 +36,7 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 
 /** One {@code @Idempotent} method with its registered operation. All that does not depend on a call is decided here. */
-final class ProtectedMethod implements IdempotentMethod, ProtectedHandler {
+final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, ProtectedHandler {
     private static final TransactionPlan NO_TRANSACTION = new TransactionPlan() { };
 
     private final Method method;
@@ -58,16 +60,20 @@ final class ProtectedMethod implements IdempotentMethod, ProtectedHandler {
     private final Answers answers;
     /** Null unless the method is a listener. */
     private final ListenerMethod listener;
+    /** Null unless the method is a step. */
+    private final Step step;
     private volatile AdviceChain advice;
 
-    ProtectedMethod(Method method, Class<?> targetClass, Collaborators shared) {
+    ProtectedMethod(Method method, Class<?> targetClass, Collaborators shared, Step step) {
+        this.step = step;
         this.method = method;
         this.targetClass = targetClass;
         annotation = AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
         StartupChecks.checkInterceptable(method, targetClass);
         kind = MethodKind.of(method, targetClass);
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
-                shared.beans()::resolveEmbeddedValue);
+                shared.beans()::resolveEmbeddedValue, step == null ? null : step.parent().policy);
+        StartupChecks.checkSteps(this);
         EffectsContract.check(this, shared);
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
         requests = new RequestBuilder(this, MethodKind.forKeys(method), policy, shared);
@@ -113,8 +119,8 @@ final class ProtectedMethod implements IdempotentMethod, ProtectedHandler {
                 .toList();
     }
 
-    /** The outer advice. */
-    Object invoke(MethodInvocation target) throws Throwable {
+    @Override
+    public Object invoke(MethodInvocation target) throws Throwable {
         InboundRequest request = CurrentRequest.get();
         boolean nested = RunningAttempt.isActive();
         // A protected controller that another one calls does not answer the HTTP request.
@@ -184,6 +190,22 @@ final class ProtectedMethod implements IdempotentMethod, ProtectedHandler {
 
     MethodKind kind() {
         return kind;
+    }
+
+    /** Returns the names of the steps that the method lists. */
+    List<String> steps() {
+        return policy.steps();
+    }
+
+    Optional<Step> step() {
+        return Optional.ofNullable(step);
+    }
+
+    /** Throws if the method is a step, and a test has asked for this fault. */
+    void reach(StepFault point) {
+        if (step != null) {
+            step.reach(point, this);
+        }
     }
 
     RequestBuilder requests() {

@@ -4,6 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
+import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.boot.NebisStartupException;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -26,7 +28,7 @@ final class ProtectedMethods {
     private static final Log LOG = LogFactory.getLog(ProtectedMethods.class);
 
     private final ConfigurableListableBeanFactory beans;
-    private final Map<MethodClassKey, ProtectedMethod> methods = new ConcurrentHashMap<>();
+    private final Map<MethodClassKey, AdvisedMethod> methods = new ConcurrentHashMap<>();
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
     private volatile Boolean enabled;
     private volatile boolean started;
@@ -49,9 +51,9 @@ final class ProtectedMethods {
         return enabled;
     }
 
-    ProtectedMethod find(Method invoked, Object target) {
+    AdvisedMethod find(Method invoked, Object target) {
         MethodClassKey key = new MethodClassKey(invoked, target.getClass());
-        ProtectedMethod method = methods.get(key);
+        AdvisedMethod method = methods.get(key);
         if (method == null) {
             Class<?> targetClass = targetClass(target);
             Class<?> declaring = invoked.getDeclaringClass();
@@ -65,42 +67,64 @@ final class ProtectedMethods {
     }
 
     /** It holds no lock, because it creates beans. The engine accepts a repeated registration. */
-    ProtectedMethod register(Method method, Class<?> targetClass) {
+    AdvisedMethod register(Method method, Class<?> targetClass) {
         MethodClassKey key = new MethodClassKey(method, targetClass);
-        ProtectedMethod known = methods.get(key);
-        if (known != null) {
-            return known;
-        }
-        if (shared == null) {
-            shared = Collaborators.find(beans);
-        }
-        try {
-            ProtectedMethod created = new ProtectedMethod(method, targetClass, shared);
-            checkSharing(created, byName.putIfAbsent(created.name(), created));
-            if (started) {
-                checkDeclared(List.of(created));
-            }
-            methods.putIfAbsent(key, created);
-        } catch (IllegalArgumentException | NativeException e) {
-            throw StartupChecks.refusal(method, e.getMessage(), e);
+        if (!methods.containsKey(key)) {
+            IdempotentStep step = Step.annotationOf(method);
+            methods.putIfAbsent(key, step == null ? create(method, targetClass, null)
+                    : new StepMethod(method, beans.resolveEmbeddedValue(step.value()),
+                            request -> create(method, targetClass, new Step(request, method))));
         }
         return methods.get(key);
     }
 
     /** Returns the controller's protected method, or null if Nebis is disabled. */
     ProtectedHandler handler(Method method, Object bean) {
-        return isEnabled() ? find(method, bean) : null;
+        return isEnabled() && find(method, bean) instanceof ProtectedMethod found ? found : null;
     }
 
     /** Returns the methods that are registered so far. */
     List<ProtectedMethod> all() {
-        return methods.values().stream().distinct().toList();
+        return methods.values().stream().distinct().flatMap(method -> method instanceof StepMethod step
+                ? step.registered().stream() : Stream.of((ProtectedMethod) method)).toList();
     }
 
     /** Is called when start-up has registered all the methods that it can find. */
     void started() {
+        registerSteps();
         checkDeclared(all());
         started = true;
+    }
+
+    private ProtectedMethod create(Method method, Class<?> targetClass, Step step) {
+        if (shared == null) {
+            shared = Collaborators.find(beans);
+        }
+        try {
+            ProtectedMethod created = new ProtectedMethod(method, targetClass, shared, step);
+            checkSharing(created, byName.putIfAbsent(created.name(), created));
+            if (started) {
+                checkDeclared(List.of(created));
+            }
+            return created;
+        } catch (IllegalArgumentException | NativeException e) {
+            throw StartupChecks.refusal(method, e.getMessage(), e);
+        }
+    }
+
+    /** A request may list a step that no longer exists. A test may start the steps' beans without any request. */
+    private void registerSteps() {
+        List<ProtectedMethod> requests = all().stream().filter(method -> !method.steps().isEmpty()).toList();
+        for (AdvisedMethod method : List.copyOf(methods.values())) {
+            if (!(method instanceof StepMethod step)) {
+                continue;
+            }
+            requests.stream().filter(request -> request.steps().contains(step.name())).forEach(step::of);
+            if (step.registered().isEmpty() && !requests.isEmpty()) {
+                throw StartupChecks.refusal(step.method(), "no @Idempotent method lists the step '" + step.name()
+                        + "'; add it to the steps of its request", null);
+            }
+        }
     }
 
     private static void checkDeclared(List<ProtectedMethod> registered) {
@@ -124,6 +148,15 @@ final class ProtectedMethods {
         if (other == null || method.annotation().shared() && other.annotation().shared()
                 || method.method().equals(other.method()) && method.targetClass() == other.targetClass()) {
             return;
+        }
+        if (method.step().isPresent() || other.step().isPresent()) {
+            // Several implementations of one interface are one step.
+            if (method.annotation().equals(other.annotation())
+                    && method.method().getName().equals(other.method().getName())) {
+                return;
+            }
+            throw new IllegalArgumentException(StartupChecks.describe(other.method()) + " also has the operation '"
+                    + method.name() + "'; give each step its own name");
         }
         String problem = other.targetClass().getName() + "." + other.method().getName() + "() also has the bizType '"
                 + method.name() + "', so one would get the other's value and not run; give each its own bizType, or "

@@ -27,7 +27,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.expression.EvaluationException;
@@ -64,6 +63,9 @@ final class RequestBuilder {
     private final MethodKind kind;
     private final KeySource ownKey;
     private final BusinessFields fields;
+    private final boolean isStep;
+    /** Null unless the method is a step in a loop. */
+    private final KeySource item;
     private NativeOperation operation;
     private KeyParts keyParts;
     private CallerScope scope;
@@ -73,7 +75,7 @@ final class RequestBuilder {
     /** The headers that the engine reads; null if it may read any. */
     private List<String> headerNames;
 
-    RequestBuilder(IdempotentMethod method, MethodKind kind, OperationPolicy policy, Collaborators shared) {
+    RequestBuilder(ProtectedMethod method, MethodKind kind, OperationPolicy policy, Collaborators shared) {
         this.shared = shared;
         this.kind = kind;
         this.policy = policy;
@@ -84,10 +86,11 @@ final class RequestBuilder {
         parameters = new Parameters(method.method());
         input = kind == MethodKind.CONTROLLER ? new ControllerInput(parameters, method.targetClass()) : null;
         headers = new HeaderReader(parameters);
-        ownKey = chooseKey(method.annotation().keyExpression());
-        fields = new BusinessFields(policy, source ->
-                new ExpressionKey(source, parameters, headers, shared.callers(), shared.expressions()));
-        if (MethodKind.of(method.method(), method.targetClass()) == MethodKind.SERVICE) {
+        isStep = method.step().isPresent();
+        item = method.step().map(Step::itemExpression).filter(source -> !source.isEmpty()).map(this::parse).orElse(null);
+        ownKey = isStep ? null : chooseKey(method.annotation().keyExpression());
+        fields = new BusinessFields(policy, this::parse);
+        if (!isStep && MethodKind.of(method.method(), method.targetClass()) == MethodKind.SERVICE) {
             checkScope();
             checkCallerIsVisible();
         }
@@ -95,6 +98,9 @@ final class RequestBuilder {
 
     List<String> settings() {
         List<String> settings = new ArrayList<>(fields.settings());
+        if (isStep) {
+            return settings;
+        }
         if (policy.requested("max-request-bytes") == null) {
             settings.add("max-request-bytes=64MiB"); // the application has accepted the arguments already
         }
@@ -140,6 +146,9 @@ final class RequestBuilder {
             }
         }
         keyParts = new KeyParts(shared.argumentJson(), noise);
+        if (isStep) {
+            return;
+        }
 
         Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         names.addAll(ProtectedMethod.list(operation, "key-from-header"));
@@ -186,6 +195,9 @@ final class RequestBuilder {
     }
 
     Built build(Invocation invocation) {
+        if (isStep) {
+            return buildStep(invocation);
+        }
         Request request = new Request();
         Object[] arguments = invocation.arguments();
         boolean takesHeaderKey = bare && kind != MethodKind.SERVICE;
@@ -219,6 +231,25 @@ final class RequestBuilder {
             request.received(afterAdvice, input.loadsArguments());
         }
         return new Built(request, keyIsContent);
+    }
+
+    private Built buildStep(Invocation invocation) {
+        String itemOfLoop;
+        try {
+            itemOfLoop = item == null ? null : item.key(invocation, keyParts);
+        } catch (EvaluationException e) {
+            throw misconfigured(invocation, "its item expression failed: " + e.getMessage(), e);
+        }
+        if (item != null && itemOfLoop == null) {
+            throw misconfigured(invocation, "its item is null or empty; give each item an id", null);
+        }
+        Request request = new Request().arguments(NO_ARGUMENTS).stepOf(invocation.caller().call(), itemOfLoop);
+        fields.addTo(request, invocation, keyParts);
+        return new Built(request, false);
+    }
+
+    private KeySource parse(String expression) {
+        return new ExpressionKey(expression, parameters, headers, shared.callers(), shared.expressions());
     }
 
     /** Under the earlier rules, a body was hashed before the application's advice had decrypted it. */
@@ -314,10 +345,8 @@ final class RequestBuilder {
 
     /** Returns null if the engine finds the key. */
     private KeySource chooseKey(String expression) {
-        Function<String, KeySource> parse = source ->
-                new ExpressionKey(source, parameters, headers, shared.callers(), shared.expressions());
-        KeySource fromExpression = expression.isEmpty() ? null : parse.apply(expression);
-        KeySource fromParameters = ParameterKey.find(parameters, parse);
+        KeySource fromExpression = expression.isEmpty() ? null : parse(expression);
+        KeySource fromParameters = ParameterKey.find(parameters, this::parse);
         long sources = OperationPolicy.KEY_SOURCES.stream().filter(key -> policy.inAnnotation(key) != null).count()
                 + (fromExpression == null ? 0 : 1) + (fromParameters == null ? 0 : 1);
         if (sources > 1) {

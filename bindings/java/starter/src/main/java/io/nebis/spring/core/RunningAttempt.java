@@ -10,7 +10,7 @@ import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.IdempotentException;
+import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.ControllerExchange;
@@ -25,7 +25,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** A call that has claimed its key: runs the method through its plan, and ends the call. */
-final class RunningAttempt implements Execution, IdempotentContext {
+final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
     private static final String ATTRIBUTE = RunningAttempt.class.getName();
     /** Stands for a controller's response until Spring has rendered it. */
     private static final Result NOT_RENDERED = Result.doneNotStored();
@@ -305,6 +305,21 @@ final class RunningAttempt implements Execution, IdempotentContext {
     }
 
     @Override
+    public boolean isStep() {
+        return method.step().isPresent();
+    }
+
+    @Override
+    public ProtectedMethod protectedMethod() {
+        return method;
+    }
+
+    @Override
+    public void stepRefused(Throwable refusal) {
+        results.stepRefused(refusal);
+    }
+
+    @Override
     public void markNotExecuted() {
         results.markNotExecuted();
     }
@@ -325,7 +340,9 @@ final class RunningAttempt implements Execution, IdempotentContext {
         CurrentAttempt.set(this);
         try {
             results.starting();
-            return method.plan().runInside(this, target);
+            Object value = method.plan().runInside(this, target);
+            method.reach(StepFault.IN);
+            return value;
         } catch (Throwable t) {
             results.threw(t);
             throw t;
@@ -371,8 +388,8 @@ final class RunningAttempt implements Execution, IdempotentContext {
         if (failure == null) {
             return true;
         }
-        if (answer != null && failure instanceof IdempotentException own) {
-            own.initHttpResponse(call.httpResponse());
+        if (answer != null) {
+            method.answers().noteOwnFailure(failure, call, invocation);
         }
         throw failure;
     }

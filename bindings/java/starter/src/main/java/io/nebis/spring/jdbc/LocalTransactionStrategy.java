@@ -39,6 +39,10 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         DeclaredTransaction transaction = DeclaredTransaction.of(method, beans);
         String mode = method.requestedSetting("mode");
         boolean declared = method.effects().isDeclared();
+        if (method.annotation().steps().length > 0 && transaction != null && transaction.writes()) {
+            throw new IllegalArgumentException("it has steps, which a rollback would undo; move @Transactional to "
+                    + "the steps");
+        }
         if (method.effects() == DeclaredEffects.DATABASE && !method.returnsFuture() && transaction != null
                 && transaction.writes() && transaction.dataSource() == null) {
             throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: its "

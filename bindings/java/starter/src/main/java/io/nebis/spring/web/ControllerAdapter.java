@@ -24,6 +24,7 @@ import org.springframework.web.servlet.HandlerAdapter;
 import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.servlet.mvc.method.annotation.RequestBodyAdvice;
 import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
+import org.springframework.web.util.DisconnectedClientHelper;
 
 /**
  * Calls protected controller methods through Spring's own adapter, with a request that can be hashed and a response
@@ -84,6 +85,9 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
             if (!exchange.isReplaced()) {
                 exchange.abandon();
                 response.release();
+                if (protection.hasRulesOf04() && exchange.wasCalled() && looksLikeLostClient(failure)) {
+                    real.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
+                }
                 throw failure;
             }
             LOG.debug("Advice around " + method + " failed without a value; the stored response is sent", failure);
@@ -121,6 +125,14 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
                 throw exchange.wasCalled() ? failure : invalid;
             }
         }
+    }
+
+    /**
+     * Spring takes a broken connection to a database or another service for one to the client. It then swallows the
+     * exception, and the client would get an empty response with the status 200.
+     */
+    private static boolean looksLikeLostClient(Throwable failure) {
+        return DisconnectedClientHelper.isClientDisconnectedException(failure);
     }
 
     private static boolean hasAdvice(ApplicationContext context, Class<?> kind) {

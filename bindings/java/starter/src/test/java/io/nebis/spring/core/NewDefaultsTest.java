@@ -72,7 +72,7 @@ class NewDefaultsTest {
     @Test
     void aSecondClickWaitsForTheFirstResponse() {
         try (var context = Contexts.inMemory(Form.class).run()) {
-            ProtectedMethod save = context.getBean(ProtectedMethods.class)
+            ProtectedMethod save = (ProtectedMethod) context.getBean(ProtectedMethods.class)
                     .register(ClassUtils.getMethod(Form.class, "save", long.class), Form.class);
             assertThat(save.operation().setting("duplicate-handler")).isEqualTo("wait");
         }

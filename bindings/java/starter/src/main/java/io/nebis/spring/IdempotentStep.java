@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.springframework.core.annotation.AliasFor;
+
+/**
+ * Makes a bean's method one of the {@link Idempotent#steps} of a request. It runs once for that request, and a retry
+ * gets its stored value. Call it directly from the request's method: on its thread, or as a part of its Mono.
+ *
+ * <p>Its operation is {@code <bizType>.<step>}. Its arguments are neither hashed nor stored.
+ * {@link IdempotentContext#attempt} has a key for another system, which is the same in every attempt.
+ */
+@Documented
+@Idempotent
+@Retention(RetentionPolicy.RUNTIME)
+@Target(ElementType.METHOD)
+public @interface IdempotentStep {
+    /** The step's name: 1 to 32 letters, digits, '_' and '-'. */
+    @AliasFor(annotation = Idempotent.class, attribute = "bizType")
+    String value();
+
+    /** For a step in a loop: a SpEL expression that tells its calls apart, such as {@code #line.sku}. */
+    String item() default "";
+
+    /** See {@link Idempotent#effects}. With "database" and {@code @Transactional}, the step runs exactly once. */
+    @AliasFor(annotation = Idempotent.class)
+    String effects() default "";
+
+    /** See {@link Idempotent#mode}. */
+    @AliasFor(annotation = Idempotent.class)
+    String mode() default "";
+
+    /** See {@link Idempotent#outcomeResolver}. Its question has the step's key. */
+    @AliasFor(annotation = Idempotent.class)
+    String outcomeResolver() default "";
+
+    /** See {@link Idempotent#businessFields}. The step also has those of its request. */
+    @AliasFor(annotation = Idempotent.class)
+    String[] businessFields() default {};
+
+    /** See {@link Idempotent#exceptionClassifier}. */
+    @AliasFor(annotation = Idempotent.class)
+    String exceptionClassifier() default "";
+
+    /** Exceptions that mean that the step had no effect, so a retry runs it again. */
+    @AliasFor(annotation = Idempotent.class)
+    Class<? extends Throwable>[] retryableExceptions() default {};
+
+    /** Exceptions that are a final refusal of the step, and of its request unless that catches them. */
+    @AliasFor(annotation = Idempotent.class)
+    Class<? extends Throwable>[] finalExceptions() default {};
+
+    /** Exceptions after which the step's effect may have happened. */
+    @AliasFor(annotation = Idempotent.class)
+    Class<? extends Throwable>[] unknownExceptions() default {};
+
+    /** Any other keys of an operation's configuration, such as "on-unknown=retry". */
+    @AliasFor(annotation = Idempotent.class)
+    String[] settings() default {};
+}

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import org.aopalliance.intercept.MethodInvocation;
+
+/** A method with {@code @Idempotent} or {@code @IdempotentStep}. */
+sealed interface AdvisedMethod permits ProtectedMethod, StepMethod {
+    /** The outer advice. */
+    Object invoke(MethodInvocation target) throws Throwable;
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.NativeCall;
+
+/** A running attempt, as the steps that its method calls see it. */
+interface StepCaller {
+    ProtectedMethod protectedMethod();
+
+    NativeCall call();
+
+    /** A step has ended for good with this exception. */
+    void stepRefused(Throwable refusal);
+}

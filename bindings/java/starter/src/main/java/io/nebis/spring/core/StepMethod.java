@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.StepFault;
+import io.nebis.spring.support.CurrentAttempt;
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.aopalliance.intercept.MethodInvocation;
+
+/** One {@code @IdempotentStep} method. It has an operation of its own for each request that lists it. */
+final class StepMethod implements AdvisedMethod {
+    private final Method method;
+    private final String name;
+    private final Function<ProtectedMethod, ProtectedMethod> register;
+    private final Map<String, ProtectedMethod> byRequest = new ConcurrentHashMap<>();
+
+    /** {@code register} takes the request's method, and returns this step of it. */
+    StepMethod(Method method, String name, Function<ProtectedMethod, ProtectedMethod> register) {
+        this.method = method;
+        this.name = name;
+        this.register = register;
+    }
+
+    Method method() {
+        return method;
+    }
+
+    String name() {
+        return name;
+    }
+
+    Collection<ProtectedMethod> registered() {
+        return byRequest.values();
+    }
+
+    /** It holds no lock, because registering creates beans. */
+    ProtectedMethod of(ProtectedMethod request) {
+        if (!byRequest.containsKey(request.name())) {
+            byRequest.putIfAbsent(request.name(), register.apply(request));
+        }
+        return byRequest.get(request.name());
+    }
+
+    @Override
+    public Object invoke(MethodInvocation target) throws Throwable {
+        if (ProtectedMethod.returnsMono(method)) {
+            return MonoCall.ofStep(this, target, CurrentAttempt.get());
+        }
+        Invocation invocation = begin(target, CurrentAttempt.get());
+        Object value = invocation.owner().run(invocation, null);
+        invocation.owner().reach(StepFault.AFTER);
+        return value;
+    }
+
+    /** Checks the call against the attempt that makes it, which may be null. */
+    Invocation begin(MethodInvocation target, Object attempt) {
+        if (!(attempt instanceof StepCaller caller) || caller.protectedMethod().steps().isEmpty()) {
+            throw misuse("was called outside its request. Call it directly from an @Idempotent method that lists it in "
+                    + "steps, on that method's thread. The steps of a Mono return a Mono");
+        }
+        ProtectedMethod request = caller.protectedMethod();
+        if (!request.steps().contains(name)) {
+            throw misuse("is not among the steps of '" + request.name() + "'; add it to them");
+        }
+        ProtectedMethod step = of(request);
+        step.reach(StepFault.BEFORE);
+        return Invocation.ofStep(step, target, caller);
+    }
+
+    private IdempotentException misuse(String what) {
+        return new IdempotentException("misconfigured",
+                "the step '" + name + "' of " + StartupChecks.describe(method) + " " + what, 0, null, null);
+    }
+}

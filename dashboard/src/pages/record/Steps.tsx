@@ -1,0 +1,39 @@
+import type { Progress, Step } from "../../api/types";
+import { Badge, statusTones } from "../../components/Badge";
+import { Card } from "../../components/Layout";
+import { RecordLink } from "../../components/RecordLink";
+import { type Column, Table } from "../../components/Table";
+import { Text, Timestamp } from "../../components/Text";
+import { t } from "../../i18n";
+
+const label = ({ name, item }: Step) => (item ? `${name}[${item}]` : name);
+
+function StepStatus({ step }: { step: Step }) {
+  const status = step.awaits_outcome ? "unknown" : step.status;
+  if (!status) return <span class="muted">{t.steps.noRecord}</span>;
+  return <Badge tone={statusTones[status]}>{t.statuses[status]}</Badge>;
+}
+
+export function Steps({ progress }: { progress: Progress }) {
+  const columns: Column<Step>[] = [
+    {
+      title: t.steps.step,
+      kind: "main",
+      cell: (step) => (step.id ? <RecordLink id={step.id} recordKey={label(step)} /> : <Text value={label(step)} mono />),
+    },
+    { title: t.fields.status, kind: "fit", narrow: "bare", cell: (step) => <StepStatus step={step} /> },
+    { title: t.fields.attempts, kind: "number", cell: (step) => step.id && step.attempts },
+    { title: t.fields.created, cell: ({ created }) => created && <Timestamp time={created} /> },
+    { title: t.fields.updated, cell: ({ updated }) => updated && <Timestamp time={updated} /> },
+  ];
+  const until = progress.resumable && (
+    <>
+      {t.steps.resumeUntil} <Timestamp time={progress.resume_until} />
+    </>
+  );
+  return (
+    <Card title={t.steps.title} about={progress.truncated ? t.steps.truncated : until}>
+      <Table columns={columns} rows={progress.steps} rowKey={label} />
+    </Card>
+  );
+}

@@ -1,0 +1,3 @@
+nebis:
+  idempotent:
+    defaults: "0.4"

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/engine.hpp"
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+/// A request with several effects gives each one to a step, which has its own record. A retry runs the handler again,
+/// gets the stored results of the finished steps, and continues. See docs/guide/steps.md.
+namespace nebis {
+
+/// Returns the request with which the handler that has `parent` calls a step through `Engine::run`. In a loop, `item`
+/// tells the calls apart; it must be the same in every attempt.
+Request step_request(const Execution& parent, std::string item = {});
+
+/// A wrapped step. Its arguments are neither hashed nor stored. **Threads** and **lifetime**: as for `Idempotent`.
+template <class Fn, class R, class... A>
+class Step<Fn, R, detail::Pack<A...>> {
+public:
+    using Call = Idempotent<Fn, R, detail::Pack<A...>, true>;
+
+    Step(Engine engine, Operation operation, Fn fn)
+        : unbound_(std::move(engine), std::move(operation), positions(), std::move(fn)) {}
+
+    /// Runs the step, or returns its stored result. Throws like `Idempotent::operator()`.
+    R operator()(const Execution& parent, A... args) const { return of(parent)(std::forward<A>(args)...); }
+
+    /// Returns the step as a callable for one item of a loop, or to use its `call`, `async` or `awaitable`.
+    Call of(const Execution& parent, std::string item = {}) const {
+        Call bound = unbound_;
+        bound.step_ = step_request(parent, std::move(item)).step;
+        return bound;
+    }
+
+    const Operation& operation() const noexcept { return unbound_.operation(); }
+
+private:
+    /// The names under which output parameters are stored.
+    static ArgNames positions() {
+        ArgNames made;
+        while (made.names.size() < sizeof...(A)) made.names.push_back("p" + std::to_string(made.names.size()));
+        return made;
+    }
+
+    Call unbound_;
+};
+
+/// The step has the retention, the tables and the defaults of `parent`, unless it sets its own.
+/// **Errors**: throws `IdempotentException` if `parent` does not list the step, or a policy is contradictory.
+template <class Fn>
+auto Engine::step(const Policy& parent, Policy policy, Fn fn) const {
+    using Wrapped = detail::Wrapped<Fn>;
+    using R = std::decay_t<typename Wrapped::Sig::Result>;
+    static_assert(std::is_void_v<R> || Encodable<R>,
+                  "nebis: no Codec for the return type of this step; include nebis/describe.hpp and "
+                  "BOOST_DESCRIBE_STRUCT it, or specialise nebis::Codec");
+    const TransactionRunner* runner = nullptr;
+    if constexpr (Wrapped::atomic) runner = fn.runner.get();
+    Operation registered = step_operation(parent, std::move(policy), runner).value();
+    return Step<Fn, R, typename Wrapped::Args>(*this, std::move(registered), std::move(fn));
+}
+
+namespace fakes {
+
+/// Where a test interrupts a request.
+enum class StepFault : std::uint8_t {
+    before = 1,  ///< the step does not start
+    in,          ///< its handler runs, but the result is lost: a transaction rolls back, any other step is UNKNOWN
+    after,       ///< its result is recorded, but does not reach the request's handler
+};
+
+/// Fails the next call of a step, such as "checkout.charge", that gets this far.
+/// **Errors**: `misconfigured` if no such step is registered.
+Result<void> fail_step(const Engine& engine, std::string_view step, StepFault fault);
+
+}  // namespace fakes
+}  // namespace nebis

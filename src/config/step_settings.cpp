@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "config/step_settings.hpp"
+
+#include "base/ascii.hpp"
+
+#include <algorithm>
+
+namespace nebis::config {
+namespace {
+
+constexpr std::size_t max_steps = 64, max_step_name = 32;
+
+bool is_step_name(std::string_view name) {
+    return !name.empty() && name.size() <= max_step_name && std::ranges::all_of(name, [](char c) {
+        return base::is_alpha(c) || base::is_digit(c) || c == '_' || c == '-';
+    });
+}
+
+class StepRules {
+public:
+    StepRules(OperationSettings& operation, const std::function<Layer(std::string_view)>& layer)
+        : op_(operation), layer_(layer) {}
+
+    std::vector<Contradiction> for_request() && {
+        check_names();
+        require(op_.mode, Mode::execute, "mode", "a request with steps has the mode execute", "set it on a step");
+        require(op_.on_unknown, OnUnknown::hold, "on-unknown", "a request with steps resumes by itself",
+                "set on-unknown on the step that needs it");
+        if (is_own("outcome-resolver") || op_.outcome_resolver.object)
+            refuse("outcome-resolver", "a request with steps has no resolver", "give it to the step that needs it");
+        op_.outcome_resolver = {};
+        if (resume_time(op_) < op_.lease)
+            refuse("record-expire-millis", "a request with steps needs a retention of at least three leases",
+                   "raise the retention, or lower lock-expire-millis");
+        return std::move(found_);
+    }
+
+    std::vector<Contradiction> for_step(const OperationSettings& parent) && {
+        if (std::ranges::count(parent.steps, op_.step) == 0)
+            refuse({}, "it is not among the steps of operation '" + parent.operation + "'",
+                   "add its name to them; the name of a step's operation is <parent>.<step>");
+        if (!op_.steps.empty()) refuse({}, "a step has no steps of its own", "list them all in its request");
+        if (op_.retention < parent.retention)
+            refuse("record-expire-millis", "a step must be kept at least as long as its request",
+                   "remove its retention");
+        if (op_.mode == Mode::mark) require(op_.mode, Mode::execute, "mode", "a step needs its result", "use execute");
+        if (op_.on_duplicate == OnDuplicate::give)
+            require(op_.on_duplicate, OnDuplicate::refuse, "duplicate-handler",
+                    "a made-up value would pass for the step's result", "use throw or wait");
+        require(op_.on_finished, OnFinished::replay, "on-finished", "a finished step is replayed");
+        require(op_.claim, Claim::before, "claim", "a step is claimed before its transaction");
+        require(op_.on_store_failure, OnStoreFailure::deny, "on-store-failure", "a step never runs without its record");
+        require(op_.enforcement, parent.enforcement, "enforcement", "a step has the enforcement of its request");
+        op_.enabled = parent.enforcement == Enforcement::enforce;
+        take_key_from_request();
+        return std::move(found_);
+    }
+
+private:
+    bool is_own(std::string_view key) const { return layer_(key) > Layer::general; }
+
+    void refuse(std::string_view key, std::string what, std::string hint) {
+        found_.push_back({{key}, {std::move(what), std::move(hint)}});
+    }
+
+    template <class T>
+    void require(T& value, T needed, std::string_view key, const char* why, const char* hint = "remove the setting") {
+        if (value != needed && is_own(key)) refuse(key, std::string(key) + ": " + why, hint);
+        value = needed;
+    }
+
+    void check_names() {
+        if (op_.steps.size() > max_steps) refuse({}, "it has more than 64 steps", "give a step an item in a loop");
+        for (auto name = op_.steps.begin(); name != op_.steps.end(); ++name) {
+            if (!is_step_name(*name))
+                refuse({}, "'" + name->substr(0, 80) + "' is not a valid name for a step",
+                       "use 1 to 32 letters, digits, _ and -");
+            if (std::find(op_.steps.begin(), name, *name) != name)
+                refuse({}, "the step '" + *name + "' is listed twice", "list it once, and call it with items");
+        }
+    }
+
+    /// The request has been identified, compared and counted, so none of that applies to its steps.
+    void take_key_from_request() {
+        for (const std::string_view key : {"key-expression", "key-from-header", "key-from-token", "key-fields",
+                                           "key-generator", "key-rule", "scope"})
+            if (is_own(key))
+                refuse(key, std::string(key) + ": a step has the key of its request", "remove the setting");
+        op_.key = header("Nebis-Step");
+        op_.key_generator = nullptr;
+        op_.key_required = true;
+        op_.compare = Compare::key;
+        op_.scope = Scope::shared;
+        op_.caller_required = op_.check_previous_keys = op_.default_noise = op_.store_request = false;
+        op_.noise.clear();
+        op_.hash_headers.clear();
+        op_.scope_header.clear();
+        op_.quota_new_keys = 0;
+        op_.local_cache = {};
+    }
+
+    OperationSettings& op_;
+    const std::function<Layer(std::string_view)>& layer_;
+    std::vector<Contradiction> found_;
+};
+
+}  // namespace
+
+void inherit_from_parent(OperationSettings& step, const OperationSettings& parent) {
+    step.parent = parent.operation;
+    if (step.operation.starts_with(parent.operation + ".")) step.step = step.operation.substr(step.parent.size() + 1);
+    step.defaults_version = parent.defaults_version;
+    step.enforcement = parent.enforcement;
+    step.retention = parent.retention;
+    step.lease = parent.lease;
+    step.service = parent.service;
+    step.previous_service = parent.previous_service;
+    step.data_source = parent.data_source;
+    step.table = parent.table;
+    step.shards = parent.shards;
+}
+
+std::vector<Contradiction> apply_step_rules(OperationSettings& operation, const OperationSettings* parent,
+                                            const std::function<Layer(std::string_view)>& layer) {
+    if (parent) return StepRules(operation, layer).for_step(*parent);
+    return operation.steps.empty() ? std::vector<Contradiction>() : StepRules(operation, layer).for_request();
+}
+
+}  // namespace nebis::config

@@ -1,0 +1,32 @@
+#!/usr/bin/python3
+"""A request with steps, on the page."""
+from page_support import PageTest, main
+
+# isort: split
+from steps_support import Checkouts
+from stores_support import SQLITE
+
+
+class Steps(Checkouts, PageTest):
+    def test_an_operator_settles_the_unknown_step_and_the_retry_finishes(self):
+        config = self.write_shop("shop.yaml", SQLITE)
+        self.check_out(config, "SO-1001", "in charge")
+        self.assertEqual(self.check_out(config, "SO-1001"), ([], "outcome-unknown"))
+        self.api = self.start_dashboard("--config", config)
+        self.visit()
+        self.find(".notice", "Unfinished requests: 1")
+        self.click(".notice a", "Show")
+        self.find("tbody .badge", "Unfinished")
+        self.assertEqual(self.count("tbody tr"), 1)
+        self.click("tbody .row-link")
+        self.find("tr", "No record")
+        self.assertRegex(self.text("tbody"), r"(?s)reserve\[-tea\].*Success.*charge.*Unknown.*points.*No record")
+        self.click("tbody .row-link", "charge")
+        self.find("dt", "Step of")
+        [step] = self.api.read("records?unsettled=true")["records"]
+        self.assert_result(self.api.act(step, "settle", outcome="happened", body="null"))
+        self.assertEqual(self.check_out(config, "SO-1001"), (["points"], "done"))
+
+
+if __name__ == "__main__":
+    main()
