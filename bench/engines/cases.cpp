@@ -10,6 +10,7 @@ std::span<const Case> cases() {
         {"redis-mariadb-fresh", "the same with MariaDB", redis_mariadb_fresh},
         {"redis-postgres-lone", "one fresh request at a time, Redis and PostgreSQL", redis_postgres_lone},
         {"redis-duplicates", "finished duplicates answered from Redis, 128 in flight; two rivals", redis_duplicates},
+        {"repeats", "PostgreSQL and MariaDB without Redis, with 0, 10 and 100 % duplicates, 64 threads", repeats},
         {"redis-store-fresh", "fresh requests with Redis as the only store, 64 in flight; two rivals",
          redis_store_fresh},
         {"redis-store-cpu", "Redis's CPU time for one caller's fresh request; Powertools", redis_store_cpu},

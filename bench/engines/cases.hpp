@@ -10,6 +10,7 @@ void redis_postgres_fresh(Context& context);
 void redis_mariadb_fresh(Context& context);
 void redis_postgres_lone(Context& context);
 void redis_duplicates(Context& context);
+void repeats(Context& context);
 void redis_store_fresh(Context& context);
 void opensearch_store_fresh(Context& context);
 void redis_store_cpu(Context& context);

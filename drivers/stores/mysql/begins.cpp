@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <numeric>
 #include <utility>
 
 // Begins avoid lock waits. A key that has a row is never inserted, because an INSERT would wait for a session that is
@@ -24,6 +25,9 @@ using protocol::RowHead;
 using protocol::StoreTime;
 
 namespace {
+
+/// A look costs one read, and a failed insert a transaction. So after a repeat, this many batches look first.
+constexpr int looks_after_a_repeat = 8;
 
 /// Sets @free to whether all keys were locked. This is a separate statement: within one statement the server may look
 /// for a key before it takes the lock, and miss a row that was inserted in between.
@@ -82,6 +86,10 @@ void Session::settle_new(std::span<const BeginRequest> in, const Answer& clock, 
 void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
     if (in.empty()) return;
     begin_batch(in, out, deadline);
+    retry_without_bodies(in, out, deadline);
+}
+
+void Session::retry_without_bodies(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
     for (std::size_t i = 0; i < in.size(); ++i) {
         if (out[i] || !is_too_big(out[i].error()) || in[i].request_snapshot.empty()) continue;
         // The server cannot accept a snapshot this large. Retry without the body: the hash identifies the request.
@@ -93,6 +101,34 @@ void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadli
 }
 
 void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
+    if (looks_first_ == 0) {
+        const auto inserted = insert_all(in, out, deadline);
+        if (inserted) return;
+        if (!is_guard(inserted.error())) return insert_each(in, out, inserted.error(), deadline);
+    }
+    look_then_insert(in, out, deadline, [&](std::span<const BeginRequest> fresh, Begun outcomes) {
+        if (fresh.empty()) return;
+        if (const auto inserted = insert_all(fresh, outcomes, deadline); !inserted)
+            insert_each(fresh, outcomes, inserted.error(), deadline);
+    });
+}
+
+void Session::look_then_insert(std::span<const BeginRequest> in, Begun out, Deadline deadline, const Insert& insert) {
+    std::vector<std::size_t> all(in.size());
+    std::iota(all.begin(), all.end(), 0);
+    const std::vector<std::size_t> missing = look_at(in, all, out, deadline);
+    if (missing.size() < in.size())
+        looks_first_ = looks_after_a_repeat;
+    else if (looks_first_ > 0)
+        --looks_first_;
+    std::vector<BeginRequest> fresh;
+    for (const auto i : missing) fresh.push_back(in[i]);
+    std::vector<Result<BeginOutcome>> outcomes(fresh.size(), BeginOutcome{});
+    insert(fresh, outcomes);
+    for (std::size_t n = 0; n < missing.size(); ++n) out[missing[n]] = std::move(outcomes[n]);
+}
+
+Result<void> Session::insert_all(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
     Script script;
     write_open(script);
     write_clock(script);
@@ -100,8 +136,13 @@ void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline 
     const auto clock = script.statement("SELECT @ms,@v");
     CommitLocks().add(in).write_commit(script);
     const auto answers = run(script, deadline);
-    if (answers) return settle_new(in, (*answers)[clock], out);
-    if (!perhaps_one_row(answers.error())) return driver::fill(out, answers.error());
+    if (!answers) return answers.error();
+    settle_new(in, (*answers)[clock], out);
+    return {};
+}
+
+void Session::insert_each(std::span<const BeginRequest> in, Begun out, const Error& of_batch, Deadline deadline) {
+    if (!perhaps_one_row(of_batch)) return driver::fill(out, of_batch);
     driver::in_one_or_each(
         in, out,
         [&](std::span<const BeginRequest> some, Begun outcomes) { return begin_free_ones(some, outcomes, deadline); },
@@ -178,7 +219,8 @@ std::vector<Chosen> chosen(std::span<const BeginRequest> in, std::span<const std
 
 }  // namespace
 
-void Session::look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) {
+std::vector<std::size_t> Session::look_at(std::span<const BeginRequest> in, Indexes which, Begun out,
+                                          Deadline deadline) {
     Script script;
     write_clock(script);
     const auto clock = script.statement("SELECT @ms");
@@ -189,21 +231,24 @@ void Session::look_at(std::span<const BeginRequest> in, Indexes which, Begun out
     auto answers = read(script, deadline);
     if (!answers) {
         for (const auto i : which) out[i] = answers.error();
-        return;
+        return {};
     }
     const StoreMillis now = (*answers)[clock].number(0, 0);
     const Answer& rows = (*answers)[found];
     // A key without a row is being inserted by another session, unless the request was late.
     for (const auto i : which) out[i] = protocol::late(in[i], now) ? late_at(now) : in_progress_at(now);
-    std::vector<std::size_t> existing;
+    std::vector<std::size_t> existing, missing(which.begin(), which.end());
+    std::erase_if(missing, [&](std::size_t i) { return protocol::late(in[i], now); });
     for (std::size_t row = 0; row < rows.size(); ++row) {
         const auto i = place(in, rows.bytes(row, 0));
+        std::erase(missing, i);
         if (protocol::late(in[i], now)) continue;
         if (driver::judge_unlocked(RecordRow{rows, row}, in[i], now, incomplete_rollback_mark, out[i]))
             existing.push_back(i);
     }
     std::sort(existing.begin(), existing.end());
     take_over_each(in, existing, out, deadline);
+    return missing;
 }
 
 Result<void> Session::take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) {
@@ -250,6 +295,33 @@ Result<void> Session::take_over(std::span<const BeginRequest> in, Indexes which,
 
 Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finished finished,
                                   std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
+    // A begin must see the finish of its own key, so it cannot look first.
+    const bool shares_key = std::ranges::any_of(finishes, [&](const FinishRequest& one) {
+        return std::ranges::binary_search(begins, one.trace_id, {}, &BeginRequest::trace_id);
+    });
+    if (looks_first_ == 0 || shares_key) {
+        auto written = finish_and_insert_all(finishes, finished, begins, begun, deadline);
+        if (written || shares_key || !is_guard(written.error())) return written;
+    }
+    // The look may take rows over, so no error can stand for the whole batch any more.
+    look_then_insert(begins, begun, deadline, [&](std::span<const BeginRequest> fresh, Begun outcomes) {
+        if (!fresh.empty()) {
+            const auto written = finish_and_insert_all(finishes, finished, fresh, outcomes, deadline);
+            if (written) return;
+            if (!perhaps_one_row(written.error())) {
+                driver::fill(finished, written.error());
+                return driver::fill(outcomes, written.error());
+            }
+        }
+        finish(finishes, finished, deadline);
+        if (!fresh.empty()) begin_batch(fresh, outcomes, deadline);
+    });
+    retry_without_bodies(begins, begun, deadline);
+    return {};
+}
+
+Result<void> Session::finish_and_insert_all(std::span<const FinishRequest> finishes, Finished finished,
+                                            std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
     Script script;
     write_open(script);
     const auto held = write_finishes(script, finishes);

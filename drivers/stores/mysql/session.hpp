@@ -4,7 +4,9 @@
 #include "client/connection.hpp"
 #include "sql/server_session.hpp"
 
+#include <functional>
 #include <span>
+#include <vector>
 
 namespace nebis::mysql {
 
@@ -56,12 +58,22 @@ private:
     /// Inserts all rows if every key is free. Otherwise the script fails with an `is_guard` error.
     void write_new(Script& script, std::span<const BeginRequest> in) const;
     void begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
+    void retry_without_bodies(std::span<const BeginRequest> in, Begun out, Deadline deadline);
+    Result<void> insert_all(std::span<const BeginRequest> in, Begun out, Deadline deadline);
+    /// Continues after `insert_all` has failed.
+    void insert_each(std::span<const BeginRequest> in, Begun out, const Error& of_batch, Deadline deadline);
+    using Insert = std::function<void(std::span<const BeginRequest>, Begun)>;
+    /// Answers the keys that have a row, and calls `insert` with the others, even if there are none.
+    void look_then_insert(std::span<const BeginRequest> in, Begun out, Deadline deadline, const Insert& insert);
     static void settle_new(std::span<const BeginRequest> in, const Answer& clock, Begun out);
     Result<void> begin_free_ones(std::span<const BeginRequest> in, Begun out, Deadline deadline);
-    void look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
+    /// Returns the requests that have no row and are not late.
+    std::vector<std::size_t> look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
     Result<void> take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) override;
     Result<void> write_batch(std::span<const FinishRequest> finishes, Finished finished,
                              std::span<const BeginRequest> begins, Begun begun, Deadline deadline) override;
+    Result<void> finish_and_insert_all(std::span<const FinishRequest> finishes, Finished finished,
+                                       std::span<const BeginRequest> begins, Begun begun, Deadline deadline);
 
     // finishes.cpp
     /// Returns the index of the answer that `settle_finishes` needs.
@@ -86,6 +98,7 @@ private:
     Options options_;
     std::string table_, quoted_, archive_;
     std::unique_ptr<Connection> connection_;
+    int looks_first_ = 0;  ///< so many further batches look for their rows before they insert
 };
 
 }  // namespace nebis::mysql

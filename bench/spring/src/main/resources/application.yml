@@ -1,7 +1,11 @@
+server:
+  address: 127.0.0.1
+  port: 0
+  tomcat.max-keep-alive-requests: -1
+
 spring:
   main:
     banner-mode: "off"
-    web-application-type: none
   datasource:
     username: app
     password: app-secret
@@ -19,6 +23,12 @@ nebis:
     datasources:
       primary:
         create-schema: true
+    locks:
+      in-process:
+        driver: local
     operations:
+      withoutRedis:
+        local-cache-millis: 0
+        lock-name: in-process
       uncached:
         local-cache-millis: 0

@@ -24,12 +24,17 @@ final class Contest {
     private final Orders orders;
     /** The same methods, in an application whose engine uses the application's connections. */
     private final Orders bridged;
+    private final int port;
+    /** Of the same controller, in an application whose requests run on virtual threads. */
+    private final int virtualPort;
     private final JdbcTemplate jdbc;
     private final LongAdder created = new LongAdder();
 
-    Contest(Orders orders, Orders bridged, JdbcTemplate jdbc) {
+    Contest(Orders orders, Orders bridged, int port, int virtualPort, JdbcTemplate jdbc) {
         this.orders = orders;
         this.bridged = bridged;
+        this.port = port;
+        this.virtualPort = virtualPort;
         this.jdbc = jdbc;
     }
 
@@ -37,15 +42,22 @@ final class Contest {
     Map<String, List<Load.Turn>> run(int warmUps, int rounds, Duration turn)
             throws InterruptedException, ExecutionException {
         Map<String, Runnable> contestants = new LinkedHashMap<>();
-        contestants.put("fresh-unprotected", () -> create(orders::unprotected));
-        contestants.put("fresh-by-hand", () -> create(orders::byHand));
-        contestants.put("fresh", () -> create(orders::starter));
-        contestants.put("fresh-bridge", () -> create(bridged::starter));
-        contestants.put("fresh-one-commit", () -> create(orders::oneCommit));
-        contestants.put("fresh-one-commit-bridge", () -> create(bridged::oneCommit));
+        contestants.put("fresh-unprotected", fresh(orders::unprotected));
+        contestants.put("fresh-by-hand", fresh(orders::byHand));
+        contestants.put("fresh", fresh(orders::starter));
+        contestants.put("fresh-bridge", fresh(bridged::starter));
+        contestants.put("fresh-one-commit", fresh(orders::oneCommit));
+        contestants.put("fresh-one-commit-bridge", fresh(bridged::oneCommit));
+        contestants.put("http-by-hand", fresh(new HttpOrders(port, "/by-hand")));
+        contestants.put("http", fresh(new HttpOrders(port, "/starter")));
+        contestants.put("http-virtual-by-hand", fresh(new HttpOrders(virtualPort, "/by-hand")));
+        contestants.put("http-virtual", fresh(new HttpOrders(virtualPort, "/starter")));
+        contestants.put("mixed-by-hand", mixed(orders::byHand));
+        contestants.put("mixed", mixed(orders::starterUncached));
         contestants.put("duplicates-by-hand", duplicates(orders::byHand));
         contestants.put("duplicates", duplicates(orders::starter));
         contestants.put("duplicates-uncached", duplicates(orders::starterUncached));
+        contestants.put("duplicates-without-redis", duplicates(orders::starterWithoutRedis));
         Map<String, List<Load.Turn>> turns = new LinkedHashMap<>();
         List<String> order = new ArrayList<>(contestants.keySet());
         try (Load load = new Load()) {
@@ -73,6 +85,17 @@ final class Contest {
         send(method, order);
         created.increment();
         return order;
+    }
+
+    private Runnable fresh(Function<Order, Receipt> method) {
+        return () -> create(method);
+    }
+
+    /** One request in ten is a duplicate. */
+    private Runnable mixed(Function<Order, Receipt> method) {
+        Runnable duplicate = duplicates(method);
+        Runnable fresh = fresh(method);
+        return () -> (ThreadLocalRandom.current().nextInt(10) == 0 ? duplicate : fresh).run();
     }
 
     private Runnable duplicates(Function<Order, Receipt> method) {

@@ -49,6 +49,13 @@ public class Orders {
         return insert(order);
     }
 
+    /** It has neither a local cache nor Redis, so the database answers its duplicates. */
+    @Idempotent(bizType = "withoutRedis", keyExpression = "#order.number")
+    @Transactional
+    public Receipt starterWithoutRedis(Order order) {
+        return insert(order);
+    }
+
     private Receipt insert(Order order) {
         long cents = 450L * order.quantity();
         jdbc.update("INSERT INTO bench_orders (number, user_id, sku, cents) VALUES (?, ?, ?, ?)",

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -14,17 +15,25 @@ import java.util.stream.IntStream;
 /** Prints the lines that bench/README.md describes, and saves them for bench/update-figures. */
 final class Report {
     /** A contestant's rate divided by that of its baseline in the same round. It may have no bound. */
-    private record Ratio(String contestant, String baseline, Double bound, double aim) {
+    private record Ratio(String name, String contestant, String baseline, Double bound, double aim) {
+        static Ratio toHand(String contestant, String workload, Double bound, double aim) {
+            return new Ratio(contestant + "-to-hand", contestant, workload + "-by-hand", bound, aim);
+        }
     }
 
     private static final List<Ratio> RATIOS = List.of(
-            new Ratio("fresh", "fresh-by-hand", 0.93, 1.5),
-            new Ratio("fresh-bridge", "fresh-by-hand", null, 1),
-            new Ratio("fresh-one-commit", "fresh-by-hand", null, 2),
-            new Ratio("fresh-one-commit-bridge", "fresh-by-hand", null, 2),
-            new Ratio("duplicates", "duplicates-by-hand", 4.7, 6),
-            new Ratio("duplicates-uncached", "duplicates-by-hand", 0.72, 3));
+            Ratio.toHand("fresh", "fresh", 0.93, 1.7),
+            Ratio.toHand("fresh-bridge", "fresh", null, 1),
+            new Ratio("fresh-one-commit-to-default", "fresh-one-commit", "fresh", null, 1.1),
+            Ratio.toHand("http", "http", null, 1.2),
+            Ratio.toHand("http-virtual", "http-virtual", null, 1.2),
+            Ratio.toHand("mixed", "mixed", 0.93, 1.7),
+            Ratio.toHand("duplicates", "duplicates", 4.7, 6),
+            Ratio.toHand("duplicates-uncached", "duplicates", 0.72, 1.5));
+    private static final Ratio OF_DATABASES =
+            new Ratio("duplicates-mariadb-to-postgres", "duplicates-without-redis", null, null, 0.7);
 
+    private final Map<Database, List<Load.Turn>> withoutRedis = new EnumMap<>(Database.class);
     private final List<Map<String, Object>> bounds = new ArrayList<>();
     private final List<Map<String, Object>> medians = new ArrayList<>();
     private boolean missed;
@@ -32,15 +41,20 @@ final class Report {
     void add(Database database, Map<String, List<Load.Turn>> turns) {
         String prefix = "spring-" + database.label() + "-";
         for (Ratio ratio : RATIOS) {
-            List<Load.Turn> ours = turns.get(ratio.contestant());
-            List<Load.Turn> theirs = turns.get(ratio.baseline());
-            addRatio(prefix + ratio.contestant() + "-to-hand", ratio, IntStream.range(0, ours.size())
-                    .mapToObj(round -> ours.get(round).perSecond() / theirs.get(round).perSecond()).toList());
+            addRatio(prefix, ratio, turns.get(ratio.contestant()), turns.get(ratio.baseline()));
         }
+        withoutRedis.put(database, turns.get(OF_DATABASES.contestant()));
         turns.forEach((name, all) -> {
             addMedian(prefix + name, "/s", all.stream().map(Load.Turn::perSecond).toList());
             printMedian(prefix + name + "-cpu", "µs", all.stream().map(Load.Turn::cpuMicrosPerRequest).toList());
         });
+    }
+
+    /** The databases run one after the other, so this ratio varies more than the others. */
+    void compareDatabases() {
+        if (withoutRedis.size() == Database.values().length) {
+            addRatio("spring-", OF_DATABASES, withoutRedis.get(Database.MARIADB), withoutRedis.get(Database.POSTGRES));
+        }
     }
 
     boolean missedBound() {
@@ -54,7 +68,10 @@ final class Report {
                 "cases", List.of(Map.of("bounds", bounds, "medians", medians))));
     }
 
-    private void addRatio(String name, Ratio ratio, List<Double> rounds) {
+    private void addRatio(String prefix, Ratio ratio, List<Load.Turn> ours, List<Load.Turn> theirs) {
+        String name = prefix + ratio.name();
+        List<Double> rounds = IntStream.range(0, ours.size())
+                .mapToObj(round -> ours.get(round).perSecond() / theirs.get(round).perSecond()).toList();
         double value = median(rounds);
         Map<String, Object> saved = new HashMap<>(
                 Map.of("name", name, "value", value, "rounds", rounds, "sense", "at least", "aim", ratio.aim()));
