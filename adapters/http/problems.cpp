@@ -67,7 +67,7 @@ constexpr ProblemType table[] = {
      "Retry later with the same key."},
     {"handler-failed", 500, "Application failed",
      "The application failed while executing the request. Unless its effect was rolled back, the outcome is unknown "
-     "and the key stays blocked.",
+     "and the key stays blocked. A request with steps continues when it is retried.",
      "Retry with the same key to get the current status. A new key could execute the request twice."},
     {"fenced-off", 503, "Taken over by another attempt",
      "This attempt took too long, and another attempt took over. The outcome of the other attempt applies.",

@@ -11,6 +11,8 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentStep;
+import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.boot.Applications;
 import io.nebis.spring.effects.Effects;
@@ -124,6 +126,27 @@ class RabbitListenerTest extends BrokerCases {
         @RabbitListener(queues = "${destination}")
         public void on(String message) {
             service.pay(message);
+        }
+    }
+
+    static class Steps {
+        @Autowired
+        Effects effects;
+
+        @IdempotentStep(value = "handle", effects = "external", item = "#part")
+        public void handle(String part) {
+            effects.handle(part);
+        }
+    }
+
+    static class InSteps {
+        @Autowired
+        Steps steps;
+
+        @RabbitListener(queues = "${destination}")
+        @Idempotent(bizType = "consume", steps = "handle")
+        public void on(String message) {
+            List.of(message.split(" ")).forEach(steps::handle);
         }
     }
 
@@ -298,6 +321,23 @@ class RabbitListenerTest extends BrokerCases {
         try (var context = start(plainApplication())) {
             assertParksOnlyBadMessages(context);
             assertThat(channel.messageCount(destination + ".dead-letter")).isZero();
+        }
+    }
+
+    @Test
+    void aMessageWithStepsResumesAndIsParkedOnlyForAnUnknownStep() throws Exception {
+        effects.nextRun.put("b", () -> {
+            throw new NotExecutedException("the bank is closed");
+        });
+        loseReplyOf("c");
+        try (var context = start(Applications.builder(InSteps.class, Steps.class, Rabbit.class)
+                .properties("spring.rabbitmq.addresses=" + address), Applications.NEWEST_DEFAULTS, Applications.EXTERNAL)) {
+            send("a b c d");
+            awaitParked("outcome-unknown");
+            awaitDone("a", "b");
+            operate("records settle --operation consume.handle --happened --body null --confirm 1");
+            awaitDone("a", "b", "d");
+            awaitAnswers(context, "fresh", 3);
         }
     }
 
