@@ -11,7 +11,8 @@ add_library(nebis_gateway STATIC
     process/file_watch.cpp process/memory_limit.cpp process/standby.cpp
     admin/access.cpp admin/api.cpp admin/input.cpp admin/password_hash.cpp admin/password_login.cpp admin/problem.cpp
     admin/server.cpp admin/settings.cpp admin/site.cpp proxy/dtm.cpp
-    admin/bulk_api.cpp admin/bulk_jobs.cpp admin/fleet_metrics.cpp admin/record_filter.cpp admin/uploads.cpp
+    admin/audit_actions.cpp admin/bulk_api.cpp admin/bulk_jobs.cpp admin/fleet_metrics.cpp admin/record_filter.cpp
+    admin/uploads.cpp
 )
 nebis_position_independent_(nebis_gateway)
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})

@@ -31,6 +31,7 @@ void postgres_steps(Context& context) {
     policy.steps = {"reserve", "charge", "points"};
     const Operation checkout = engine.operation(policy).value();
     std::vector<Operation> steps;
+    steps.reserve(policy.steps.size());
     for (const std::string& name : policy.steps)
         steps.push_back(
             engine.operation({.operation = "checkout." + name, .step_of = std::make_shared<Policy>(policy)}).value());

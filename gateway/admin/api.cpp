@@ -121,7 +121,7 @@ std::string serve_audit(const ApiCall& call) {
         .str();
 }
 
-std::string audit_action_json(const nebis::admin::AuditAction& action) {
+std::string audit_action_json(const AuditAction& action) {
     const auto tally = [](const std::map<std::string, std::size_t>& counts) {
         base::JsonObject json;
         for (const auto& [name, count] : counts) json.number(name, count);
@@ -137,10 +137,10 @@ std::string audit_action_json(const nebis::admin::AuditAction& action) {
 }
 
 std::string serve_audit_actions(const ApiCall& call) {
-    const nebis::admin::AuditFilter filter{call.input.text("text", max_name_bytes), call.input.word("action"),
-                                           hex_parameter(call.input, "cursor", 32),
-                                           call.input.number("limit", 1, 500).value_or(default_page_size)};
-    const auto page = nebis::admin::audit_actions(call.admin, filter).value();
+    const AuditFilter filter{call.input.text("text", max_name_bytes), call.input.word("action"),
+                             hex_parameter(call.input, "cursor", 32),
+                             call.input.number("limit", 1, 500).value_or(default_page_size)};
+    const auto page = audit_actions(call.admin, filter).value();
     return base::JsonObject()
         .array("actions", page.actions, audit_action_json)
         .raw("next", string_or_null(page.next))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/fleet_metrics.hpp"
 
-#include "config/settings.hpp"
+#include "identify/stored_name.hpp"
 #include "telemetry/metrics.hpp"
 
 #include <algorithm>
@@ -19,12 +19,12 @@ std::string fleet_metrics(const Admin& admin) {
     };
     std::map<std::string_view, Counts> by_operation;  // with the label that instances use
     for (const Backlog::Open& open : status.open)
-        by_operation[config::without_service(open.operation)].unknown +=
+        by_operation[identify::without_service(open.operation)].unknown +=
             open.status == RecordStatus::unknown ? open.records : 0;
     for (const Backlog::Open& open : status.abandoned)
-        by_operation[config::without_service(open.operation)].abandoned += open.records;
+        by_operation[identify::without_service(open.operation)].abandoned += open.records;
     for (const Backlog::Open& open : status.unfinished)
-        by_operation[config::without_service(open.operation)].unfinished += open.records;
+        by_operation[identify::without_service(open.operation)].unfinished += open.records;
     telemetry::Metrics metrics;
     for (const auto& [name, counts] : by_operation) {
         telemetry::OperationMetrics& operation = metrics.operation(std::string(name));

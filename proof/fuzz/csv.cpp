@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // An operator's file is read or refused, its cells survive a round trip, and no cell can add members to a response.
-#include "admin/bulk/cells.hpp"
 #include "admin/bulk/matcher.hpp"
 #include "admin/bulk/mentions.hpp"
 #include "admin/bulk/response_builder.hpp"
+#include "admin/sheets/cells.hpp"
 #include "base/json_writer.hpp"
 #include "claim.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A workbook is read or refused, and its cells are text. The input is its XML parts, separated by NUL, because
 // mutations of an archive rarely get past its checksums. The corpus of fuzz_csv has whole archives.
-#include "admin/bulk/workbook.hpp"
+#include "admin/sheets/workbook.hpp"
 
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"

@@ -3,14 +3,14 @@ nebis_core_part(transfer
 nebis_core_part(admin
     SOURCES actions.cpp admin_state.cpp by_request.cpp checkup.cpp configured_tables.cpp drain.cpp inputs.cpp json.cpp
             key_explainer.cpp listing.cpp migrate.cpp reseal.cpp search.cpp split.cpp stats.cpp status.cpp
-            audit_actions.cpp detail_filter.cpp listed_record.cpp step_records.cpp
+            detail_filter.cpp listed_record.cpp step_records.cpp
             consumers/crash_counter.cpp consumers/history.cpp consumers/origins.cpp consumers/parked.cpp consumers/parked_index.cpp
             consumers/parked_notes.cpp consumers/unfinished.cpp trial.cpp)
 nebis_core_part(bulk
     SOURCES action_rules.cpp bulk/apply.cpp bulk/asking.cpp bulk/candidates.cpp bulk/file_plan.cpp bulk/plan.cpp bulk/planner.cpp
             bulk/reconciliation.cpp)
 nebis_core_part(bulk_formats
-    SOURCES bulk/cells.cpp bulk/columns.cpp bulk/csv.cpp bulk/decoding.cpp bulk/json.cpp bulk/matcher.cpp bulk/mentions.cpp
-            bulk/numbers.cpp bulk/response_builder.cpp bulk/sheet.cpp bulk/table.cpp bulk/workbook.cpp
-            bulk/workbook_numbers.cpp bulk/xml_walker.cpp bulk/zip.cpp
+    SOURCES sheets/cells.cpp bulk/columns.cpp sheets/csv.cpp sheets/decoding.cpp bulk/json.cpp bulk/matcher.cpp bulk/mentions.cpp
+            sheets/numbers.cpp bulk/response_builder.cpp sheets/sheet.cpp sheets/table.cpp sheets/workbook.cpp
+            sheets/workbook_numbers.cpp sheets/xml_walker.cpp sheets/zip.cpp
     LINK ZLIB::ZLIB EXPAT::EXPAT)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads what operators type: statuses, times and responses.
 #include "admin/admin_state.hpp"
-#include "admin/bulk/decoding.hpp"
+#include "admin/sheets/decoding.hpp"
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "base/number.hpp"

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "config/defaults.hpp"
+#include "identify/stored_name.hpp"
 #include "nebis/policy.hpp"
 #include "nebis/token.hpp"
 #include "payload/key_ring.hpp"
@@ -61,8 +62,7 @@ inline std::string stored_name(std::string_view operation, std::string_view serv
 inline std::string stored_name(const OperationSettings& settings) {
     return stored_name(settings.operation, settings.service);
 }
-/// The operation's own part of a stored name.
-inline std::string_view without_service(std::string_view stored) { return stored.substr(0, stored.find('@')); }
+using identify::without_service;
 
 /// A written value as `nebis config show` prints it.
 struct ShownValue {

@@ -24,7 +24,8 @@ class Runbook(CrashedShop, AdminTest):
         listing, settling = commands_of(runbook())
         self.assertEqual(commands_of(runbook("troubleshoot.zh.md")), [listing, settling])
         eventually(lambda: len(json.loads(self.shell(listing + " -o json").stdout)) == PAYMENTS, "the leases to end")
-        self.assertIn("500 processing records must be settled", self.shell("nebis records list --status unknown").stderr)
+        self.assertIn("500 processing records must be settled",
+                      self.shell("nebis records list --status unknown").stderr)
         self.assertIn("500 to settle", self.shell("nebis doctor").stdout)
         metrics = self.start_dashboard().send("GET", "/metrics").body.decode()
         self.assertIn('nebis_abandoned_records{operation="pay"} 500\n', metrics)
@@ -33,9 +34,11 @@ class Runbook(CrashedShop, AdminTest):
 
         now = datetime.datetime.now(datetime.timezone(datetime.timedelta(hours=8)))
         start, end = re.findall(r"--(?:since|until) (\S+)", settling)
-        settling = settling.replace(start, (now - datetime.timedelta(hours=1)).isoformat()).replace(end, now.isoformat())
+        settling = settling.replace(start, (now - datetime.timedelta(hours=1)).isoformat())
+        settling = settling.replace(end, now.isoformat())
         dry_run = self.shell(settling, code=4)
-        self.assertRegex(dry_run.stdout, rf"{SETTLED}  settled by a row\n +{DOUBTFUL}  doubtful.*\n +{FREED}  not mentioned")
+        self.assertRegex(dry_run.stdout,
+                         rf"{SETTLED}  settled by a row\n +{DOUBTFUL}  doubtful.*\n +{FREED}  not mentioned")
         self.assertRegex(dry_run.stdout, r"Created since: .* UTC \(.* local time\)")
         [confirming] = re.findall(r"replace --dry-run with (.*)", dry_run.stderr)
         self.assertEqual(confirming, f"--confirm {SETTLED} --confirm-free {FREED}")
@@ -66,7 +69,8 @@ class Runbook(CrashedShop, AdminTest):
             "upload": upload}, "free_unmentioned": True}).json()["id"]
         plan = eventually(lambda: self.api.read(path)["plan"], "the plan")
         self.assertEqual((plan["count"], plan["to_free"], plan["unmentioned"]["rows"][0]["value"]), (1, 1, "SO-2"))
-        self.assert_refused(self.api.post(path + "/apply", {"count": 1, "reason": "bank"}), 409, "wrong-count", "frees 1")
+        self.assert_refused(self.api.post(path + "/apply", {"count": 1, "reason": "bank"}), 409, "wrong-count",
+                            "frees 1")
         self.api.post(path + "/apply", {"count": 1, "to_free": 1, "reason": "bank"})
         self.assertEqual(eventually(lambda: self.api.read(path)["summary"], "the summary")["done"], 2)
         self.assert_fresh(self.pay_order("SO-2"))

@@ -22,7 +22,8 @@ class Checkouts:
         effects = []
 
         def attempt():
-            result = subprocess.run([Path(NEBIS).with_name("steps_checkout"), config, order, caller, die], cwd=self.folder,
+            result = subprocess.run([Path(NEBIS).with_name("steps_checkout"), config, order, caller, die],
+                                    cwd=self.folder,
                                     capture_output=True, text=True, timeout=120, check=False)
             self.assertEqual(result.returncode, -9 if die else 0, result.stderr)
             lines = result.stdout.split()

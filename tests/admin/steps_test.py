@@ -48,7 +48,8 @@ class Steps(Checkouts, StoresTest):
             list(pool.map(self.resumes_on, configs))
 
     def test_a_killed_request_resumes_on_document_stores(self):
-        servers = self.spawn([ROOT / "tools/servers", "up", "mongodb-tls", "opensearch"], text=True, stdin=subprocess.PIPE,
+        servers = self.spawn([ROOT / "tools/servers", "up", "mongodb-tls", "opensearch"], text=True,
+                             stdin=subprocess.PIPE,
                              stdout=subprocess.PIPE)
         started = {name: rest for name, *rest in map(str.split, iter(servers.stdout.readline, "ready\n"))}
         address, _, ca = started["mongodb-tls"]
@@ -75,7 +76,8 @@ class Steps(Checkouts, StoresTest):
                          "tidy", "--config", config)
         self.assertEqual(len(self.records(config, "--operation", "checkout.reserve")), 3)
         self.run_program(NEBIS, "erase", "--caller", "alice", *REASON, "--config", config)
-        self.assertEqual({record["fields"]["order"] for record in self.records(config, "--caller", "alice")}, {"SO-1001"})
+        self.assertEqual({record["fields"]["order"] for record in self.records(config, "--caller", "alice")},
+                         {"SO-1001"})
 
         moved = self.write_shop("new.yaml", SQLITE | {"path": "new.db"})
         eventually(lambda: len(self.records(config, "--unfinished")) == 2, "the leases to end")

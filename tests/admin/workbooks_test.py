@@ -99,7 +99,8 @@ class Workbooks(AdminTest):
         for content, text in [
                 (good[:-30], "damaged"), (good.replace(b"1001", b"1002"), "damaged"),
                 (good[:directory + 8] + b"\1" + good[directory + 9:], "password"),
-                (archive({"a.csv": "a"}, zipfile.ZIP_BZIP2), "Deflate"), (archive({"a.zip": good}), "inside an archive"),
+                (archive({"a.csv": "a"}, zipfile.ZIP_BZIP2), "Deflate"),
+                (archive({"a.zip": good}), "inside an archive"),
                 (archive({"a.csv": bytes(129 << 20)}), "128 MiB"), (gzip.compress(bytes(33 << 20), 1), "32 MiB"),
                 (archive({f"{n}.csv": "a" for n in range(1001)}), "1000 files"), (archive({}), "empty"),
                 (b"\xd0\xcf\x11\xe0", ".xls"), (b"<html><body><table>", "web page"),

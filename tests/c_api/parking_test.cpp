@@ -14,7 +14,7 @@ struct ParkingCase {
     const char* name;
     bool has_steps;
     std::vector<Ends> runs;  ///< of the handler, or of its second step; the last one repeats
-    std::string end;        ///< "acknowledged", or the reason for parking
+    std::string end;         ///< "acknowledged", or the reason for parking
     std::size_t expected_runs;
     std::vector<std::string> bodies = {"{}"};  ///< of the messages with one key; `end` is about the last
     std::string key = "k";

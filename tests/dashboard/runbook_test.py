@@ -14,7 +14,8 @@ class Runbook(CrashedShop, PageTest):
         self.find("nav", "审计")
 
     def match(self, position, column, field):
-        [option] = self.browser.script("""return [...document.querySelectorAll("[name=matchColumn]")[arguments[0]].options]
+        [option] = self.browser.script("""
+            return [...document.querySelectorAll("[name=matchColumn]")[arguments[0]].options]
             .find(option => option.value === arguments[1])""", position, column).values()
         self.browser.call("POST", f"/element/{option}/click", {})
         self.paste("[name=matchWhat]:invalid", field)

@@ -25,7 +25,8 @@ class Rehearsal(WebhookTest):
     def start_fleet(self, count, **top):
         (self.folder / "key").write_text(KEY)
         routes = {"orders": route(caller="credential-bound", max_request_bytes=1000),
-                  "users": route("/users", "jwt", max_request_bytes=1000), "strict": route("/strict", wire_profile="ietf"),
+                  "users": route("/users", "jwt", max_request_bytes=1000),
+                  "strict": route("/strict", wire_profile="ietf"),
                   "few": route("/few", quota={"new_keys": 1}),
                   "events": {"paths": "/events", "webhook": {"provider": "github", "secret": SECRET}}}
         percent = {"enforce_percent": top.pop("percent", 100)}

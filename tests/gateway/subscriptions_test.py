@@ -78,8 +78,8 @@ class OtherSenders(WebhookTest):
             right = header % mac(f"7.{body}").hex()
             first = self.assert_fresh(self.deliver("events", (body.encode(), {"Signature": right})))
             self.assert_replay(self.deliver("events", (body.encode(), {"Signature": right})), first)
-            self.assertEqual(self.deliver("events", (body.encode(), {"Signature": right.replace("=7", "=8", 1)})).status,
-                             401)
+            wrong = right.replace("=7", "=8", 1)
+            self.assertEqual(self.deliver("events", (body.encode(), {"Signature": wrong})).status, 401)
 
     def test_a_plain_token(self):
         for settings, name, scheme in ({"header": "X-Gitlab-Token"}, "X-Gitlab-Token", ""), \

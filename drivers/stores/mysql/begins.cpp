@@ -122,6 +122,7 @@ void Session::look_then_insert(std::span<const BeginRequest> in, Begun out, Dead
     else if (looks_first_ > 0)
         --looks_first_;
     std::vector<BeginRequest> fresh;
+    fresh.reserve(missing.size());
     for (const auto i : missing) fresh.push_back(in[i]);
     std::vector<Result<BeginOutcome>> outcomes(fresh.size(), BeginOutcome{});
     insert(fresh, outcomes);

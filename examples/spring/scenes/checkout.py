@@ -73,7 +73,8 @@ def play(options: Options) -> None:
         stack.callback(bank.shutdown)
         database = Mariadb(servers.port("mariadb"))
         database.rows("CREATE TABLE effects (id CHAR(36) PRIMARY KEY, step VARCHAR(16), order_id VARCHAR(64))")
-        [instance] = start_instances(stack, options, ROOT / "examples/spring/steps", "io.nebis.example.steps.StepsApplication", {
+        main_class = "io.nebis.example.steps.StepsApplication"
+        [instance] = start_instances(stack, options, ROOT / "examples/spring/steps", main_class, {
             "spring.datasource.url": f"jdbc:mariadb://{servers.addresses['mariadb']}/app",
             "bank.url": f"http://{HOST}:{bank.server_port}", "nebis.idempotent.lock-expire-millis": "5000"}, 1)
         for points in [POINTS] if options.short else [[point] for point in POINTS]:
@@ -83,7 +84,8 @@ def play(options: Options) -> None:
                 receipt = request.until_done([instance]).body
                 confirmed |= {(f"{step} {request.body['order']}", effect) for step, effect in receipt.items()}
                 print(f"  killed {point:20}the retry has finished the checkout", flush=True)
-        stored = [(f"{step} {order}", row) for row, step, order in database.rows("SELECT id, step, order_id FROM effects")]
+        stored = [(f"{step} {order}", row)
+                  for row, step, order in database.rows("SELECT id, step, order_id FROM effects")]
         stored += [(f"charge {order}", str(number)) for number, (_, order) in enumerate(bank.charges)]
         unknown = database.number(f"SELECT count(*) FROM idempotent_record WHERE status = {UNKNOWN}")
     Audit.of(confirmed, stored).report(f"checkouts={len(POINTS)} effects={len(confirmed)}", f"unknown={unknown}")

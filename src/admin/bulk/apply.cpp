@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Performs a plan in batches. The audit entries of a batch are written before it starts, and their results afterwards.
 #include "admin/action_rules.hpp"
-#include "admin/audit_actions.hpp"
 #include "admin/bulk/asking.hpp"
 #include "admin/bulk/steps.hpp"
 #include "base/json_writer.hpp"
 #include "runtime/backend/parallel.hpp"
+#include "telemetry/audit_id.hpp"
 
 #include <algorithm>
 #include <span>
@@ -74,7 +74,7 @@ private:
         entry.detail = "the record was " + std::string(nebis::to_string(record.status));
         if (step.row.line > 0) entry.detail += "; line " + std::to_string(step.row.line) + " of a file";
         if (step.unmentioned) entry.detail += "; not mentioned in a file";
-        admin::put_in_action(entry, action_id_, entries_.size());
+        telemetry::audit_id::put_in_action(entry.id, action_id_, entries_.size());
         return entry;
     }
 
@@ -196,7 +196,7 @@ Result<Summary> apply(const Admin& admin, const Plan& plan, const Author& author
     Summary summary;
     summary.verb = plan.steps->verb;
     summary.count = summary.remaining = steps.size();
-    const std::string action_id = admin::new_action_id();
+    const std::string action_id = telemetry::audit_id::new_action();
     while (summary.remaining > 0 && !summary.error) {
         summary.stopped = control.stop.stop_requested();
         if (summary.stopped) break;

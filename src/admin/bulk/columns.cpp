@@ -2,8 +2,8 @@
 #include "admin/bulk/columns.hpp"
 
 #include "admin/bulk/attributes.hpp"
-#include "admin/bulk/cells.hpp"
-#include "admin/bulk/decoding.hpp"
+#include "admin/sheets/cells.hpp"
+#include "admin/sheets/decoding.hpp"
 
 #include <algorithm>
 #include <set>

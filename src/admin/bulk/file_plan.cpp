@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plans an action from the rows of a file.
 #include "admin/bulk/attributes.hpp"
-#include "admin/bulk/cells.hpp"
-#include "admin/bulk/decoding.hpp"
 #include "admin/bulk/matcher.hpp"
 #include "admin/bulk/planner.hpp"
 #include "admin/bulk/reconciliation.hpp"
+#include "admin/sheets/cells.hpp"
+#include "admin/sheets/decoding.hpp"
 
 #include <algorithm>
 #include <set>
@@ -71,6 +71,7 @@ private:
         for (const CsvRow& row : sheet_.rows) std::ranges::transform(row.cells, std::back_inserter(cells), hash);
         std::ranges::sort(cells);
         std::vector<std::string> matched;
+        matched.reserve(file_.match.size());
         for (const std::string& text : file_.match) matched.push_back(folded_name(MatchRule(text).what));
         return [hash, matched = std::move(matched), cells = std::move(cells)](const RecordView& view) {
             const auto has = [&](std::string_view value) {

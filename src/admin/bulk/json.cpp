@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The names and the JSON of plans and summaries.
-#include "admin/bulk/cells.hpp"
-#include "admin/bulk/decoding.hpp"
+#include "admin/sheets/cells.hpp"
+#include "admin/sheets/decoding.hpp"
 #include "base/json_writer.hpp"
 #include "nebis/bulk.hpp"
 

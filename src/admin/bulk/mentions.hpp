@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/bulk/csv.hpp"
+#include "admin/sheets/csv.hpp"
 
 #include <cstdint>
 #include <string>

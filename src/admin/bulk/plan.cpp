@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Checks a request, and plans it for a selection or a filter.
-#include "admin/bulk/cells.hpp"
-#include "admin/bulk/decoding.hpp"
 #include "admin/bulk/planner.hpp"
+#include "admin/sheets/cells.hpp"
+#include "admin/sheets/decoding.hpp"
 #include "nebis/record_lookup.hpp"
 #include "runtime/reporting/record_notes.hpp"
 

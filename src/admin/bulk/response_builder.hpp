@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/bulk/sheet.hpp"
+#include "admin/sheets/sheet.hpp"
 
 #include <optional>
 #include <string>

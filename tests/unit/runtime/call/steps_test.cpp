@@ -301,6 +301,7 @@ TEST_F(Steps, concurrent_retries_resume_once) {
     const Shop first = shop(), second = shop();
     interrupt(first, "charge", StepFault::before);
     std::vector<std::jthread> retries;
+    retries.reserve(8);
     for (int i = 0; i < 8; ++i)
         retries.emplace_back([&service = i % 2 == 0 ? first : second] {
             const Outcome outcome = service.run_all().outcome;

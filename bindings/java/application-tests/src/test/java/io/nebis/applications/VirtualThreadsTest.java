@@ -146,6 +146,7 @@ class VirtualThreadsTest {
 
     private static boolean waitsForTheEngine(RecordedEvent pin) {
         return pin.getStackTrace() != null && pin.getStackTrace().getFrames().stream()
-                .map(frame -> frame.getMethod().getType().getName()).anyMatch(CompletableFuture.class.getName()::equals);
+                .map(frame -> frame.getMethod().getType().getName())
+                .anyMatch(CompletableFuture.class.getName()::equals);
     }
 }

@@ -167,7 +167,8 @@ final class MonoCall {
         }
         Mono<Object> delivered = Mono.defer(() -> answer(call.call(), null));
         emit(Mono.using(() -> call, open ->
-                answer.outcome() == Outcome.REPLAYED ? afterChecks(open.call(), delivered) : delivered, AsyncCall::close));
+                answer.outcome() == Outcome.REPLAYED ? afterChecks(open.call(), delivered) : delivered,
+                AsyncCall::close));
     }
 
     /** The checks of a reactive method decide on subscription, so they end in a Mono. See {@link AdviceChain}. */

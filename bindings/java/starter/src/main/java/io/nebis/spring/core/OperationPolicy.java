@@ -186,7 +186,7 @@ final class OperationPolicy {
         return List.copyOf(all.values());
     }
 
-    /** Also sets what follows from the effects. A general setting yields to a mode of the method that says otherwise. */
+    /** Also sets what follows from the effects. A general setting yields to the method's own mode. */
     private DeclaredEffects chooseEffects() {
         DeclaredEffects chosen = DeclaredEffects.parse(requested(EFFECTS));
         String mode = Objects.toString(requested("mode"), "").strip().toLowerCase(Locale.ROOT);

@@ -87,7 +87,8 @@ final class RequestBuilder {
         input = kind == MethodKind.CONTROLLER ? new ControllerInput(parameters, method.targetClass()) : null;
         headers = new HeaderReader(parameters);
         isStep = method.step().isPresent();
-        item = method.step().map(Step::itemExpression).filter(source -> !source.isEmpty()).map(this::parse).orElse(null);
+        item = method.step().map(Step::itemExpression).filter(source -> !source.isEmpty())
+                .map(this::parse).orElse(null);
         ownKey = isStep ? null : chooseKey(method.annotation().keyExpression());
         fields = new BusinessFields(policy, this::parse);
         if (!isStep && MethodKind.of(method.method(), method.targetClass()) == MethodKind.SERVICE) {

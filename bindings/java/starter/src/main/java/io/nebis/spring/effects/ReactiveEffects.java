@@ -45,7 +45,8 @@ public final class ReactiveEffects {
 
     /** Returns the present state. */
     public synchronized Writes writes() {
-        List<Writes> endings = writes.keySet().stream().map(one -> one == null ? Writes.COMMITTED : one.ending).toList();
+        List<Writes> endings = writes.keySet().stream()
+                .map(one -> one == null ? Writes.COMMITTED : one.ending).toList();
         return Stream.of(Writes.COMMITTED, Writes.IN_DOUBT).filter(endings::contains).findFirst().orElse(Writes.NONE);
     }
 

@@ -79,7 +79,8 @@ final class ExecuteAttempt {
     void endWithFailure(Throwable failure) {
         leaveCallersTransaction();
         Result failed = execution.failure(failure);
-        finish(watch == null || execution.method().returnsFuture() ? failed : committedDespite(failure, failed), failed);
+        finish(watch == null || execution.method().returnsFuture() ? failed : committedDespite(failure, failed),
+                failed);
     }
 
     /** Returns what the caller gets. */

@@ -73,7 +73,8 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
             return adapterFor(method).handle(exchange, method);
         }
         request.update(exchange);
-        ProtectedHandler protection = AopUtils.isAopProxy(method.getBean()) && method.hasMethodAnnotation(Idempotent.class)
+        ProtectedHandler protection = AopUtils.isAopProxy(method.getBean())
+                && method.hasMethodAnnotation(Idempotent.class)
                 ? methods.apply(method) : null;
         if (protection == null) {
             return adapterFor(method).handle(exchange, method).map(result -> guard(result, request, method));

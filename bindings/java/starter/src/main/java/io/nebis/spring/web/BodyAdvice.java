@@ -25,7 +25,8 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
  * Sees a protected method's bodies after all of the application's advice, which may decrypt the request or encrypt the
  * response. It is added to Spring's adapter directly, because that puts it after every {@code @ControllerAdvice}.
  */
-public final class BodyAdvice extends RequestBodyAdviceAdapter implements ResponseBodyAdvice<Object>, BeanPostProcessor {
+public final class BodyAdvice extends RequestBodyAdviceAdapter
+        implements ResponseBodyAdvice<Object>, BeanPostProcessor {
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof RequestMappingHandlerAdapter adapter) {

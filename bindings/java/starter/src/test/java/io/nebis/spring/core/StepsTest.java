@@ -213,7 +213,8 @@ class StepsTest {
 
     @Test
     void contradictionsStopTheStart() {
-        assertThatThrownBy(() -> Contexts.inMemory(WithWindow.class).run()).hasMessageContaining("cannot have a window");
+        assertThatThrownBy(() -> Contexts.inMemory(WithWindow.class).run())
+                .hasMessageContaining("cannot have a window");
         assertThatThrownBy(() -> Contexts.inMemory(Effects.class, Shop.class, Mistyped.class).run())
                 .hasMessageContaining("no @Idempotent method lists the step 'chrage'");
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/bulk/numbers.hpp"
-#include "admin/bulk/table.hpp"
+#include "admin/sheets/numbers.hpp"
+#include "admin/sheets/table.hpp"
 #include "nebis/bulk.hpp"
 
 #include <set>

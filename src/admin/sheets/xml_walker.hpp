@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/bulk/zip.hpp"
+#include "admin/sheets/zip.hpp"
 
 #include <functional>
 #include <string>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/workbook.hpp"
+#include "admin/sheets/workbook.hpp"
 
-#include "admin/bulk/decoding.hpp"
-#include "admin/bulk/workbook_numbers.hpp"
-#include "admin/bulk/xml_walker.hpp"
+#include "admin/sheets/decoding.hpp"
+#include "admin/sheets/workbook_numbers.hpp"
+#include "admin/sheets/xml_walker.hpp"
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "base/number.hpp"

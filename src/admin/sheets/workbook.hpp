@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "admin/bulk/table.hpp"
-#include "admin/bulk/zip.hpp"
+#include "admin/sheets/table.hpp"
+#include "admin/sheets/zip.hpp"
 
 #include <vector>
 

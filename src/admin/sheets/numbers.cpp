@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/numbers.hpp"
+#include "admin/sheets/numbers.hpp"
 
-#include "admin/bulk/cells.hpp"
+#include "admin/sheets/cells.hpp"
 #include "base/ascii.hpp"
 
 #include <algorithm>
@@ -11,7 +11,8 @@ namespace {
 
 /// Only known codes, because "INV 123" is no amount.
 constexpr std::string_view currencies =
-    "US$ HK$ NT$ R$ A$ C$ S$ $ € £ ¥ ￥ ₹ ₩ ₽ ₺ ₫ ₱ ฿ ₪ ₴ ₦ 元 円 zł Kč kr Ft RMB AED ARS AUD BRL CAD CHF CLP "
+    "US$ HK$ NT$ R$ A$ C$ S$ $ € £ ¥ ￥ ₹ ₩ ₽ ₺ ₫ ₱ ฿ ₪ ₴ ₦ 元 円 zł Kč kr Ft RMB AED ARS AUD BRL CAD CHF "
+    "CLP "
     "CNY "
     "COP "
     "CZK DKK EGP EUR GBP HKD HUF IDR ILS INR JPY KRW KWD MXN MYR NGN NOK NZD PHP PLN RON RUB SAR SEK SGD THB TRY TWD "

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/decoding.hpp"
+#include "admin/sheets/decoding.hpp"
 
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"

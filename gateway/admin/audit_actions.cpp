@@ -2,8 +2,7 @@
 #include "admin/audit_actions.hpp"
 
 #include "base/ascii.hpp"
-#include "base/digest.hpp"
-#include "base/owner_id.hpp"
+#include "telemetry/audit_id.hpp"
 
 #include <algorithm>
 #include <array>
@@ -11,14 +10,11 @@
 #include <optional>
 #include <utility>
 
-namespace nebis::admin {
+namespace nebis::gateway::admin {
 namespace {
 
-// An id has 16 digits for the time, 4 for the position and 12 for the action.
-constexpr std::size_t position_at = 16, action_at = 20, id_digits = 32;
-
 bool in_same_action(const AuditEntry& a, const AuditEntry& b) {
-    return a.id.size() == id_digits && b.id.ends_with(std::string_view(a.id).substr(action_at)) && a.actor == b.actor;
+    return telemetry::audit_id::in_same_action(a.id, b.id) && a.actor == b.actor;
 }
 
 bool passes(const AuditEntry& entry, const AuditFilter& filter) {
@@ -31,13 +27,6 @@ bool passes(const AuditEntry& entry, const AuditFilter& filter) {
 }
 
 }  // namespace
-
-std::string new_action_id() { return base::to_hex(base::new_owner_id().bytes).substr(action_at); }
-
-void put_in_action(AuditEntry& entry, const std::string& action_id, std::size_t position) {
-    const std::array bytes{static_cast<unsigned char>(position >> 8), static_cast<unsigned char>(position)};
-    entry.id = entry.id.substr(0, position_at) + base::to_hex(bytes) + action_id;
-}
 
 Result<AuditActions> audit_actions(const Admin& admin, const AuditFilter& filter) {
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(3);
@@ -72,4 +61,4 @@ Result<AuditActions> audit_actions(const Admin& admin, const AuditFilter& filter
     }
 }
 
-}  // namespace nebis::admin
+}  // namespace nebis::gateway::admin

@@ -8,12 +8,7 @@
 #include <string>
 #include <vector>
 
-/// The audit log has an entry for each record. The entries of one action on many records share the end of their ids.
-namespace nebis::admin {
-
-std::string new_action_id();
-/// `position` is that of the entry in its batch. It keeps the ids of one microsecond apart.
-void put_in_action(AuditEntry& entry, const std::string& action_id, std::size_t position);
+namespace nebis::gateway::admin {
 
 /// Consecutive entries of one action.
 struct AuditAction {
@@ -38,4 +33,4 @@ struct AuditActions {
 /// **Errors**: those of `Admin::audit`.
 Result<AuditActions> audit_actions(const Admin& admin, const AuditFilter& filter);
 
-}  // namespace nebis::admin
+}  // namespace nebis::gateway::admin

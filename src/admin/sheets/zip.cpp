@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads the central directory of a ZIP archive, as PKWARE's APPNOTE.TXT describes it in section 4.3.
-#include "admin/bulk/zip.hpp"
+#include "admin/sheets/zip.hpp"
 
-#include "admin/bulk/decoding.hpp"
+#include "admin/sheets/decoding.hpp"
 #include "base/json_writer.hpp"
 #include "identify/body/content_encoding.hpp"
 

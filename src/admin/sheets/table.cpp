@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/table.hpp"
+#include "admin/sheets/table.hpp"
 
-#include "admin/bulk/decoding.hpp"
-#include "admin/bulk/workbook.hpp"
-#include "admin/bulk/zip.hpp"
+#include "admin/sheets/decoding.hpp"
+#include "admin/sheets/workbook.hpp"
+#include "admin/sheets/zip.hpp"
 #include "base/ascii.hpp"
 #include "identify/body/content_encoding.hpp"
 

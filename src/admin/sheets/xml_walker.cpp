@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/xml_walker.hpp"
+#include "admin/sheets/xml_walker.hpp"
 
-#include "admin/bulk/decoding.hpp"
+#include "admin/sheets/decoding.hpp"
 
 #include <expat.h>
 

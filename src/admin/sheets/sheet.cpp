@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/sheet.hpp"
+#include "admin/sheets/sheet.hpp"
 
-#include "admin/bulk/cells.hpp"
-#include "admin/bulk/decoding.hpp"
+#include "admin/sheets/cells.hpp"
+#include "admin/sheets/decoding.hpp"
 #include "base/ascii.hpp"
 #include "base/number.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/workbook_numbers.hpp"
+#include "admin/sheets/workbook_numbers.hpp"
 
 #include "base/ascii.hpp"
 #include "base/number.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "admin/bulk/cells.hpp"
+#include "admin/sheets/cells.hpp"
 
 #include "base/ascii.hpp"
 
