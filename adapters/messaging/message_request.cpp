@@ -4,6 +4,7 @@
 #include "admin/consumers/origins.hpp"
 #include "base/ascii.hpp"
 #include "base/digest.hpp"
+#include "identify/body/canonical.hpp"
 #include "identify/message_ids.hpp"
 #include "identify/request_forms.hpp"
 
@@ -70,7 +71,7 @@ Request with_exact_headers(Request request) {
 
 bool belongs_to_another_message(const Record& record, const Request& request) {
     const auto& envelope = *request.forms->envelope;
-    return record.request_hash.scheme == identify::received_scheme &&
+    return identify::without_steps_flag(record.request_hash.scheme) == identify::received_scheme &&
            !std::equal(envelope.rbegin(), envelope.rend(), record.request_hash.digest.rbegin());
 }
 

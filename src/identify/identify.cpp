@@ -426,10 +426,14 @@ std::uint8_t Identification::scheme() const noexcept {
 }
 
 Result<RequestHash> Identification::hash() {
-    if (scheme() == no_scheme) return RequestHash{};
-    auto made = canonical(scheme());
-    if (!made) return std::move(made).error();
-    return with_binding(made->hash, request_);
+    RequestHash hash;
+    if (scheme() != no_scheme) {
+        auto made = canonical(scheme());
+        if (!made) return std::move(made).error();
+        hash = with_binding(made->hash, request_);
+    }
+    if (state_.rules.has_steps) hash.scheme |= steps_flag;
+    return hash;
 }
 
 base::Digest Identification::verbatim() const {
@@ -466,6 +470,7 @@ Result<Identity> Identifier::identify(const Request& request) const {
 }
 
 Result<RequestHash> Identifier::hash(const Request& request, std::uint8_t scheme) const {
+    if (has_steps_flag(scheme)) return with_steps_flag(hash(request, without_steps_flag(scheme)));
     if (scheme == no_scheme) return RequestHash{};
     auto made = Identification(*this, request).canonical(scheme);
     if (!made) return std::move(made).error();

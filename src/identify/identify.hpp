@@ -56,6 +56,7 @@ struct IdentifyRules {
     std::optional<PreviousRules> previous = {};  ///< empty: the operation has no records of an older release
     bool check_previous_keys = true;             ///< see `Identification::previous_identities`
     bool has_older_forms = true;                 ///< false: all of its records were made with today's `RequestForms`
+    bool has_steps = false;
 };
 
 /// Hex SHA-256 of the settings that decide which requests share a record: key rule, scope rule and noise. Unrelated
@@ -133,7 +134,7 @@ public:
     Result<RequestHash> hash();
     /// True if the hash is already computed, for example by `key`, so `hash` costs nothing.
     bool hashed() const noexcept { return made_.has_value() && made_->hash.scheme == scheme(); }
-    /// The scheme that `hash` uses.
+    /// The scheme that `hash` uses, without `steps_flag`.
     std::uint8_t scheme() const noexcept;
     /// See `verbatim_digest`.
     base::Digest verbatim() const;

@@ -105,6 +105,8 @@ bool Identifier::has_other_noise() const noexcept {
 }
 
 Result<RequestHash> Identifier::hash_like(const Request& request, const RequestHash& stored) const {
+    if (has_steps_flag(stored.scheme))
+        return with_steps_flag(hash_like(request, {without_steps_flag(stored.scheme), stored.digest}));
     if (stored.scheme == reserved_key_hash.scheme)
         return Error(ErrorKind::unsupported, "an instance with newer settings handles this request under another key",
                      {}, "give all instances the same request-hash-scheme and default-noise")
@@ -148,10 +150,10 @@ std::optional<RequestHash> Identifier::hash_under_previous_key(const Request& re
     // Such a record has another caller's current key, unless a listener made it before its keys became message ids.
     const bool was_content_key =
         request.forms && !request.forms->message_key.empty() && !request.forms->previous_caller;
-    if (record.request_hash.scheme == received_scheme && !was_content_key && !proxied_form(request))
-        return std::nullopt;
+    const std::uint8_t scheme = without_steps_flag(record.request_hash.scheme);
+    if (scheme == received_scheme && !was_content_key && !proxied_form(request)) return std::nullopt;
     const auto made = hash_like(request, record.request_hash);
-    if (!made || ((made->scheme == current_scheme || made->scheme == received_scheme) && *made != record.request_hash))
+    if (!made || ((scheme == current_scheme || scheme == received_scheme) && *made != record.request_hash))
         return std::nullopt;
     return *made;
 }

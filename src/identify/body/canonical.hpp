@@ -42,6 +42,18 @@ inline constexpr std::uint8_t first_scheme = 1;
 inline constexpr std::uint8_t previous_scheme = 2;
 inline constexpr std::uint8_t current_scheme = 3;
 
+/// Is added to the scheme of a request with steps. Releases without steps do not know the sum, so they never take such
+/// a record over, which would run its finished steps again.
+inline constexpr std::uint8_t steps_flag = 64;
+constexpr bool has_steps_flag(std::uint8_t scheme) noexcept { return (scheme & 0xF0) == steps_flag; }
+constexpr std::uint8_t without_steps_flag(std::uint8_t scheme) noexcept {
+    return has_steps_flag(scheme) ? static_cast<std::uint8_t>(scheme - steps_flag) : scheme;
+}
+inline Result<RequestHash> with_steps_flag(Result<RequestHash> hash) {
+    if (hash) hash->scheme |= steps_flag;
+    return hash;
+}
+
 /// The hash of a MARKED record that reserves a request's key of release 0.1.0, while the real record has another key.
 /// No release supports this scheme, so an instance that finds such a record answers "try again later".
 inline constexpr RequestHash reserved_key_hash{.scheme = 255};

@@ -183,7 +183,14 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
     }
     if (outcome->kind == BeginOutcome::Kind::other_scheme) {
         if (auto error = hash_.adopt_scheme(*outcome)) return not_begun(*std::move(error), false);
-        return begin(action_);
+        // A claim keeps the record's scheme, which must say whether the attempt has steps. So such a record is
+        // replaced.
+        const std::optional<Record>& record = outcome->record;
+        if (!record || record->status != RecordStatus::fail || !hash_.differs_in_steps(*record) ||
+            record->request_hash != hash_.value() || correction_.tried())
+            return begin(action_);
+        if (auto error = hash_.reset()) return not_begun(*std::move(error), false);
+        return to_store(correction_.start(hash_.value(), to_deadline(action_.until), false));
     }
     if (retry_late_begin(*outcome) || hash_.try_other_noise(*outcome) || steps_.resumes(*outcome))
         return begin(action_);
@@ -311,11 +318,15 @@ Call::Next Call::find(const Action& action) {
 
 protocol::Event Call::found(Result<FindOutcome> outcome) {
     if (!outcome) return failed(Event::Kind::find_failed, std::move(outcome).error());
+    if (auto error = outcome->record ? hash_.check_steps(*outcome->record) : std::nullopt)
+        return failed(Event::Kind::find_failed, *std::move(error));
     if (outcome->record && !hash_.make_comparable(outcome->record->request_hash))
         return failed(Event::Kind::find_failed,
                       Error(ErrorKind::unavailable, "this version of Nebis does not know the record's hash scheme"));
     Event event = make_event(Event::Kind::found, !ctx_.store().direct());
     event.row = view(outcome->record, outcome->now);
+    if (outcome->record && ctx_.request && !event.row.ours && hash_.differs_in_steps(*outcome->record))
+        if (auto error = hash_.reset()) return failed(Event::Kind::find_failed, *std::move(error));
     // The holder of the lock is about to resume it.
     if (outcome->record && steps_.is_unfinished(*outcome->record, outcome->now))
         event.row.status = RecordStatus::processing;

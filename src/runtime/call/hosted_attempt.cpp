@@ -174,7 +174,7 @@ private:
         std::optional<Record>& record = found->record;
         store_now_ = found->now;
         const bool binds = record && !call_->view(record, store_now_).expired;
-        if (binds && !call_->hash_.make_comparable(record->request_hash))
+        if (binds && (call_->hash_.check_steps(*record) || !call_->hash_.make_comparable(record->request_hash)))
             return unavailable(
                 Error(ErrorKind::unavailable, "this version of Nebis does not know the record's hash scheme"));
         claim_.begin = call_->begin_request(call_->action_);

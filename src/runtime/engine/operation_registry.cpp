@@ -52,6 +52,7 @@ Result<identify::Identifier> make_identifier(const config::Settings& global, con
     rules.noise = settings.noise;
     rules.default_noise = default_noise_of(settings);
     rules.check_previous_keys = settings.check_previous_keys;
+    rules.has_steps = !settings.steps.empty();
     rules.compare = settings.compare;
     rules.hash_headers = settings.hash_headers;
     rules.scope = settings.scope;

@@ -30,13 +30,14 @@ bool Correction::allowed() const {
     return key_source_ == KeyRule::Kind::expression || key_source_ == KeyRule::Kind::fields;
 }
 
-std::shared_ptr<StoreJob> Correction::start(const RequestHash& hash, Deadline deadline) {
+std::shared_ptr<StoreJob> Correction::start(const RequestHash& hash, Deadline deadline, bool after_mismatch) {
     NEBIS_COVER("looked for a failed record behind a mismatch");
     ++tries_;
     result_ = std::make_shared<Result<bool>>(false);
-    StoreJob::Other work = [result = result_, trace_id = ctx_.execution.trace_id, hash](
+    StoreJob::Other work = [result = result_, trace_id = ctx_.execution.trace_id, hash, after_mismatch](
                                StoreSession* session, const Error* error, Deadline until) {
         *result = session ? purge_if_failed(*session, trace_id, hash, until) : Result<bool>(*error);
+        if (result->has_value() && !after_mismatch) *result = true;
         return result->has_value() || !is_outage(result->error());
     };
     return std::make_shared<StoreJob>(telemetry::StoreOp::other, std::move(work), deadline, nullptr);

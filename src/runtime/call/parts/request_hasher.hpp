@@ -23,6 +23,10 @@ public:
     /// A mismatch may be the retry of a request that was recorded with the long noise list. Returns true after
     /// switching to that list; the begin must then be repeated.
     bool try_other_noise(const BeginOutcome& outcome);
+    /// Whether only one of the record and this operation has steps.
+    bool differs_in_steps(const Record& record) const noexcept;
+    /// Code without steps must leave an open request with steps alone.
+    std::optional<Error> check_steps(const Record& record) const;
     /// Switches back to the hash that new records get.
     std::optional<Error> reset();
 

@@ -217,6 +217,26 @@ TEST_F(Steps, a_record_of_code_without_steps_is_held) {
     EXPECT_THAT(effects_, ElementsAre());
 }
 
+TEST_F(Steps, code_without_steps_never_takes_an_unfinished_request_over) {
+    const Shop older = shop({}, {}, "on-unknown: retry"), newer = shop();
+    older.run([](const Execution&) -> std::string { throw NotExecuted("closed"); });
+    interrupt(newer, "charge", StepFault::after);
+    EXPECT_EQ(newer.record().request_hash.scheme, 67) << "release 0.3.0 refuses any scheme above 4";
+    EXPECT_EQ(older.run_all().outcome, Outcome::unavailable);
+    EXPECT_EQ(newer.run_all().outcome, Outcome::fresh);
+    EXPECT_EQ(older.run_all().outcome, Outcome::replayed);
+    EXPECT_THAT(effects_, ElementsAre("reserve", "charge", "points"));
+}
+
+TEST_F(Steps, code_without_steps_runs_a_request_that_had_no_effect) {
+    const Shop older = shop({}), newer = shop();
+    interrupt(newer, "reserve", StepFault::before);
+    EXPECT_EQ(older.run_all().outcome, Outcome::fresh);
+    EXPECT_EQ(older.record().request_hash.scheme, 3);
+    EXPECT_EQ(newer.run_all().outcome, Outcome::replayed);
+    EXPECT_THAT(effects_, ElementsAre());
+}
+
 TEST_F(Steps, a_purged_request_runs_all_steps_again_but_is_never_settled_as_not_executed) {
     const Shop service = shop({"reserve", "charge"});
     interrupt(service, "charge", StepFault::before);
