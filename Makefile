@@ -78,6 +78,7 @@ install:  ## Install the library and `nebis` into PREFIX (default build/prefix; 
 	cmake --fresh --preset install $(ARGS)
 	cmake --build build/install -j$(JOBS)
 	cmake --install build/install --prefix $(or $(PREFIX),build/prefix)
+	@cat build/install/left-out.txt
 
 clean:  ## Remove build/
 	rm -rf build
