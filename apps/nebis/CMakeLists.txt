@@ -5,7 +5,7 @@ if(NOT NEBIS_WITH_REDIS)
 endif()
 nebis_program(nebis SOURCES config.cpp doctor.cpp drain.cpp main.cpp migrate.cpp reseal.cpp selftest.cpp split.cpp suggestion.cpp
                             doctor_tables.cpp selftest_cases.cpp ${v1} atomic_runner.cpp LINK Nebis::starter Nebis::core CLI11::CLI11)
-target_sources(nebis PRIVATE completion.cpp config_source.cpp terminal.cpp
+target_sources(nebis PRIVATE completion.cpp config_source.cpp init.cpp terminal.cpp
                              keys/accept.cpp keys/captures.cpp keys/explain.cpp keys/key_rules.cpp keys/lint.cpp
                              records/actions.cpp records/queries.cpp records/shared.cpp records/stats.cpp records/plan_text.cpp records/times.cpp)
 target_sources(nebis PRIVATE records/parked.cpp)

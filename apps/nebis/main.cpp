@@ -32,7 +32,7 @@ namespace {
 std::string command_overview(const CLI::App* app, const std::string& /*name*/, CLI::AppFormatMode mode) {
     CLI::Formatter formatter;
     formatter.column_width(24);
-    return app->get_description() + "\nUsage: nebis SUBCOMMAND [OPTIONS] | SUBCOMMAND --help | --version\n" +
+    return app->get_description() + "\nUsage: nebis SUBCOMMAND [OPTIONS] | SUBCOMMAND --help | --version" +
            formatter.make_subcommands(app, mode);
 }
 
@@ -63,6 +63,7 @@ int main(int argc, char** argv) {
         app.set_version_flag("--version", std::string(nebis::version()));
         app.require_subcommand(1);
         app.get_formatter()->column_width(24);
+        nebis::app::add_init(app, code);
 #ifdef NEBIS_BUILD_GATEWAY
         nebis::app::add_gateway(app, code);
         nebis::app::add_dashboard(app, code);

@@ -19,6 +19,7 @@ void add_doctor(CLI::App& app, ExitCode& code);
 void add_drain(CLI::App& app, ExitCode& code);
 void add_erase(CLI::App& app, ExitCode& code);
 void add_gateway(CLI::App& app, ExitCode& code);
+void add_init(CLI::App& app, ExitCode& code);
 void add_key(CLI::App& app, ExitCode& code);
 void add_lint(CLI::App& app, ExitCode& code);
 void add_migrate(CLI::App& app, ExitCode& code);

@@ -10,7 +10,7 @@ std::string charge(long order, long cents) {
 }
 
 int main() {
-    auto engine = nebis::Engine::open("nebis.yaml").value();  // it contains nebis.idempotent.defaults: "0.4"
+    auto engine = nebis::Engine::open("nebis.yaml").value();  // written by `nebis init cpp`
     auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order", "cents"), &charge);
 
     std::cout << pay(7, 990) << '\n';  // runs charge() and stores the result

@@ -14,12 +14,13 @@ def examples(page: str, language: str) -> list[str]:
 
 class Pages(GatewayTest):
     def test_tutorial(self) -> None:
-        start, *lines = "".join(examples("gateway-tutorial.md", "sh")).splitlines()
+        init, start, *lines = "".join(examples("gateway-tutorial.md", "sh")).splitlines()
+        self.assertEqual(self.run_program(NEBIS, *shlex.split(init)[1:]).returncode, 0)
         self.launch(*shlex.split(start)[2:], "--listen", "127.0.0.1:0")
         for command, expected in (line.split("  # ") for line in lines if line.startswith("curl")):
             words = shlex.split(command.replace("http://127.0.0.1:8080", self.gateway.url))
             self.assertIn(expected, self.run_program(*words).stdout)
-        self.assertIn("default", self.run_program(NEBIS, "records", "list", "--data", "nebis.db").stdout)
+        self.assertIn("default", self.run_program(NEBIS, "records", "list").stdout)
 
     def test_configurations_have_no_warning(self) -> None:
         (self.folder / "secret").write_text("whsec_1")

@@ -66,9 +66,9 @@ class CommandLine(unittest.TestCase):
         text = nebis("--help").stdout
         self.assertLessEqual(len(text.splitlines()), 24)
         self.assertLessEqual(max(map(len, text.splitlines())), 80)
-        self.assertEqual(subcommands(text), ["gateway", "dashboard", "conformance", "records", "parked", "stats",
-                                             "key", "lint", "config", "doctor", "drain", "migrate", "copy", "backup",
-                                             "erase", "reseal", "selftest", "split", "v1", "completion"])
+        self.assertEqual(subcommands(text), ["init", "gateway", "dashboard", "conformance", "records", "parked",
+                                             "stats", "key", "lint", "config", "doctor", "drain", "migrate", "copy",
+                                             "backup", "erase", "reseal", "selftest", "split", "v1", "completion"])
 
     def test_a_missing_subcommand_gets_the_list(self):
         for path in [], ["records"], ["migrate"]:

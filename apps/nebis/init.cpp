@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "drivers.hpp"
+#include "nebis/configuration.hpp"
+#include "subcommands.hpp"
+#include "terminal.hpp"
+
+#include <boost/json.hpp>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <memory>
+#include <system_error>
+
+namespace nebis::app {
+namespace {
+
+constexpr const char* init_defaults = "0.4";
+constexpr const char* why_defaults = "Keeps this release's behaviour when you upgrade Nebis.";
+
+struct InitFlags {
+    std::string store, upstream;
+    bool print = false;
+};
+
+std::string yaml_string(const std::string& text) { return boost::json::serialize(boost::json::string(text)); }
+
+std::string first_yaml(const InitFlags& flags) {
+    std::string text = std::string(
+                           "# `nebis config schema` describes every setting.\n"
+                           "nebis:\n"
+                           "  idempotent:\n"
+                           "    defaults: \"") +
+                       init_defaults + "\"  # " + why_defaults + "\n";
+    text +=
+        "    record-expire-hours: 24  # How long a repeat gets the first response.\n"
+        "    datasources:\n"
+        "      primary:  # The store for the records. All instances must share it.\n";
+    text += flags.store.empty() ? "        driver: sqlite\n        path: nebis.db\n"
+                                : "        url: " + yaml_string(flags.store) + "\n";
+    text += "        create-schema: true\n";
+    if (flags.upstream.empty()) return text;
+    return text +
+           "    gateway:  # Protects every POST and PATCH that has an Idempotency-Key header.\n"
+           "      listen: 127.0.0.1:8080  # Write 0.0.0.0:8080 for clients on other machines.\n"
+           "      upstream: " +
+           yaml_string(flags.upstream) +
+           "  # Clients must not reach it directly.\n"
+           "      # admin: 127.0.0.1:9090  # The dashboard, /healthz and /metrics.\n";
+}
+
+std::string first_properties(const InitFlags& flags) {
+    std::string text = std::string("# ") + why_defaults + "\nnebis.idempotent.defaults=" + init_defaults + "\n";
+    text += flags.store.empty() ? "# Nebis creates its tables in the application's database.\n"
+                                : "# The store for the records. All instances must share it.\n"
+                                  "nebis.idempotent.datasources.primary.url=" +
+                                      flags.store + "\n";
+    return text + "nebis.idempotent.datasources.primary.create-schema=true\n";
+}
+
+/// A value with a placeholder is checked at the start, when its variable is set.
+Result<void> check_init_flags(const InitFlags& flags) {
+    OpenOptions options;
+    options.sets = {std::string("defaults=") + init_defaults};
+    const auto set = [&](const char* key, const std::string& value) {
+        if (!value.empty() && value.find("${") == std::string::npos) options.sets.push_back(key + value);
+    };
+    set("datasources.primary.url=", flags.store);
+    set("gateway.upstream=", flags.upstream);
+    const auto configuration = Configuration::load({}, program_drivers(), options);
+    if (!configuration) return configuration.error();
+#ifdef NEBIS_BUILD_GATEWAY
+    if (configuration->has_section("gateway")) return gateway::check(*configuration, program_drivers());
+#endif
+    return {};
+}
+
+std::error_code write_new_file(const std::filesystem::path& file, const std::string& text, mode_t mode) {
+    std::error_code failure;
+    if (file.has_parent_path()) std::filesystem::create_directories(file.parent_path(), failure);
+    if (failure) return failure;
+    const int descriptor = ::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+    if (descriptor < 0) return {errno, std::generic_category()};
+    if (const auto written = ::write(descriptor, text.data(), text.size()); written != std::ssize(text))
+        failure = {written < 0 ? errno : ENOSPC, std::generic_category()};
+    if (::close(descriptor) != 0) failure = {errno, std::generic_category()};
+    if (failure) ::unlink(file.c_str());
+    return failure;
+}
+
+struct InitKind {
+    const char *name, *description, *file, *next;
+    std::string (*text)(const InitFlags&);
+};
+
+ExitCode run_init(const InitKind& kind, const InitFlags& flags) {
+    if (const auto checked = check_init_flags(flags); !checked) return report(checked.error());
+    const std::string text = kind.text(flags), file = kind.file;
+    if (flags.print) {
+        print_line(text.substr(0, text.size() - 1));
+        return ExitCode::done;
+    }
+    const bool may_have_password = flags.store.find_first_of("@?") != std::string::npos;
+    if (const std::error_code failure = write_new_file(file, text, may_have_password ? 0600 : 0666)) {
+        print_note("nebis: cannot create " + file + ": " + failure.message() + "; --print shows the settings to add");
+        return failure == std::errc::file_exists ? ExitCode::refused : ExitCode::failed;
+    }
+    print_line("Wrote " + file + (may_have_password ? ", which only you can read" : "") + ". Next, " + kind.next);
+    return ExitCode::done;
+}
+
+std::string check_url_characters(const std::string& url) {
+    const bool plain = std::ranges::all_of(url, [](char c) { return c > ' ' && c <= '~' && c != '\\'; });
+    return plain && !url.empty() ? "" : "write a URL, with %-escapes for spaces, backslashes and non-ASCII characters";
+}
+
+}  // namespace
+
+void add_init(CLI::App& app, ExitCode& code) {
+    auto flags = std::make_shared<InitFlags>();
+    auto* init = app.add_subcommand("init", "Write a first configuration");
+    init->require_subcommand(1);
+    const auto add = [&](const InitKind& kind) {
+        auto* command = init->add_subcommand(kind.name, kind.description);
+        command->add_option("--store", flags->store, "The store's URL, such as postgres://shop@db/shop")
+            ->check(check_url_characters);
+        command->add_flag("--print", flags->print, "Print the settings instead of writing the file");
+        command->callback([kind, flags, &code] { code = run_init(kind, *flags); });
+        return command;
+    };
+#ifdef NEBIS_BUILD_GATEWAY
+    add({"gateway", "Write nebis.yaml for the gateway", "nebis.yaml", "run:\n  nebis gateway --config nebis.yaml",
+         first_yaml})
+        ->add_option("--upstream", flags->upstream, "The service's URL")
+        ->required()
+        ->check(check_url_characters);
+#endif
+    add({"spring", "Write src/main/resources/application.properties", "src/main/resources/application.properties",
+         "add io.nebis:nebis-spring-boot-starter, and annotate a method:\n"
+         R"(  @Idempotent(bizType = "pay", effects = "external", keyFromHeader = "Idempotency-Key"))",
+         first_properties});
+    add({"cpp", "Write nebis.yaml for a C++ or C program", "nebis.yaml",
+         "link Nebis::starter, and open the engine:\n"
+         R"(  auto engine = nebis::Engine::open("nebis.yaml").value();)",
+         first_yaml});
+    init->footer(
+        "Without --store, Spring uses the application's database, and the others use\n"
+        "the SQLite file nebis.db. No file is overwritten.\n\n"
+        "Examples:\n"
+        "  nebis init gateway --upstream http://127.0.0.1:3000\n"
+        "  nebis init cpp --store 'postgres://shop:${DB_PASSWORD}@db/shop'\n\n"
+        "Exit codes: 0 written, 2 usage, 4 the file exists, 5 invalid URL.");
+}
+
+}  // namespace nebis::app

@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""`nebis init` writes files that work, and overwrites none."""
+import os
+
+from support import DEFAULTS, HERE, NEBIS, GatewayTest, main
+
+PROPERTIES = "src/main/resources/application.properties"
+
+
+class Init(GatewayTest):
+    def init(self, *arguments, code=0):
+        result = self.run_program(NEBIS, "init", *arguments)
+        self.assertEqual(result.returncode, code, result.stderr)
+        return result.stdout + result.stderr
+
+    def test_the_printed_command_protects_the_service(self):
+        stores = [[], ["--store", f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/app"],
+                  ["--store", f"redis://{os.environ['NEBIS_TEST_REDIS']}"], ["--store", "jdbc:sqlite:${FILE}"]]
+        for store in stores:
+            command = self.init("gateway", "--upstream", self.service.url, *store).splitlines()[-1].split()
+            self.launch(*command[2:], "--listen", "127.0.0.1:0", environment={"FILE": "other.db"})
+            first = self.assert_fresh(self.post())
+            self.assert_replay(self.post(), first)
+            self.gateway.stop()
+            (self.folder / "nebis.yaml").unlink()
+        self.assert_runs(len(stores))
+
+    def test_each_file_is_valid_private_and_kept(self):
+        for kind, file in ("cpp", "nebis.yaml"), ("spring", PROPERTIES):
+            self.assertNotIn("hidden", self.init(kind, "--store", "mysql://shop:hidden@127.0.0.1:9/shop"))
+            self.assertEqual((self.folder / file).stat().st_mode & 0o777, 0o600)
+            self.assertIn("--print", self.init(kind, code=4))
+            shown = self.run_program(NEBIS, "config", "show", "--config", file).stdout
+            self.assertRegex(shown, f'defaults: "?{DEFAULTS}')
+            self.assertIn("127.0.0.1:9", shown)
+
+    def test_a_wrong_url_writes_nothing(self):
+        self.assertNotIn("hidden", self.init("cpp", "--store", "oracle://shop:hidden@db/shop", code=5))
+        self.init("spring", "--store", "redis://db\nserver.port=1", code=2)
+        self.init("gateway", "--upstream", "ftp://127.0.0.1", code=5)
+        self.init("gateway", "--upstream", "", code=2)
+        self.assertEqual(list(self.folder.iterdir()), [])
+
+    def test_the_tutorials_show_what_it_writes(self):
+        for kind, page in ("cpp", "tutorial.md"), ("spring", "spring-tutorial.md"):
+            self.assertIn(self.init(kind, "--print"), (HERE.parents[1] / "docs" / page).read_text())
+
+
+if __name__ == "__main__":
+    main()
