@@ -14,6 +14,10 @@ if(TARGET nebis)
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis -- "${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py"
                 $<TARGET_FILE:nebis>
         LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    nebis_script_test(admin.helm
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/helm_test.py" $<TARGET_FILE:nebis>
+        LABELS integration TIMEOUT 600 TIER 2
+        ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
     nebis_script_test(admin.secrets
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/secrets_test.py" $<TARGET_FILE:nebis>
         LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")

@@ -1,0 +1,10 @@
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ .Release.Name | quote }}
+spec:
+  type: {{ .Values.service.type }}
+  selector:
+    app: {{ .Release.Name | quote }}
+  ports:
+    - {name: http, port: {{ .Values.service.port | int }}, targetPort: http}

@@ -1,0 +1,69 @@
+#!/usr/bin/python3
+"""Lints and renders the Helm chart with the install page's values, and runs the pod's commands on PostgreSQL."""
+import os
+import re
+import sys
+
+import yaml
+from admin_support import NEBIS, ROOT, AdminTest, main
+from postgres_login import create_login, set_password
+from support import eventually
+
+sys.path.append(str(ROOT / "tools"))
+from server_kinds import conda
+
+HELM = os.environ.get("NEBIS_HELM") or conda.install("kubernetes-helm", "4", "set NEBIS_HELM") / "bin/helm"
+CHART = ROOT / "deploy/helm/nebis"
+DOCUMENTED = re.findall(r"--set (\S+)", (ROOT / "docs/operate/install.md").read_text())
+
+
+class Chart(AdminTest):
+    def helm(self, command, *values):
+        return self.run_program(HELM, *command.split(), CHART, "--kube-version=1.29.0",
+                                *(f"--set={value}" for value in [*DOCUMENTED, *values]))
+
+    def test_lint(self):
+        result = self.helm("lint --strict")
+        self.assertEqual(result.returncode, 0, result.stdout)
+
+    def test_mistakes_name_their_remedy(self):
+        for value, remedy in (("image=", "set image"), ("store.url=", "set store.url"), ("app.port=8080", "listen"),
+                              ("store.url=postgres://nebis:hidden@db/nebis", "db-password")):
+            error = self.helm("template shop", value).stderr
+            self.assertIn(remedy, error)
+            self.assertNotIn("hidden", error)
+
+    def test_the_rendered_pod_protects_its_service(self):
+        rendered = self.helm("template shop", f"store.url=postgres://nebis@{os.environ['NEBIS_TEST_POSTGRES']}/nebis",
+                             f"app.port={self.service.url.rpartition(':')[2]}", "settings.max-response-bytes=2000000",
+                             "settings.gateway.listen=127.0.0.1:0", "settings.gateway.admin=127.0.0.1:0",
+                             "settings.gateway.drain-notice-millis=0")
+        self.assertEqual(rendered.returncode, 0, rendered.stderr)
+        objects = {one["kind"]: one for one in yaml.safe_load_all(rendered.stdout)}
+        pod = objects["Deployment"]["spec"]["template"]["spec"]
+        [migration, app], [gateway] = pod["initContainers"], pod["containers"]
+        self.assertEqual(app["restartPolicy"], "Always")
+        mounts = re.compile("|".join(mount["mountPath"] + "/" for mount in gateway["volumeMounts"]))
+        (self.folder / "nebis.yaml").write_text(mounts.sub("", objects["ConfigMap"]["data"]["nebis.yaml"]))
+        (self.folder / "db-password").write_text("right")
+        self.run_program("htpasswd", "-cbB", "dashboard-users", "admin", "page-secret")
+        create_login()
+        for password, code in ("wrong", 5), ("right", 0):
+            set_password(password)
+            result = self.run_program(NEBIS, *(mounts.sub("", word) for word in migration["args"]))
+            self.assertEqual(result.returncode, code, result.stderr)
+
+        arguments = [mounts.sub("", word) for word in gateway["args"][1:]]
+        self.launch(*arguments)
+        probes = [gateway[kind + "Probe"]["httpGet"]["path"] for kind in ("startup", "readiness", "liveness")]
+        eventually(lambda: all(self.gateway.admin(path).status == 200 for path in probes), "the probes")
+        self.assertEqual(self.gateway.admin("/api/v1/records").status, 401)
+        first = self.assert_fresh(self.post())
+        self.gateway.stop()
+        self.launch(*arguments)
+        self.assert_replay(self.post(), first)
+        self.assert_runs(1)
+
+
+if __name__ == "__main__":
+    main()
