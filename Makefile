@@ -116,12 +116,17 @@ install-spring:  ## Install the Spring Boot and Spring Cloud starters into the l
 	cmake --preset install >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
 	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)
 
-package:  ## Build Debian packages, a tarball and the Spring jars into build/packages/ (ARGS=tarball: only that)
+package:  ## Build Debian packages, a tarball and the Spring jars into build/packages/ (ARGS='jar macos-aarch64': only that)
 	@tools/deps package
 	cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr >/dev/null
-	cmake --build build/install -j$(JOBS) $(if $(filter-out jar,$(or $(ARGS),all)),,--target nebis_jni)
+	cmake --build build/install -j$(JOBS) $(if $(filter debs tarball image,$(ARGS)),,$(if $(filter jar,$(ARGS)),--target nebis_jni))
 	rm -rf build/packages
 	tools/package build/install $(ARGS)
+
+release:  ## Build all packages and the container image for a tag (TAG=v1.2.3; needs root)
+	@grep -qF "project(Nebis VERSION $${TAG#v} " CMakeLists.txt || { echo 'TAG must be v and the version in CMakeLists.txt' >&2; exit 2; }
+	@tools/deps image
+	$(MAKE) package ARGS='jar debs image'
 
 ##@ More tests
 

@@ -2,7 +2,7 @@
 FROM debian:12 AS build
 WORKDIR /src
 COPY . .
-RUN tools/deps package && make package ARGS=tarball
+RUN tools/deps package && apt-get upgrade -y && make package ARGS=tarball
 
 FROM debian:12-slim
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

@@ -5,3 +5,4 @@ if(NOT NEBIS_SANITIZE AND NOT NEBIS_COVERAGE)
                 $<TARGET_FILE:nebis_c>
         LABELS integration TIMEOUT 300 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 endif()
+nebis_script_test(packaging.contents COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/contents_test.py" LABELS integration)

@@ -194,6 +194,7 @@ class Installed(unittest.TestCase):
         listed = zipfile.Path(jar, "META-INF/THIRD-PARTY.txt").read_text()
         for package in "openssl", "mariadb", "sqlite3", "yaml-cpp":
             self.assertRegex(listed, rf"\n  {package} \d")
+            self.assertIn(f"debian/{package}@", zipfile.Path(jar, "META-INF/nebis/contents.cdx.json").read_text())
         self.assertTrue(zipfile.Path(jar, re.search(r"\S+/LICENSES.txt", listed)[0]).exists())
 
     def test_another_platform_is_pointed_to_the_gateway(self):

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Fetches the compiler from PyPI, and the libraries' sources from Debian."""
+import functools
 import getpass
+import re
 import tempfile
 import venv
 from pathlib import Path
+from typing import NamedTuple
 
-from .steps import BuildError, cached, fingerprint, run
+from .steps import BuildError, cached, progress, run
 
 ZIG_VERSION = "0.17.1"
 # The release fixes the versions, which are those of the full library. Debian's mirrors drop superseded revisions, so
@@ -34,13 +37,25 @@ def source_list() -> str:
     return "".join(lines)
 
 
-def unpack_source(apt: list[str], package: str, folder: Path) -> None:
-    with tempfile.TemporaryDirectory() as work:
-        run([*apt, "source", "--download-only", package], Path(work))
-        run(["dpkg-source", "--no-copy", "--extract", *Path(work).glob("*.dsc"), folder])
+class Source(NamedTuple):
+    folder: Path
+    is_current: bool
 
 
-def download_sources(folder: Path) -> None:
+def fetch_source(apt: list[str], package: str) -> Path:
+    """The cache has a folder for each of Debian's versions."""
+    def unpack(folder: Path) -> None:
+        with tempfile.TemporaryDirectory() as work:
+            run([*apt, "source", "--download-only", package], Path(work))
+            run(["dpkg-source", "--no-copy", "--extract", *Path(work).glob("*.dsc"), folder / "source"])
+
+    name = re.findall(r" (\S+)\.dsc ", run([*apt, "source", "--print-uris", package]))[0]
+    return cached(f"sources/{name}", f"Downloading {name}", unpack) / "source"
+
+
+@functools.cache
+def sources() -> dict[str, Source]:
+    found = {}
     with tempfile.TemporaryDirectory() as name:
         work = Path(name)
         (work / "lists/partial").mkdir(parents=True)
@@ -48,19 +63,19 @@ def download_sources(folder: Path) -> None:
         apt = ["apt-get", "-qq", f"-oDir::Etc::SourceList={work}/sources.list", "-oDir::Etc::SourceParts=-",
                f"-oDir::State::Lists={work}/lists", f"-oDir::Cache={work}", "-oDir::State::status=/dev/null",
                "-oAcquire::Retries=3", f"-oAPT::Sandbox::User={getpass.getuser()}"]
-        run([*apt, "update"])
+        with progress("Looking up Debian's current sources"):
+            run([*apt, "--error-on=any", "update"])
         for package in SOURCE_PACKAGES:
             try:
-                unpack_source(apt, package, folder / package)
-            except BuildError as failure:  # some mirrors list security updates without carrying their sources
-                unpack_source(apt, f"{package}/{SUITES['Debian']}", folder / package)
-                (folder / f"{package}.outdated").write_text(f"{failure}\n")
+                found[package] = Source(fetch_source(apt, package), True)
+            except BuildError:  # some mirrors list security updates without carrying their sources
+                found[package] = Source(fetch_source(apt, f"{package}/{SUITES['Debian']}"), False)
+    return found
 
 
 def source_folder(package: str) -> Path:
     """The source with Debian's patches applied."""
-    return cached(f"sources-{fingerprint(SUITES, SOURCE_PACKAGES)}", f"Downloading {', '.join(SOURCE_PACKAGES)}",
-                  download_sources) / package
+    return sources()[package].folder
 
 
 def source_version(package: str) -> str:
@@ -68,6 +83,6 @@ def source_version(package: str) -> str:
 
 
 def source_warnings() -> list[str]:
-    return [f"{package} {source_version(package)} lacks Debian's latest security update, which could not be "
-            f"downloaded. To try again, delete {source_folder(package).parent}."
-            for package in SOURCE_PACKAGES if source_folder(package).with_suffix(".outdated").exists()]
+    return [f"{package} {source_version(package)} lacks Debian's latest security update, whose source could not be "
+            "downloaded. Try again, or give apt another mirror."
+            for package, source in sources().items() if not source.is_current]

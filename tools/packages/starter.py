@@ -2,16 +2,19 @@
 """Lays out the native libraries and licences of the Spring starter's jar, and packs the jars for Maven."""
 import hashlib
 import os
-import re
 import shutil
 import zipfile
 from pathlib import Path
+from xml.etree import ElementTree
+
+from .contents import cyclonedx, in_bundle, in_portable
 
 JAVA = Path(__file__).resolve().parents[2] / "bindings/java"
 # Where io.nebis.jni.BundledLibrary looks.
 FULL = f"io/nebis/native/linux-{os.uname().machine}"
 PORTABLE = "io/nebis/native/portable"
 LICENCES = "META-INF/nebis/licenses"
+CONTENTS = "META-INF/nebis/contents.cdx.json"
 
 
 def portable_libraries(folder: Path) -> list[Path]:
@@ -30,14 +33,17 @@ def add_portable(folder: Path, classes: Path) -> None:
 
 
 def list_licences(classes: Path) -> None:
-    packages = re.findall(r"^==== (\S+)=(\S+)$", (classes / FULL / "LICENSES.txt").read_text("utf-8"), re.MULTILINE)
+    packages = in_bundle(classes / FULL)
     lines = ["Nebis is under the Apache License 2.0; see META-INF/LICENSE.", "",
              f"The full library comes with these Debian packages. Their licences are in {FULL}/LICENSES.txt.",
-             "", *(f"  {name} {version}" for name, version in packages)]
+             "", *(f"  {name} {version}" for _, name, version in sorted(packages))]
     if texts := sorted((classes / LICENCES).glob("*")):
         lines += ["", f"The libraries in {PORTABLE}/ contain code under these licences:", "",
                   *(f"  {LICENCES}/{text.name}" for text in texts)]
-    (classes / "META-INF").mkdir(exist_ok=True)
+    (classes / CONTENTS).parent.mkdir(parents=True, exist_ok=True)
+    release = ElementTree.parse(JAVA / "pom.xml").findtext("{*}version", "")
+    (classes / CONTENTS).write_text(
+        cyclonedx("nebis-spring-boot-starter", release, packages | in_portable(classes / LICENCES)))
     (classes / "META-INF/THIRD-PARTY.txt").write_text("\n".join(lines) + "\n")
 
 
