@@ -80,6 +80,10 @@ install:  ## Install the library and `nebis` into PREFIX (default build/prefix; 
 	cmake --install build/install --prefix $(or $(PREFIX),build/prefix)
 	@cat build/install/left-out.txt
 
+docs:  ## Build the manual and the API references into build/site/, to read offline
+	@tools/deps docs
+	@tools/site/build
+
 clean:  ## Remove build/
 	rm -rf build
 

@@ -1,0 +1,122 @@
+site_name: Nebis
+docs_dir: ../../build/site-work/pages
+site_dir: ../../build/site
+strict: true
+validation: {omitted_files: warn, absolute_links: warn, unrecognized_links: warn, anchors: warn}
+exclude_docs: "!.*"
+not_in_nav: |
+  *.md
+  !/docs/**/*.md
+theme:
+  name: material
+  font: false
+  features: [navigation.tabs, navigation.footer, content.code.copy, search.highlight]
+hooks: [anchors.py]
+plugins:
+  - search: {separator: '[\s\u200b\-.,:;()"，。、：；]+'}
+  - offline
+# The theme would load these two from the internet.
+extra:
+  polyfills: [scripts/iframe-worker.js]
+extra_javascript: [scripts/mermaid.js]
+markdown_extensions:
+  - md_in_html
+  - toc: {permalink: true}
+  - pymdownx.superfences:
+      custom_fences:
+        - {name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format ""}
+nav:
+  - Start:
+      - Overview: README.md
+      - docs/concepts.md
+      - docs/faq.md
+      - docs/guarantees.md
+      - docs/comparison.md
+      - docs/operate/install.md
+  - Gateway:
+      - docs/gateway-tutorial.md
+      - docs/guide/gateway.md
+      - docs/guide/clients.md
+      - docs/guide/webhooks.md
+      - docs/guide/observe.md
+      - docs/guide/gateway-deploy.md
+  - Spring:
+      - docs/spring-tutorial.md
+      - docs/guide/spring.md
+      - docs/guide/spring-transactions.md
+      - docs/guide/spring-testing.md
+      - docs/guide/spring-connections.md
+      - docs/guide/spring-listeners.md
+      - docs/guide/spring-webflux.md
+      - docs/guide/spring-cloud.md
+      - docs/guide/spring-seata.md
+      - docs/guide/spring-reference.md
+      - docs/guide/spring-undeclared.md
+      - docs/operate/platforms.md
+  - C++ and C:
+      - docs/tutorial.md
+      - docs/guide/functions.md
+      - docs/guide/failures.md
+      - docs/guide/transactions.md
+      - docs/guide/http.md
+      - docs/guide/messaging.md
+      - docs/guide/grpc.md
+      - docs/guide/coap.md
+      - docs/guide/testing.md
+      - docs/guide/extending.md
+      - docs/guide/c.md
+  - Topics:
+      - docs/guide/keys.md
+      - docs/guide/callers.md
+      - docs/guide/steps.md
+      - docs/guide/stores.md
+      - docs/guide/locks.md
+      - docs/guide/business-fields.md
+      - docs/guide/coordinators.md
+      - docs/guide/plugins.md
+  - Operate:
+      - docs/operate/deploy.md
+      - docs/operate/monitor.md
+      - docs/operate/troubleshoot.md
+      - docs/guide/dashboard.md
+      - docs/guide/records.md
+      - docs/operate/records.md
+      - docs/operate/backup.md
+      - docs/operate/personal-data.md
+      - docs/operate/sealing.md
+      - docs/operate/changes.md
+      - docs/operate/migrate.md
+      - docs/operate/move.md
+      - docs/operate/shards.md
+      - docs/operate/upgrade.md
+  - Reference:
+      - docs/reference/configuration.md
+      - docs/reference/cli.md
+      - docs/reference/metrics.md
+      - docs/reference/problems.md
+      - C++ API: api/cpp/annotated.html
+      - C API: api/c/files.html
+      - Java API: api/java/index.html
+      - docs/compatibility.md
+  - Project:
+      - docs/performance.md
+      - docs/verification.md
+      - CHANGELOG.md
+      - SECURITY.md
+      - ARCHITECTURE.md
+      - CONTRIBUTING.md
+  - 中文:
+      - 概览: README.zh.md
+      - docs/concepts.zh.md
+      - docs/faq.zh.md
+      - docs/spring-tutorial.zh.md
+      - docs/guide/spring.zh.md
+      - docs/guide/spring-transactions.zh.md
+      - docs/guide/spring-testing.zh.md
+      - docs/guide/spring-connections.zh.md
+      - docs/guide/spring-seata.zh.md
+      - docs/guide/spring-reference.zh.md
+      - docs/guide/spring-undeclared.zh.md
+      - docs/guide/keys.zh.md
+      - docs/guide/steps.zh.md
+      - docs/operate/troubleshoot.zh.md
