@@ -103,7 +103,8 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
           />
         )}
         <Notice tone={risky ? "warning" : "info"}>
-          {t.actions.follows[action]} {record.status === "processing" && !record.awaits_outcome && t.actions.stillRunning}
+          {t.actions.follows[action]}{" "}
+          {record.status === "processing" && !record.awaits_outcome && t.actions.stillRunning}
         </Notice>
         {takesResponse(action) && (
           <ResponseFields value={response} refusal={action === "refused"} onChange={setResponse} />

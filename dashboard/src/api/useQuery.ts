@@ -28,7 +28,11 @@ const paused = () => document.hidden || document.querySelector("dialog[open], .s
  * rows are selected. A number for `live` is the shortest interval, in seconds.
  * `load` must be the same function in every render.
  */
-export function useQuery<T>(path: string, live: boolean | number = true, load: (path: string) => Promise<T> = get): Query<T> {
+export function useQuery<T>(
+  path: string,
+  live: boolean | number = true,
+  load: (path: string) => Promise<T> = get,
+): Query<T> {
   const [state, setState] = useState<Query<T> & { path: string }>({ path });
   const chosen = live ? Number(preferences.refresh) : 0;
   const seconds = chosen > 0 && typeof live === "number" ? Math.max(chosen, live) : chosen;

@@ -14,7 +14,10 @@ import { Problems, Tally } from "./Report";
 import { rememberedJob, useJob } from "./useJob";
 
 function conditions({ fields = {}, ...filter }: RecordFilter): string {
-  const pairs = [...Object.entries(filter).filter(([name]) => !["order", "unsettled"].includes(name)), ...Object.entries(fields)];
+  const pairs = [
+    ...Object.entries(filter).filter(([name]) => !["order", "unsettled"].includes(name)),
+    ...Object.entries(fields),
+  ];
   return pairs.map((pair) => pair.join("=")).join(", ");
 }
 

@@ -51,7 +51,13 @@ function FileForm({ file, draft, change }: DraftProps & { file: Upload }) {
     <>
       {error && <ErrorNotice error={error} />}
       {data && data.sheets.length > 1 && (
-        <ColumnField name="sheet" label={t.bulk.sheet} columns={data.sheets} value={data.sheet} onChange={(sheet) => change({ sheet })} />
+        <ColumnField
+          name="sheet"
+          label={t.bulk.sheet}
+          columns={data.sheets}
+          value={data.sheet}
+          onChange={(sheet) => change({ sheet })}
+        />
       )}
       <MatchFields {...fields} />
       <Choice

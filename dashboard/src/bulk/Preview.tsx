@@ -116,7 +116,9 @@ export function Preview({ job, plan, busy, onApply, onReplan, onBack, children }
           {risky && <Notice tone="warning">{verb === "purge" ? t.bulk.purgeRisk : t.bulk.retryRisk}</Notice>}
           <div class="field-pairs">
             <ReasonField value={reason} focused={false} onChange={setReason} />
-            {risky && plan.count > 0 && <CountField name="count" label={t.bulk.typeCount(count(plan.count))} expected={plan.count} />}
+            {risky && plan.count > 0 && (
+              <CountField name="count" label={t.bulk.typeCount(count(plan.count))} expected={plan.count} />
+            )}
             {to_free > 0 && <CountField name="toFree" label={t.bulk.typeFreed(count(to_free))} expected={to_free} />}
           </div>
         </>

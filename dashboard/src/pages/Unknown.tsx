@@ -29,7 +29,11 @@ function Why({ record: { cause, created } }: { record: StoredRecord }) {
 
 export function Unknown({ query: { operation, from, to, cursor } }: { query: Parameters }) {
   const mayAct = useShell().session.role === "operator";
-  const filters = useFilters("unknown", { operation, from, to }, { status: "unknown,processing", unsettled: "true", order: "oldest" });
+  const filters = useFilters(
+    "unknown",
+    { operation, from, to },
+    { status: "unknown,processing", unsettled: "true", order: "oldest" },
+  );
   return (
     <>
       <PageHeader {...t.pages.unknown}>

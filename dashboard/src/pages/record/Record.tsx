@@ -62,12 +62,7 @@ function Heading({ id, record }: { id: string; record?: StoredRecord }) {
           </a>
         )}
       </p>
-      <PageHeader
-        title={title}
-        about={
-          record && !record.archived && meaningOf(record)
-        }
-      >
+      <PageHeader title={title} about={record && !record.archived && meaningOf(record)}>
         {record && <ActionButtons record={record} actions={[...settleActions(record), "purge"]} />}
       </PageHeader>
     </div>
@@ -81,9 +76,7 @@ export function RecordPage({ id }: { id: string }) {
     <>
       <Heading id={id} record={query.data} />
       {query.data?.progress && <Steps progress={query.data.progress} />}
-      {session.role !== "operator" && query.data?.awaits_outcome && (
-        <Notice tone="neutral">{t.actions.viewer}</Notice>
-      )}
+      {session.role !== "operator" && query.data?.awaits_outcome && <Notice tone="neutral">{t.actions.viewer}</Notice>}
       {query.error?.problem.code === "record-not-found" ? (
         <Card>
           <Empty icon="search" {...t.errors.notFound} />

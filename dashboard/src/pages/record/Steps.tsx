@@ -19,7 +19,8 @@ export function Steps({ progress }: { progress: Progress }) {
     {
       title: t.steps.step,
       kind: "main",
-      cell: (step) => (step.id ? <RecordLink id={step.id} recordKey={label(step)} /> : <Text value={label(step)} mono />),
+      cell: (step) =>
+        step.id ? <RecordLink id={step.id} recordKey={label(step)} /> : <Text value={label(step)} mono />,
     },
     { title: t.fields.status, kind: "fit", narrow: "bare", cell: (step) => <StepStatus step={step} /> },
     { title: t.fields.attempts, kind: "number", cell: (step) => step.id && step.attempts },

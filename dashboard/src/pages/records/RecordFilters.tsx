@@ -89,7 +89,12 @@ export function TextFilters({ filters: { typed, change } }: { filters: Filters }
   return (
     <>
       {(["contains", "field", "caller"] as const).map((name) => (
-        <TextFilter name={name} label={t.records.filters[name]} value={typed[name]} onChange={(value) => change({ [name]: value })} />
+        <TextFilter
+          name={name}
+          label={t.records.filters[name]}
+          value={typed[name]}
+          onChange={(value) => change({ [name]: value })}
+        />
       ))}
     </>
   );
@@ -132,7 +137,8 @@ export function RecordFilters({ query, filters }: { query: Parameters; filters: 
       <div class="controls text-filters">
         <TextFilters filters={filters} />
         <TextFilter
-          name="response_status" label={t.records.filters.response_status}
+          name="response_status"
+          label={t.records.filters.response_status}
           value={query.response_status}
           onChange={(response_status) => setFilters({ response_status })}
         />
