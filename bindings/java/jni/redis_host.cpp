@@ -31,7 +31,7 @@ RedisResult call_redis_host(void* context, RedisFunction function, std::span<cha
         result.connection = static_cast<std::uint64_t>(reply->number());
         const nebis_bytes bytes = reply->bytes();
         result.size = std::min(bytes.size, out.size());
-        std::copy_n(bytes.data, result.size, out.begin());
+        if (!out.empty()) std::copy_n(bytes.data, result.size, out.begin());
         return result;
     } catch (const std::exception&) {
         return {};

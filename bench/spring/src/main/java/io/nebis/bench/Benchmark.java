@@ -49,10 +49,11 @@ public class Benchmark {
                 database.schema().forEach(jdbc::execute);
                 Contest contest = new Contest(context.getBean(Orders.class), bridged.getBean(Orders.class),
                         portOf(context), portOf(virtual), jdbc);
-                Duration turn = Duration.ofMillis(options.quick() ? 200 : 1200);
+                Duration turn = Duration.ofMillis(options.quick() ? 200 : 800);
                 // The second database finds most of the code compiled.
-                int warmUps = database == options.databases().get(0) ? 9 : 3;
-                report.add(database, contest.run(options.quick() ? 1 : warmUps, options.rounds(), turn));
+                int warmUps = database == options.databases().get(0) ? 9 : 2;
+                report.add(database,
+                        contest.run(options.contestants(), options.quick() ? 1 : warmUps, options.rounds(), turn));
             }
         }
         report.compareDatabases();

@@ -39,7 +39,7 @@ final class Contest {
     }
 
     /** Returns each contestant's turns, one for each round. The warm-up rounds give the JIT compiler its time. */
-    Map<String, List<Load.Turn>> run(int warmUps, int rounds, Duration turn)
+    Map<String, List<Load.Turn>> run(List<String> chosen, int warmUps, int rounds, Duration turn)
             throws InterruptedException, ExecutionException {
         Map<String, Runnable> contestants = new LinkedHashMap<>();
         contestants.put("fresh-unprotected", fresh(orders::unprotected));
@@ -59,7 +59,10 @@ final class Contest {
         contestants.put("duplicates-uncached", duplicates(orders::starterUncached));
         contestants.put("duplicates-without-redis", duplicates(orders::starterWithoutRedis));
         Map<String, List<Load.Turn>> turns = new LinkedHashMap<>();
-        List<String> order = new ArrayList<>(contestants.keySet());
+        if (!contestants.keySet().containsAll(chosen)) {
+            throw new IllegalArgumentException("--contestants takes some of " + contestants.keySet());
+        }
+        List<String> order = new ArrayList<>(chosen.isEmpty() ? contestants.keySet() : chosen);
         try (Load load = new Load()) {
             for (int round = -warmUps; round < rounds; round++) {
                 System.err.print(round < 0 ? "  warm-up" : "  round " + (round + 1));

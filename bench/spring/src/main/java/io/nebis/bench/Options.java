@@ -6,10 +6,11 @@ import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 
-/** The command line. {@code json} is null if the results are not saved. */
-record Options(List<Database> databases, int rounds, boolean quick, List<String> settings, String json) {
-    static final String USAGE =
-            "options: [--only mariadb|postgres] [--rounds 1..100] [--quick] [--set PROPERTY=VALUE]... [--json FILE]";
+/** The command line. {@code json} is null if the results are not saved. No contestants means all. */
+record Options(List<Database> databases, int rounds, boolean quick, List<String> settings, String json,
+               List<String> contestants) {
+    static final String USAGE = "options: [--only mariadb|postgres] [--contestants NAME,...] [--rounds 1..100] "
+            + "[--quick] [--set PROPERTY=VALUE]... [--json FILE]";
 
     static Options parse(List<String> arguments) {
         List<Database> databases = List.of(Database.values());
@@ -17,18 +18,20 @@ record Options(List<Database> databases, int rounds, boolean quick, List<String>
         boolean quick = arguments.contains("--quick");
         int rounds = quick ? 1 : 7;
         String json = null;
+        List<String> contestants = List.of();
         for (Iterator<String> words = arguments.iterator(); words.hasNext();) {
             String option = words.next();
             switch (option) {
                 case "--quick" -> { }
                 case "--only" -> databases = List.of(database(value(option, words)));
+                case "--contestants" -> contestants = List.of(value(option, words).split(","));
                 case "--rounds" -> rounds = rounds(value(option, words));
                 case "--set" -> settings.add(value(option, words));
                 case "--json" -> json = value(option, words);
                 default -> throw new IllegalArgumentException("unknown option " + option);
             }
         }
-        return new Options(databases, rounds, quick, settings, json);
+        return new Options(databases, rounds, quick, settings, json, contestants);
     }
 
     private static String value(String option, Iterator<String> words) {

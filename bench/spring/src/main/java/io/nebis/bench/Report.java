@@ -52,9 +52,7 @@ final class Report {
 
     /** The databases run one after the other, so this ratio varies more than the others. */
     void compareDatabases() {
-        if (withoutRedis.size() == Database.values().length) {
-            addRatio("spring-", OF_DATABASES, withoutRedis.get(Database.MARIADB), withoutRedis.get(Database.POSTGRES));
-        }
+        addRatio("spring-", OF_DATABASES, withoutRedis.get(Database.MARIADB), withoutRedis.get(Database.POSTGRES));
     }
 
     boolean missedBound() {
@@ -69,6 +67,9 @@ final class Report {
     }
 
     private void addRatio(String prefix, Ratio ratio, List<Load.Turn> ours, List<Load.Turn> theirs) {
+        if (ours == null || theirs == null) {
+            return;
+        }
         String name = prefix + ratio.name();
         List<Double> rounds = IntStream.range(0, ours.size())
                 .mapToObj(round -> ours.get(round).perSecond() / theirs.get(round).perSecond()).toList();
