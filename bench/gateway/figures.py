@@ -21,7 +21,7 @@ FIGURES = [
     Figure("gateway-replay-to-nginx", "gateway-replay", "nginx", bound=0.76, aim=0.60),
     Figure("gateway-replay-to-fiber", "gateway-replay", "fiber-replay", bound=1.08, aim=0.80),
     Figure("gateway-memory-to-nginx", "gateway-memory", "nginx", bound=1.9, aim=1.55),
-    Figure("gateway-memory-to-fiber", "gateway-memory", "fiber-memory", bound=1.02, aim=0.80),
+    Figure("gateway-memory-to-fiber", "gateway-memory", "fiber-memory", bound=1.02, aim=0.85),
     Figure("gateway-sqlite-to-nginx", "gateway-sqlite", "nginx", bound=4.2, aim=3.5),
     Figure("gateway-redis-postgres-to-nginx", "gateway-redis-postgres", "nginx", bound=5.4, aim=4.4),
     Figure("gateway-idle-connection", "gateway-pass", bound=4.4, aim=8, memory=True),

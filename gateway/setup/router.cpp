@@ -4,6 +4,7 @@
 #include "setup/section.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace nebis::gateway {
 namespace {
@@ -16,8 +17,10 @@ bool is_protected(const Match& match) { return match.route && match.route->prote
 }  // namespace
 
 std::string_view method_override(const Head& request) noexcept {
+    static constexpr auto names =
+        std::to_array<std::string_view>({"X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"});
     for (const Field& field : request.fields)
-        for (const std::string_view name : {"X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override"})
+        for (const std::string_view name : names)
             if (is_spelling_of(field.name, name)) return field.value;
     return {};
 }

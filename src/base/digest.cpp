@@ -112,8 +112,9 @@ bool from_base64url(std::string_view text, std::string& out) {
 
 void append_framed(std::string& out, std::string_view bytes) {
     const std::uint64_t size = bytes.size();
-    for (int shift = 56; shift >= 0; shift -= 8) out.push_back(static_cast<char>(size >> shift));
-    out.append(bytes);
+    std::array<char, 8> length{};
+    for (std::size_t i = 0; i < length.size(); ++i) length[i] = static_cast<char>(size >> (56 - 8 * i));
+    out.append(length.data(), length.size()).append(bytes);
 }
 
 }  // namespace nebis::base

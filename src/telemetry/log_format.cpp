@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/digest.hpp"
 #include "base/utf8.hpp"
 #include "telemetry/log.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/string.hpp>
 #include <boost/json/value.hpp>
-#include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
@@ -124,16 +124,8 @@ std::string json_line(const Event& event, std::chrono::system_clock::time_point 
 }
 
 std::string key_hash(std::string_view trace_id) {
-    std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-    unsigned size = 0;
-    if (EVP_Digest(trace_id.data(), trace_id.size(), digest.data(), &size, EVP_sha256(), nullptr) != 1) return {};
-    constexpr std::string_view hex = "0123456789abcdef";
-    std::string out;
-    for (std::size_t i = 0; i < 8; ++i) {
-        out += hex[digest[i] >> 4];
-        out += hex[digest[i] & 15];
-    }
-    return out;
+    const base::Digest digest = base::sha256(trace_id);
+    return base::to_hex({digest.data(), 8});
 }
 
 }  // namespace nebis::telemetry

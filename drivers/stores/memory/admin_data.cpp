@@ -19,10 +19,8 @@ void AdminData::add_entries(std::span<const SearchEntry> entries, StoreMillis no
     for (const SearchEntry& entry : entries) {
         const Serial serial = ++last_serial_;
         const StoreMillis expire_time = end_of_keep(now, entry.keep_millis);
-        entry_expiry_.emplace(expire_time, serial);
-        entries_.emplace(serial, StoredEntry{entry.trace_id, entry.tags, expire_time});
-        for (const std::int64_t tag : entry.tags)
-            if (tag != 0) entry_tags_.emplace(tag, serial);
+        entry_expiry_.emplace_hint(entry_expiry_.end(), expire_time, serial);
+        entries_.emplace_hint(entries_.end(), serial, StoredEntry{entry.trace_id, entry.tags, expire_time});
         if (entries_.size() > most_entries) erase_entry(entries_.begin()->first);
     }
 }
@@ -30,18 +28,18 @@ void AdminData::add_entries(std::span<const SearchEntry> entries, StoreMillis no
 void AdminData::erase_entry(Serial serial) noexcept {
     const auto at = entries_.find(serial);
     if (at == entries_.end()) return;
-    for (const std::int64_t tag : at->second.tags) entry_tags_.erase({tag, serial});
     entry_expiry_.erase({at->second.expire_time, serial});
     entries_.erase(at);
 }
 
 std::vector<std::string> AdminData::search(std::span<const std::int64_t> tags, std::size_t limit) const {
-    const std::lock_guard lock(mutex_);
+    const std::set<std::int64_t> wanted(tags.begin(), tags.end());
+    const auto is_wanted = [&](std::int64_t tag) { return tag != 0 && wanted.contains(tag); };
     std::set<std::string> found;
-    for (const std::int64_t tag : tags)
-        for (auto at = entry_tags_.lower_bound({tag, 0});
-             at != entry_tags_.end() && at->first == tag && found.size() < limit; ++at)
-            found.insert(entries_.at(at->second).trace_id);
+    // Searches are rare and the entries are limited, while an index of the tags would cost time for every request.
+    const std::lock_guard lock(mutex_);
+    for (auto at = entries_.begin(); at != entries_.end() && found.size() < limit; ++at)
+        if (std::ranges::any_of(at->second.tags, is_wanted)) found.insert(at->second.trace_id);
     return {found.begin(), found.end()};
 }
 

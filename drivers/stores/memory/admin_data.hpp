@@ -31,7 +31,7 @@ public:
 private:
     /// Counts the writes, so a lower number is older.
     using Serial = std::uint64_t;
-    /// Pairs of (tag, serial) or (expiry time, serial). The expiry is inserted before its item, so after a failed
+    /// Pairs of (expiry time, serial). The expiry is inserted before its item, so after a failed
     /// allocation it may refer to a serial that has no item.
     using Index = std::set<std::pair<std::int64_t, Serial>>;
     using NoteKey = std::pair<std::string, std::string>;
@@ -54,7 +54,7 @@ private:
     mutable std::mutex mutex_;
     Serial last_serial_ = 0;
     std::map<Serial, StoredEntry> entries_;
-    Index entry_tags_, entry_expiry_;
+    Index entry_expiry_;
     std::map<Serial, StoredNote> notes_;
     std::map<NoteKey, Serial> note_names_;
     Index note_expiry_;

@@ -482,6 +482,19 @@ void BatchQueue::submit(JobPtr job) {
     state.give_up(first);
 }
 
+void BatchQueue::submit_together(const std::vector<JobPtr>& jobs) {
+    State& state = *state_;
+    const auto lock = base::lock_with_spin(state.mutex);
+    if (state.stopping) return;
+    state.wake_worker(state_);  // first, because a push may throw; the worker needs the mutex
+    for (const JobPtr& job : jobs) {
+        if (state.full(*job))
+            state.runner->refused();
+        else
+            state.push(job);
+    }
+}
+
 void BatchQueue::work(const std::shared_ptr<State>& shared) {
     base::is_engine_thread = true;
     State& state = *shared;

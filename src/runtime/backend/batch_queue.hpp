@@ -69,6 +69,8 @@ public:
 
     /// Returns at once and later calls `job->sink`. A refusal is reported on the calling thread.
     void submit(std::shared_ptr<Job> job);
+    /// For jobs without a sink. No worker starts before all are queued. Those that do not fit are dropped.
+    void submit_together(const std::vector<std::shared_ptr<Job>>& jobs);
 
     /// If the queue is idle, runs the jobs as one batch on this thread, and calls their sinks in order. Otherwise
     /// returns false. The jobs are of different kinds, and `second` may be null.

@@ -9,6 +9,8 @@
 namespace nebis::runtime {
 namespace {
 
+constexpr std::chrono::milliseconds hold_time{5};
+
 /// The result of a row that the driver leaves unset. The text is short, because one is created for every row.
 Error unset() { return {ErrorKind::internal, "no result set"}; }
 
@@ -55,6 +57,11 @@ std::shared_ptr<GateClient> GateClient::make(std::shared_ptr<Gate> gate, const C
                                              base::TimerQueue& timers, ClientMetrics reporter) {
     std::shared_ptr<GateClient> client(new GateClient(std::move(gate), options, std::move(reporter)));
     if (!client->direct()) client->create_queue(client, {.what = "lock service"}, timers);
+    client->schedule_held_ = [&timers, weak = std::weak_ptr(client)] {
+        timers.at(Clock::now() + hold_time, [weak] {
+            if (const auto alive = weak.lock()) alive->submit_held();
+        });
+    };
     return client;
 }
 
@@ -120,6 +127,36 @@ void GateClient::submit(const std::shared_ptr<GateJob>& job) {
     if (queue_) return queue_->submit(job);
     run_unqueued(job.get());
     if (job->sink) std::exchange(job->sink, nullptr)->job_done(job, std::nullopt);
+}
+
+void GateClient::submit_soon(std::shared_ptr<GateJob> job) {
+    if (const std::lock_guard lock(held_mutex_); schedule_held_ && queue_) {
+        if (held_.empty()) schedule_held_();
+        held_.push_back(std::move(job));
+        return;
+    }
+    submit(job);
+}
+
+void GateClient::submit_held() noexcept {
+    std::vector<std::shared_ptr<GateJob>> jobs;
+    {
+        const std::lock_guard lock(held_mutex_);
+        jobs.swap(held_);
+    }
+    try {
+        if (!jobs.empty() && !admit()) queue_->submit_together({jobs.begin(), jobs.end()});
+    } catch (const std::exception&) {  // out of memory; the locks expire
+    }
+}
+
+void GateClient::stop() {
+    {
+        const std::lock_guard lock(held_mutex_);
+        schedule_held_ = nullptr;
+    }
+    submit_held();
+    ClientBase::stop();
 }
 
 Result<void> GateClient::evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis,

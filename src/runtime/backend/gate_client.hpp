@@ -6,9 +6,11 @@
 
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 namespace nebis::runtime {
 
@@ -56,6 +58,10 @@ public:
     std::optional<Error> run(const std::shared_ptr<GateJob>& job);
     /// Returns at once. If the job has no sink, its result is dropped.
     void submit(const std::shared_ptr<GateJob>& job);
+    /// For a job that no caller waits for: holds it for a few milliseconds, so that several share a round trip.
+    void submit_soon(std::shared_ptr<GateJob> job);
+    /// Sends the jobs that are being held, and stops the queue.
+    void stop();
     /// Used by purge; see `GateSession::evict`. Blocks.
     Result<void> evict(std::string_view trace_id, const Owner* take, std::int64_t lease_millis, Deadline deadline);
 
@@ -71,6 +77,11 @@ private:
     void count_failure(const Error* cause, Clock::time_point now, Deadline deadline) override;
     void run_batch(std::span<Job* const> batch) noexcept override;
     void send(std::span<Job* const> batch);
+    void submit_held() noexcept;
+
+    std::mutex held_mutex_;
+    std::vector<std::shared_ptr<GateJob>> held_;
+    std::function<void()> schedule_held_;  ///< empty after `stop`
 };
 
 }  // namespace nebis::runtime

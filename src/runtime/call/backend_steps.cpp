@@ -16,6 +16,8 @@ namespace nebis::runtime {
 namespace {
 
 constexpr std::chrono::milliseconds max_leave_time{5'000};
+/// With this many calls in progress, a release soon gets company.
+constexpr std::int64_t busy_calls = 16;
 
 }  // namespace
 
@@ -77,7 +79,12 @@ Call::Next Call::leave(const Action& action) {
     }
     std::shared_ptr<const void> keeps = shared_from_this();
     if (action.keep) answers_.attach_result(request);
-    gate.submit(std::make_shared<GateJob>(request, deadline, std::move(keeps)));
+    auto job = std::make_shared<GateJob>(request, deadline, std::move(keeps));
+    // A duplicate that meets the lock of a finished request reads its record, so that release can wait.
+    if (request.result && ctx_.engine->drain.calls() >= busy_calls)
+        gate.submit_soon(std::move(job));
+    else
+        gate.submit(job);
     return make_event(Event::Kind::proceed, false);
 }
 

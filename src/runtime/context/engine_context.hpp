@@ -44,6 +44,7 @@ public:
     bool closed() const noexcept { return closed_.load(); }
     void close() noexcept { closed_.store(true); }
 
+    std::int64_t calls() const noexcept { return calls_.load(std::memory_order_relaxed); }
     void enter() noexcept { calls_.fetch_add(1); }
     void leave() noexcept {
         if (calls_.fetch_sub(1) == 1 && closed()) {

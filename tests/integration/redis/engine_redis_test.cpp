@@ -14,6 +14,7 @@
 #include <atomic>
 #include <filesystem>
 #include <functional>
+#include <latch>
 #include <thread>
 #include <vector>
 
@@ -151,6 +152,28 @@ TEST(RedisEngine, S29_a_duplicate_replays_from_Redis_without_touching_the_store)
     EXPECT_EQ(again.response.body, "made");
     EXPECT_EQ(two.store->calls(), before);
     EXPECT_NE(two.engine.metrics().find(R"(nebis_result_cache_total{cache="gate",result="hit"} 1)"), std::string::npos);
+}
+
+TEST(RedisEngine, a_busy_engine_releases_every_lock_also_if_it_closes_at_once) {
+    constexpr std::size_t callers = 32;
+    for (const bool closes : {false, true}) {
+        Service service;
+        std::optional<Instance> one = service.instance({}, false, ", budget-millis: 20s, lock-expire-millis: 60s");
+        std::latch all_running(callers);
+        const Handler handler([&](const Request&, Execution&) {
+            all_running.arrive_and_wait();
+            return Response{201, {}, "made", false};
+        });
+        {
+            std::vector<std::jthread> threads;
+            for (std::size_t i = 0; i < callers; ++i)
+                threads.emplace_back(
+                    [&, i] { one->engine.run(one->operation, order_request("k" + std::to_string(i)), handler); });
+        }
+        if (closes) one.reset();
+        EXPECT_TRUE(eventually([&] { return service.redis().ask({"KEYS", "idempotent:lock:*"}).elements.empty(); }));
+        EXPECT_TRUE(has_result(service.redis()));
+    }
 }
 
 TEST(RedisEngine, S52_results_rest_sealed_in_Redis_and_one_that_does_not_open_is_dropped) {
