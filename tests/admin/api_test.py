@@ -90,7 +90,7 @@ class Settle(AdminTest):
         commands = re.findall("^nebis (records .*)", page.replace("9f2c41d07be35a68", self.record["id"]), re.MULTILINE)
         self.assertEqual(len(commands), 3)
         for command in commands:
-            result = self.run_program(NEBIS, *shlex.split(command), *["--yes"] * ("settle" in command))
+            result = self.run_program(NEBIS, *shlex.split(command), *["--yes"] * ("settle" in command.split()))
             self.assertEqual(result.returncode, 0, result.stderr)
         retry = self.pay("pay-1")
         self.assertEqual((retry.status, retry.json()), (201, {"id": 7}))

@@ -18,9 +18,10 @@ from postgres_login import sql
 
 REDIS = {"driver": "redis", "address": os.environ["NEBIS_TEST_REDIS"]}
 PATIENT = "--set budget-millis=30s lock-expire-millis=60s"
-WITHOUT_CONFIGURATION = {"completion", "conformance", "config schema"}
+INIT = {"init gateway", "init spring", "init cpp"}
+WITHOUT_CONFIGURATION = {"completion", "conformance", "config schema"} | INIT
 SERVERS = {"gateway", "dashboard"}
-OWN_FORMAT = {"completion", "config schema", "config show"}
+OWN_FORMAT = {"completion", "config schema", "config show"} | INIT
 # The arguments that a subcommand needs, and the error that shows that it has read the store or the configuration.
 # Subcommands that are not listed must succeed without arguments. ID stands for an unknown record.
 CALLS = {

@@ -135,7 +135,7 @@ class Pages(PageTest):
         self.browser.call("POST", "/refresh", {})
         self.find("a", "First page")
         self.assertCountEqual(first_page + self.texts(".row-link"), [f"ship-{number}" for number in range(52)])
-        self.assertEqual(self.texts(".chips [aria-pressed=true]"), ["Success"])
+        eventually(lambda: self.texts(".chips [aria-pressed=true]") == ["Success\n52"], "the chosen status")
         self.assertEqual(len(self.export("nebis-records.csv")), 52)
 
         for text in ("secret-key", record["id"], record["cause"]["request_id"]):

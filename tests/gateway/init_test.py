@@ -14,7 +14,7 @@ class Init(GatewayTest):
         return result.stdout + result.stderr
 
     def test_the_printed_command_protects_the_service(self):
-        stores = [[], ["--store", f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/app"],
+        stores = [[], ["--store", f"postgres://app@{os.environ['NEBIS_TEST_POSTGRES']}/postgres"],
                   ["--store", f"redis://{os.environ['NEBIS_TEST_REDIS']}"], ["--store", "jdbc:sqlite:${FILE}"]]
         for store in stores:
             command = self.init("gateway", "--upstream", self.service.url, *store).splitlines()[-1].split()
