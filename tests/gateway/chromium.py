@@ -45,16 +45,21 @@ class Chromium:
         return self.call("POST", "/goog/cdp/execute", {"cmd": command, "params": parameters})
 
 
+def start_driver(stack, folder):
+    """Returns its port, or None if it has ended: it picks a free IPv6 port, and exits if that is taken in IPv4."""
+    log = folder / "chromedriver.log"
+    driver = stack.enter_context(subprocess.Popen(["chromedriver", "--port=0"], env=ENVIRONMENT | {"HOME": str(folder)},
+                                                  stdout=stack.enter_context(log.open("wb"))))
+    stack.callback(driver.terminate)
+    started = re.compile(r"successfully on port (\d+)\.")
+    eventually(lambda: started.search(log.read_text()) or driver.poll() is not None, "chromedriver")
+    return int(started.search(log.read_text())[1]) if driver.poll() is None else None
+
+
 @contextlib.contextmanager
 def start_chromium():
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="nebis-web-", ignore_cleanup_errors=True)))
-        log = folder / "chromedriver.log"
-        driver = stack.enter_context(subprocess.Popen(
-            ["chromedriver", "--port=0"], env=ENVIRONMENT | {"HOME": str(folder)},
-            stdout=stack.enter_context(log.open("wb"))))
-        stack.callback(driver.terminate)
-        started = eventually(lambda: re.search(r"successfully on port (\d+)\.", log.read_text()), "chromedriver")
-        browser = Chromium(int(started[1]), folder)
+        browser = Chromium(eventually(lambda: start_driver(stack, folder), "a port for chromedriver"), folder)
         stack.callback(browser.call, "DELETE", "")
         yield browser
