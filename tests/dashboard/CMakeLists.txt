@@ -9,4 +9,6 @@ if(NEBIS_BUILD_DASHBOARD)
         nebis_script_test(dashboard.steps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/steps_test.py" $<TARGET_FILE:nebis>
                           NEEDS steps_checkout LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endif()
+    nebis_script_test(docs.site COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/site_test.py" $<TARGET_FILE:nebis>
+                      LABELS integration long TIMEOUT 900 SERIAL ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()

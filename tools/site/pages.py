@@ -6,8 +6,17 @@ from pathlib import Path
 
 CODE_OR_LINK = re.compile(r"(?P<before>\]\(|^\[[^\]\n]+\]: )(?P<path>[^\s#):]+)(?=[#)\n])|```.*?```|`[^`\n]*`",
                           re.DOTALL | re.MULTILINE)
+CODE_OR_LIST_ITEM = re.compile(r"^```(?s:.*?)^```|^(?P<marker>\d\. |- ).*(\n+  .*)+", re.MULTILINE)
 SHOWN_AS_THEY_ARE = (".png", ".svg", ".json", ".txt")
 NOT_SEARCHED = "---\nsearch: {exclude: true}\n---\n\n"
+
+
+def indent_list_item(item: re.Match[str]) -> str:
+    """MkDocs needs four spaces for the content of an item, and an empty line after an item with paragraphs."""
+    if not item["marker"]:
+        return item[0]
+    text = item[0].replace("\n" + " " * len(item["marker"]), "\n    ")
+    return text + "\n" if "\n\n" in text else text
 
 
 class Pages:
@@ -41,7 +50,7 @@ class Pages:
             self.started.add(path)
             head = "" if folder.partition("/")[0] in (".", "docs") else NOT_SEARCHED
             text = CODE_OR_LINK.sub(follow, text).replace("<details>", "<details markdown>")
-            self.write(path, (head + text).encode())
+            self.write(path, (head + CODE_OR_LIST_ITEM.sub(indent_list_item, text)).encode())
         return path
 
     def write(self, path: str, content: bytes) -> None:
