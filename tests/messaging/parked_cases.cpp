@@ -83,7 +83,8 @@ TEST_F(ParkedMessages, a_message_with_steps_resumes_when_its_unknown_step_is_set
     ASSERT_TRUE(lists(1));
     EXPECT_EQ(listed()[0].reason, "outcome-unknown");
     const RecordView request = Admin(engine_).show(listed()[0].record_id).value();
-    cli("records settle --yes --reason checked --happened " + request.progress.value().steps.at(1).record_id);
+    cli("records settle --yes --reason checked --happened --body null " +
+        request.progress.value().steps.at(1).record_id);
     ASSERT_TRUE(lists(0));
     EXPECT_THAT(effects_.all(), testing::UnorderedElementsAre("reserve", "charge", "points"));
 }

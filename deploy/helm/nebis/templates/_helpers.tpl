@@ -1,34 +1,35 @@
 {{- define "nebis.settings" -}}
-defaults: "0.4"
-service: {{ .Release.Name | quote }}
-gateway:
-  listen: 0.0.0.0:8080
-  admin: 0.0.0.0:9090
-  drain-notice-millis: 5s
-  drain-timeout-millis: {{ .Values.drainSeconds | int }}s
-  max-buffered-bytes: 128MiB
-  upstreams:
-    default:
-      urls: ["http://127.0.0.1:{{ .Values.app.port | int }}"]
-      {{- with .Values.app.healthPath }}
-      health-path: {{ quote . }}
-      {{- end }}
-dashboard:
-  password-file: /run/secrets/nebis/dashboard-users
-  operators: [admin]
-datasources:
-  primary:
-    url: {{ required "set store.url, such as postgres://nebis@postgres/nebis" .Values.store.url | quote }}
-    password-file: /run/secrets/nebis/db-password
+nebis:
+  idempotent:
+    defaults: "0.4"
+    service: {{ .Release.Name | quote }}
+    gateway:
+      listen: 0.0.0.0:8080
+      admin: 0.0.0.0:9090
+      drain-notice-millis: 5s
+      drain-timeout-millis: {{ .Values.drainSeconds | int }}s
+      max-buffered-bytes: 128MiB
+      upstreams:
+        default:
+          urls: ["http://127.0.0.1:{{ .Values.app.port | int }}"]
+          {{- with .Values.app.healthPath }}
+          health-path: {{ quote . }}
+          {{- end }}
+    dashboard:
+      password-file: /run/secrets/nebis/dashboard-users
+      operators: [admin]
+    datasources:
+      primary:
+        url: {{ required "set store.url, such as postgres://nebis@postgres/nebis" .Values.store.url | quote }}
+        password-file: /run/secrets/nebis/db-password
 {{- end }}
 
 {{- define "nebis.file" -}}
 {{- if regexMatch "//[^/@]*:[^@]*@|[?&]password=" .Values.store.url }}
 {{- fail "store.url has a password, which would be in a ConfigMap; put it into the Secret's key db-password" }}
 {{- end -}}
-nebis:
-  idempotent:
-    {{- mergeOverwrite (include "nebis.settings" . | fromYaml) .Values.settings | toYaml | nindent 4 }}
+{{- $own := dict "nebis" (dict "idempotent" .Values.settings) }}
+{{- mergeOverwrite (include "nebis.settings" . | fromYaml) $own | toYaml }}
 {{- end }}
 
 {{- define "nebis.container" -}}

@@ -206,7 +206,7 @@ TEST_F(Steps, a_request_is_held_once_its_finished_steps_may_have_expired) {
 TEST_F(Steps, changed_code_resumes_only_if_it_has_all_the_earlier_steps) {
     interrupt(shop(), "charge", StepFault::after);
     EXPECT_EQ(shop({"reserve", "pay", "points"}).run_all().outcome, Outcome::outcome_unknown);
-    EXPECT_EQ(shop({}).run_all().outcome, Outcome::outcome_unknown) << "code without steps";
+    EXPECT_EQ(shop({}).run_all().outcome, Outcome::unavailable) << "code without steps";
     EXPECT_EQ(shop({"charge", "mail", "reserve", "points"}).run_all().outcome, Outcome::fresh);
     EXPECT_THAT(effects_, ElementsAre("reserve", "charge", "mail", "points"));
 }

@@ -4,6 +4,7 @@
 #include "identify/request_forms.hpp"
 #include "nebis/admin_store.hpp"
 #include "nebis/messaging_source.hpp"
+#include "nebis/step.hpp"
 #include "nebis/testing.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
@@ -252,7 +253,7 @@ Scrapes backlog() {
         return std::chrono::duration_cast<milliseconds>(now).count() + ahead;
     }});
     const Engine engine =
-        engine_on(store, settings("lock-expire-millis: 100, budget-millis: 50, processing-timeout-millis: 0, "
+        engine_on(store, settings("lock-expire-millis: 100, budget-millis: 50, processing-timeout-millis: 5m, "
                                   "record-expire-hours: 1, scheduler-enabled: false"));
     const Operation order = engine.operation(policy_of("order")).value();
     const Deadline soon = std::chrono::steady_clock::now() + std::chrono::seconds(20);
@@ -452,7 +453,7 @@ Scrape observed_refusals() {
     const Counting counting;
     Policy small = policy_of("small"), generated = policy_of("generated");
     small.max_request_bytes = 1024;
-    generated.key = generator({});
+    generated.key = {};
     generated.key_generator = std::make_shared<Unavailable>();
     const Operation look = engine.operation(small).value();
     engine.run(look, request_with("unknown"), throwing(OutcomeUnknown("?")));
@@ -498,6 +499,28 @@ Scrapes observed_and_limited() {
     return {seen, observed_refusals()};
 }
 TEST(EngineMetrics, observe_mode_and_quotas_are_counted) { observed_and_limited(); }
+
+Scrapes unfinished() {
+    const Engine engine = engine_on(memory::store(), settings("scheduler-enabled: false, lock-expire-millis: 3s"));
+    Policy policy = policy_of("checkout");
+    policy.steps = {"charge"};
+    const auto charge = engine.step(policy, {.operation = "charge"}, [] {});
+    const Operation checkout = engine.operation(policy).value();
+    const Handler stopping([&](const Request&, Execution& request) -> Response {
+        charge(request);
+        throw NotExecuted("stopped");
+    });
+    for (int i = 0; i < 2; ++i) engine.run(checkout, request_with("k"), stopping);
+    EXPECT_TRUE(eventually([&] {
+        (void)engine.recover_now();
+        return scrape(engine).words(true).contains("nebis_oldest_unfinished_age_seconds");
+    }));
+    const auto seen = scrape(engine);
+    EXPECT_EQ(seen[R"(nebis_unfinished_records{operation="checkout"})"], 1);
+    EXPECT_EQ(seen[R"(nebis_unknown_records{operation="checkout"})"], 0);
+    return {seen};
+}
+TEST(EngineMetrics, an_unfinished_request_is_not_counted_as_unknown) { unfinished(); }
 
 Scrapes deaf_log() {
     Engine::Parts parts;
@@ -633,7 +656,7 @@ TEST(EngineMetrics, every_metric_and_every_word_of_its_labels_is_written_by_an_e
     std::set<std::string> moved;
     for (const auto drive :
          {lock_service_away, store_away, overload, lost_replies, renewals, backlog, every_day, taken_over, caches,
-          observed_and_limited, deaf_log, used_again, failing_reports, consumed, paused_consumer})
+          observed_and_limited, deaf_log, used_again, failing_reports, consumed, paused_consumer, unfinished})
         for (const Scrape& seen : drive()) moved.merge(seen.words(true));
 
     telemetry::Metrics all;
