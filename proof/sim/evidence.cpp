@@ -49,6 +49,7 @@ AtWork::AtWork(Evidence& evidence, const std::string& trace_id, Nanos deadline) 
     Schedule& schedule = Schedule::the();
     const auto batch = evidence.batches.find(schedule.self());
     work_.keys = batch == evidence.batches.end() ? std::vector{trace_id} : batch->second;
+    if (batch != evidence.batches.end() && evidence.steps.contains(trace_id)) work_.keys.push_back(trace_id);
     work_.node = schedule.node();
     work_.from = schedule.now();
     work_.deadline = deadline;

@@ -48,7 +48,9 @@ public:
             return {std::nullopt, false};
         }
         auto letter = std::make_shared<std::optional<Reply>>();
-        const auto arrive = [this, letter, trip, serve = std::move(serve)] {
+        const auto arrive = [this, letter, trip, asked, until, node = schedule.node(), serve = std::move(serve)] {
+            if (down_ && to_store_ && trip.again == 0 && asked < until)  // the caller may be killed before it notices
+                evidence_.store_was_silent(node, asked, std::min(until, trip.breaks));
             if (down_) return;
             serve([letter, trip](Reply reply) {
                 if (trip.reply_lost) return;

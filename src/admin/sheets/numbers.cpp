@@ -11,10 +11,8 @@ namespace {
 
 /// Only known codes, because "INV 123" is no amount.
 constexpr std::string_view currencies =
-    "US$ HK$ NT$ R$ A$ C$ S$ $ € £ ¥ ￥ ₹ ₩ ₽ ₺ ₫ ₱ ฿ ₪ ₴ ₦ 元 円 zł Kč kr Ft RMB AED ARS AUD BRL CAD CHF "
-    "CLP "
-    "CNY "
-    "COP "
+    "US$ HK$ NT$ R$ A$ C$ S$ $ € £ ¥ ￥ ₹ ₩ ₽ ₺ ₫ ₱ ฿ ₪ ₴ ₦ 元 円 zł Kč kr Ft "
+    "RMB AED ARS AUD BRL CAD CHF CLP CNY COP "
     "CZK DKK EGP EUR GBP HKD HUF IDR ILS INR JPY KRW KWD MXN MYR NGN NOK NZD PHP PLN RON RUB SAR SEK SGD THB TRY TWD "
     "UAH USD VND ZAR";
 

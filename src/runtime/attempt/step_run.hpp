@@ -28,7 +28,7 @@ struct StepCall {
 bool can_resume(const Record& record, const payload::StoredSteps& stored, const std::vector<std::string>& declared,
                 StoreMillis now);
 
-/// The steps of one attempt of a request. **Threads**: `resume` is called before the handler starts; the rest is safe.
+/// The steps of one attempt of a request. **Threads**: resuming precedes the handler; the rest is safe.
 class StepRun {
 public:
     using Clock = std::chrono::steady_clock;
@@ -59,6 +59,7 @@ public:
     /// finished step could then run again.
     bool resume(const Record& record, const payload::StoredSteps& stored, StoreMillis now);
     /// True if steps of an earlier attempt may belong to this one.
+    void cancel_resume() noexcept { resume_end_.reset(); }
     bool resumed() const noexcept { return resume_end_.has_value(); }
 
     /// Notes that a step is called. `key` stands for its name and item.

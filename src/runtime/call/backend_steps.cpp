@@ -250,6 +250,7 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
         if (event.version == 0) event.version = outcome.record->version;
         answers_.set_record(*std::move(outcome.record), outcome.now);
     }
+    if (outcome.kind == Kind::acquired || event.ours) steps_.claimed(outcome.attempts);
     if (outcome.kind == Kind::acquired)
         quota_.settle(outcome.attempts == 1);
     else if (outcome.kind != Kind::late)
@@ -343,7 +344,10 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
     else if (ambiguous_)
         ambiguous_ = telemetry::Resolved::not_applied;  // unless it arrives late, which the next begin shows
     if (outcome->record) {
-        if (event.row.ours) quota_.settle(outcome->record->attempts == 1);
+        if (event.row.ours) {
+            quota_.settle(outcome->record->attempts == 1);
+            steps_.claimed(outcome->record->attempts);
+        }
         answers_.set_record(*std::move(outcome->record), outcome->now);
     }
     return event;

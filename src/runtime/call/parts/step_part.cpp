@@ -127,6 +127,13 @@ bool StepPart::resumes(const BeginOutcome& outcome) {
     return take_over_;
 }
 
+/// If the record was purged just before the take-over, the claim is a new record with the old steps. It is given back.
+void StepPart::claimed(std::uint64_t attempts) noexcept {
+    if (attempts != 1 || !resumed()) return;
+    ctx_.execution.steps->cancel_resume();
+    purged_ = true;
+}
+
 bool StepPart::is_unfinished(const Record& record, StoreMillis now) const {
     return resumable_steps(record, now).has_value();
 }
@@ -141,6 +148,8 @@ void StepPart::complete(FinishRequest& request) {
 }
 
 std::optional<Error> StepPart::reason_not_to_start() const {
+    if (purged_)
+        return Error(ErrorKind::unavailable, "the request was purged while this retry resumed it; retry again");
     if (!parent_ || (parent_->holds_lease() && parent_->steps->may_start_step())) return std::nullopt;
     return Error(ErrorKind::unavailable, "the step did not start, because the time of its request's attempt is over");
 }

@@ -22,6 +22,8 @@ public:
 
     /// Returns true if the begin has found an unfinished request. The next begin then takes it over.
     bool resumes(const BeginOutcome& outcome);
+    /// Takes the count of attempts in the record that this call has claimed.
+    void claimed(std::uint64_t attempts) noexcept;
     bool take_over() noexcept { return std::exchange(take_over_, false); }
     bool resumed() const noexcept { return ctx_.execution.steps && ctx_.execution.steps->resumed(); }
     /// True if a retry would resume the request of this UNKNOWN record.
@@ -45,6 +47,7 @@ private:
     std::string mark_;
     std::uint8_t take_overs_ = 0;
     bool take_over_ = false;
+    bool purged_ = false;
 };
 
 }  // namespace nebis::runtime

@@ -4,6 +4,7 @@
 #include "nebis/testing.hpp"
 #include "runtime/attempt/execution_state.hpp"
 #include "support/temporary_folder.hpp"
+#include "unit/runtime/faulty_store.hpp"
 #include "unit/runtime/support.hpp"
 
 #include <gmock/gmock.h>
@@ -247,6 +248,23 @@ TEST_F(Steps, a_purged_request_runs_all_steps_again_but_is_never_settled_as_not_
                 HasSubstr("the finished ones would run again"));
     ASSERT_TRUE(service.engine.purge(checkout, request_with("k"), "a test").value());
     service.run_all();
+    EXPECT_THAT(effects_, ElementsAre("reserve", "reserve", "charge"));
+}
+
+TEST_F(Steps, a_purge_during_a_resume_also_runs_all_steps_again) {
+    const Shop admin = shop({"reserve", "charge"});
+    interrupt(admin, "charge", StepFault::before);
+    const auto scripted = std::make_shared<FaultyStore>(store_);
+    store_ = scripted;
+    std::atomic<int> begins{0};
+    const Shop service = shop({"reserve", "charge"});
+    scripted->script([&](const std::string& call) {
+        if (call == "begin" && ++begins == 2)
+            (void)admin.engine.purge(admin.engine.operation(admin.policy).value(), request_with("k"), "a test");
+        return Fault::none;
+    });
+    EXPECT_EQ(service.run_all().outcome, Outcome::unavailable);
+    EXPECT_TRUE(eventually([&] { return service.run_all().outcome == Outcome::fresh; }));
     EXPECT_THAT(effects_, ElementsAre("reserve", "reserve", "charge"));
 }
 
