@@ -39,6 +39,7 @@ protected:
         };
         sqlite3* file = nullptr;
         EXPECT_EQ(sqlite3_open(path().c_str(), &file), SQLITE_OK);
+        sqlite3_busy_timeout(file, 20'000);  // the engines write their reports in the background
         EXPECT_EQ(sqlite3_exec(file, sql, add, &rows, nullptr), SQLITE_OK) << sqlite3_errmsg(file);
         sqlite3_close_v2(file);
         return rows;
