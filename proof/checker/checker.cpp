@@ -167,7 +167,8 @@ private:
     void removed(const RowChange& change) {
         const std::uint64_t last = change.before->version;
         for (const Effect& effect : key_.effects)
-            if (effect.token > last && effect.at + 1000 < change.earliest())
+            if (effect.token > last && effect.at + 1000 < change.earliest() &&
+                !key_.forgotten.claims.contains(effect.token))
                 violation(1, "token " + std::to_string(effect.token) + " had its effect before version " +
                                  std::to_string(last) + " was removed");
         if (run_.purged_lives < 0) return;
@@ -260,7 +261,7 @@ private:
                 if (!fresh && owner->second != now.owner && !settles && !change.by_operator)
                     violation(7, "version " + std::to_string(now.version) + " is written by another owner");
                 // What comes once the lease is over explains nothing: the owner had failed before.
-                if (now.status == RecordStatus::unknown && key_.steps.empty() &&
+                if (now.status == RecordStatus::unknown && key_.steps.empty() && !follows_a_long_rollback(change) &&
                     !struck(now.instance, begun, std::min(held_until(), change.latest())))
                     violation(11, "version " + std::to_string(now.version) + " became UNKNOWN without a fault");
                 conclusion(now);
@@ -327,6 +328,15 @@ private:
             violation(10, "version " + std::to_string(change.before->version) + " stayed in progress for " +
                               std::to_string((ended - over) / 1000) + " ms after its lease, " +
                               std::to_string(calm / 1000) + " ms of them without a fault");
+    }
+
+    /// A transaction's lock keeps renewals out. If it rolls back after the lease, recovery can precede the owner's
+    /// FAIL.
+    bool follows_a_long_rollback(const RowChange& change) const {
+        if (!key_.atomic || held_until() <= held_until_ || &change == &key_.rows.back()) return false;
+        const auto& next = std::next(&change)->after;
+        return next && next->status == RecordStatus::fail && next->version == change.after->version &&
+               next->owner == change.after->owner;
     }
 
     /// The last lease that was given, or the transaction that outlasted it.

@@ -299,6 +299,7 @@ TEST_F(HttpContract, B105_a_damaged_record_is_refused_with_its_id_and_counted_an
         EXPECT_TRUE(replayed(post("k")));
         sqlite3* db = nullptr;
         ASSERT_EQ(sqlite3_open(file.c_str(), &db), SQLITE_OK);
+        sqlite3_busy_timeout(db, 20'000);
         ASSERT_EQ(sqlite3_exec(db, "UPDATE idempotent_record SET response_body = x'00'", nullptr, nullptr, nullptr),
                   SQLITE_OK);
         sqlite3_close(db);

@@ -48,6 +48,7 @@ protected:
         }
         sqlite3* file = nullptr;
         ASSERT_EQ(sqlite3_open(folder_.file("r.db").c_str(), &file), SQLITE_OK);
+        sqlite3_busy_timeout(file, 20'000);
         EXPECT_EQ(sqlite3_exec(file, sql.c_str(), nullptr, nullptr, nullptr), SQLITE_OK) << sqlite3_errmsg(file);
         sqlite3_close(file);
     }
