@@ -28,6 +28,7 @@ public:
         const auto start = Clock::now();
         {
             std::vector<std::jthread> threads;
+            threads.reserve(callers_.size());
             for (Caller& caller : callers_)
                 threads.emplace_back([&] {
                     for (std::size_t n = 0; n < each; ++n) {

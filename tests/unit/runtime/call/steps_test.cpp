@@ -3,6 +3,7 @@
 #include "nebis/sqlite.hpp"
 #include "nebis/testing.hpp"
 #include "runtime/attempt/execution_state.hpp"
+#include "support/eventually.hpp"
 #include "support/temporary_folder.hpp"
 #include "unit/runtime/faulty_store.hpp"
 #include "unit/runtime/support.hpp"
@@ -264,7 +265,7 @@ TEST_F(Steps, a_purge_during_a_resume_also_runs_all_steps_again) {
         return Fault::none;
     });
     EXPECT_EQ(service.run_all().outcome, Outcome::unavailable);
-    EXPECT_TRUE(eventually([&] { return service.run_all().outcome == Outcome::fresh; }));
+    EXPECT_TRUE(test::eventually([&] { return service.run_all().outcome == Outcome::fresh; }));
     EXPECT_THAT(effects_, ElementsAre("reserve", "reserve", "charge"));
 }
 
