@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/audit_actions.hpp"
 
-#include "base/ascii.hpp"
+#include "net/text.hpp"
 #include "telemetry/audit_id.hpp"
 
 #include <algorithm>
@@ -18,9 +18,7 @@ bool in_same_action(const AuditEntry& a, const AuditEntry& b) {
 }
 
 bool passes(const AuditEntry& entry, const AuditFilter& filter) {
-    const auto has_text = [&](const std::string* text) {
-        return !std::ranges::search(*text, filter.text, {}, base::lower, base::lower).empty();
-    };
+    const auto has_text = [&](const std::string* text) { return contains_ignoring_case(*text, filter.text); };
     const std::array texts{&entry.actor, &entry.source, &entry.reason, &entry.operation, &entry.record_id};
     return (filter.action.empty() || entry.action == filter.action) &&
            (filter.text.empty() || std::ranges::any_of(texts, has_text));

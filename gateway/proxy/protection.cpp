@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "proxy/protection.hpp"
 
-#include "base/ascii.hpp"
 #include "base/digest.hpp"
 #include "headers.hpp"
+#include "net/text.hpp"
 #include "proxy/attempt.hpp"
 #include "proxy/body_budget.hpp"
 #include "proxy/forwarding.hpp"
@@ -127,9 +127,8 @@ std::function<Mismatch()> mismatch_job(const Client& client, Request request) {
 }
 
 const Field* find_key_like_header(const Head& request) {
-    const auto found = std::ranges::find_if(request.fields, [](const Field& field) {
-        return !std::ranges::search(field.name, std::string_view("idempoten"), {}, base::lower).empty();
-    });
+    const auto found = std::ranges::find_if(
+        request.fields, [](const Field& field) { return contains_ignoring_case(field.name, "idempoten"); });
     return found == request.fields.end() ? nullptr : &*found;
 }
 
