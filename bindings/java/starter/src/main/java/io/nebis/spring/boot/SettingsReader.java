@@ -20,6 +20,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyS
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.origin.Origin;
+import org.springframework.boot.origin.OriginProvider;
 import org.springframework.boot.origin.PropertySourceOrigin;
 import org.springframework.boot.origin.SystemEnvironmentOrigin;
 import org.springframework.core.env.Environment;
@@ -94,8 +95,9 @@ final class SettingsReader {
 
     private void readProperty(ConfigurationProperty property, Map<String, Written> found) {
         Origin origin = property.getOrigin();
-        if (origin instanceof PropertySourceOrigin place && place.getOrigin() != null) {
-            origin = place.getOrigin();
+        // In early releases of Boot 3.2, a PropertySourceOrigin does not wrap another origin.
+        if (origin instanceof OriginProvider wrapper && wrapper.getOrigin() != null) {
+            origin = wrapper.getOrigin();
         } else if (origin instanceof PropertySourceOrigin place
                 && place.getPropertySource() instanceof SystemEnvironmentPropertySource) {
             origin = new SystemEnvironmentOrigin(place.getPropertyName());
