@@ -24,7 +24,6 @@ import org.springframework.amqp.core.Message;
 import org.springframework.amqp.core.MessagePostProcessor;
 import org.springframework.amqp.core.MessageProperties;
 import org.springframework.amqp.rabbit.listener.AbstractMessageListenerContainer;
-import org.springframework.amqp.rabbit.listener.ConditionalRejectingErrorHandler;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -39,6 +38,10 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
     private static final Log LOG = LogFactory.getLog(RabbitContainer.class);
     private static final int PREFETCH_DIVISOR = 8;
     private static final Set<String> SETTLING = Set.of("basicAck", "basicNack", "basicReject");
+    /** Spring AMQP 4.1 has moved the class, and has left a subclass in the old package. */
+    private static final Set<String> DEFAULT_ERROR_HANDLERS = Set.of(
+            "org.springframework.amqp.rabbit.listener.ConditionalRejectingErrorHandler",
+            "org.springframework.amqp.listener.ConditionalRejectingErrorHandler");
 
     /**
      * A message before any code has changed it.
@@ -62,11 +65,9 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
         this.container = container;
         this.subscriptions = subscriptions;
         this.methods = methods;
-        Object strategy = ListenerAdapter.field(field("errorHandler"), "exceptionStrategy");
         ownErrorHandling = hasOwnAdviceOrHandler || !canRequeue()
                 || !isManual() && Boolean.FALSE.equals(field("defaultRequeueRejected"))
-                || field("errorHandler").getClass() != ConditionalRejectingErrorHandler.class
-                || strategy.getClass() != ConditionalRejectingErrorHandler.DefaultExceptionStrategy.class;
+                || !isDefaultErrorHandler(field("errorHandler"));
         if (field("afterReceivePostProcessors") instanceof Collection<?> own) {
             own.forEach(processor -> ownProcessors.add((MessagePostProcessor) processor));
         }
@@ -124,6 +125,14 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
                         + "the prefetch is now " + prefetch + ". Configure a lower prefetch for this listener.");
             }
         });
+    }
+
+    private static boolean isDefaultErrorHandler(Object handler) {
+        if (!DEFAULT_ERROR_HANDLERS.contains(handler.getClass().getName())) {
+            return false;
+        }
+        String strategy = ListenerAdapter.field(handler, "exceptionStrategy").getClass().getName();
+        return DEFAULT_ERROR_HANDLERS.stream().anyMatch(name -> strategy.equals(name + "$DefaultExceptionStrategy"));
     }
 
     private void receive(Message message, boolean resent) {
