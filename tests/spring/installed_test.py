@@ -19,6 +19,8 @@ import urllib.request
 import zipfile
 from pathlib import Path
 
+from linkage import missing_references
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 from packages.starter import share_downloads
 
@@ -27,11 +29,16 @@ LIBRARY = Path(sys.argv.pop(1)).resolve()
 NEBIS = Path(sys.argv.pop(1)).resolve()
 BOOT_3 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").read_text())[1]
 BOOT_4 = "4.1.0"
+OLDEST_BOOT = "3.2.0"
 # CI runs one version of each major release, and `make test-long` also the oldest ones.
 VERSIONS = ("3.2.9", BOOT_3, "4.0.3", BOOT_4) if os.environ.get("NEBIS_ALL_BOOT_VERSIONS") else (BOOT_3, BOOT_4)
 SHARDED = f"{BOOT_3}-sharded"
 JAVA = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx384m"]
 PATIENCE = 180
+# The oldest Boot lacks these, so the starter checks for them at run time.
+CHECKED_BEFORE_USE = {"BeanFactoryAnnotationUtils.getQualifierValue", "HandlerMethod.createWithValidateFlags",
+                      "JedisClientConfigBuilderCustomizer", "JedisClientConfiguration.getCustomizer",
+                      "LettuceClientConfiguration.getVerifyMode"}
 HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
@@ -188,6 +195,12 @@ class Installed(unittest.TestCase):
                                             env=os.environ | {"no_proxy": "*"}, capture_output=True, text=True,
                                             timeout=PATIENCE, check=True)
                     self.assertEqual(result.stdout, expected, command)
+
+    def test_the_starter_uses_only_what_the_oldest_and_the_newest_boot_have(self):
+        starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")
+        for version, checked in (OLDEST_BOOT, CHECKED_BEFORE_USE), (BOOT_4, set()):
+            with self.subTest(version):
+                self.assertEqual(missing_references(starter, version, self.folder), checked)
 
     def test_the_jar_lists_what_it_bundles(self):
         jar, = self.work.glob("repository/io/nebis/nebis-spring-boot-starter/*/*.jar")
