@@ -190,7 +190,11 @@ void Scheduler::count(Table& table) {
                open.oldest_millis >= operation->settings.lease.count();
     };
     Result<std::vector<Backlog::Open>> ended = std::vector<Backlog::Open>();
-    if (known && std::ranges::any_of((*counted)->open, is_old)) ended = table.admin->run(count_ended_leases);
+    if (known && std::ranges::any_of((*counted)->open, is_old)) {
+        const auto sent = Clock::now();
+        ended = table.admin->run(count_ended_leases);
+        table.store->waited(sent, Clock::now());
+    }
     const std::lock_guard lock(mutex_);
     table.backlog = known ? std::optional(**counted) : std::nullopt;
     table.ended_leases = known && ended ? std::optional(*std::move(ended)) : std::nullopt;

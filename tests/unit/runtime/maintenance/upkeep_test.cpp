@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "nebis/admin_store.hpp"
 #include "nebis/testing.hpp"
 #include "runtime/backend/recovery_grace.hpp"
 #include "support/eventually.hpp"
@@ -170,6 +171,46 @@ TEST_F(RecoveryGrace, an_outage_that_was_waited_out_is_one_too) {
     store_->release();
     EXPECT_GE(pass.get() - away, 2 * lease);
     EXPECT_GE(duplicate.get(), 2 * lease);
+}
+
+/// A memory store whose admin connection can hang.
+class StoreWithSlowAdmin final : public Store, public AdminStore {
+public:
+    std::string_view name() const noexcept override { return "slow-admin"; }
+    StoreTraits traits() const noexcept override { return inner_->traits(); }
+    Result<void> verify(Deadline deadline) override { return inner_->verify(deadline); }
+    Result<void> create_schema(Deadline deadline) override { return inner_->create_schema(deadline); }
+    Result<std::unique_ptr<StoreSession>> open(Deadline deadline) override { return inner_->open(deadline); }
+    Result<std::unique_ptr<AdminSession>> open_admin(Deadline) override {
+        if (hangs) std::this_thread::sleep_for(lease);
+        return Error(ErrorKind::unsupported, "no admin tables");
+    }
+
+    static inline thread_local bool hangs = false;
+
+private:
+    const std::shared_ptr<Store> inner_ = memory::store();
+};
+
+TEST_F(RecoveryGrace, it_also_follows_an_outage_that_held_up_only_the_count_of_ended_leases) {
+    const auto store = std::make_shared<StoreWithSlowAdmin>();
+    const Engine engine = keeper(store);
+    Policy long_lived = policy_of("held");
+    long_lived.lease = long_lived.lease_max = std::chrono::minutes(1);
+    const Engine owner = keeper(store);
+    ASSERT_TRUE(engine.operation(policy_of("held")));
+    // Leases are counted only while an attempt is older than the lease that this engine knows.
+    const Handler old_attempt([&](const Request&, Execution&) {
+        std::this_thread::sleep_for(lease);
+        const auto start = steady_clock::now();
+        StoreWithSlowAdmin::hangs = true;
+        EXPECT_TRUE(engine.recover_now());
+        StoreWithSlowAdmin::hangs = false;
+        leave_abandoned(*store, retrying(), request_);
+        EXPECT_GE(taken_over(engine, start), 2 * lease);
+        return Response{201, {}, "made", false};
+    });
+    EXPECT_TRUE(owner.run(owner.operation(long_lived).value(), request_with("old"), old_attempt).handler_ran);
 }
 
 TEST_F(RecoveryGrace, a_stall_spares_only_the_leases_that_it_could_end) {
