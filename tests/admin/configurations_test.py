@@ -9,7 +9,11 @@ import yaml
 from admin_support import NEBIS, ROOT, AdminTest, main
 
 SUBCOMMANDS = ["migrate up", "migrate status", "doctor", "drain", "stats", "records list", "records audit",
-               "records reindex", "records settle --all --happened --dry-run", "parked list"]
+               "records reindex", "records settle --all --happened --dry-run", "parked list", "migrate plan",
+               "records ask --all --dry-run", "records purge --since 1h --dry-run", "config check", "config show",
+               "erase --caller ada --dry-run", "copy --to other.yaml", "backup backup.db", "selftest"]
+# These find nothing, or something to warn of.
+INCONCLUSIVE = ["lint", "records find order-1"]
 SECRET = "x" * 32
 ASKING = {"gateway": {"upstream": "http://127.0.0.1:9",
                       "routes": {"pay": {"paths": "/pay", "caller": "public", "on-unknown": "ask",
@@ -48,19 +52,24 @@ class Configurations(AdminTest):
                              {file.name for file in found.values()})
         found |= {json.dumps(ASKING): "a route's resolver", json.dumps(ASKING | {"on-unknown": "ask"}): "all routes"}
         (self.folder / "secret").write_text(SECRET)
+        self.htpasswd("ada", SECRET, "-B")
         subprocess.run(["cc", "-shared", "-fPIC", f"-I{ROOT}/bindings/c/include", "-o", "biz_seq_no.so",
                         ROOT / "examples/plugin/biz_seq_no.c"], cwd=self.folder, check=True)
         for number, (text, file) in enumerate(found.items()):
             # No server is needed to accept a file, so the store is a local one.
-            text = re.sub(r"/run/secrets/[\w-]+", "secret", re.sub(r"\$\{\w+\}", SECRET, text))
+            text = re.sub(r"/run/secrets/[\w/-]*users", "users", re.sub(r"\$\{\w+\}", SECRET, text))
+            text = re.sub(r"/run/secrets/[\w/-]+", "secret", text)
             settings = json.loads(re.sub(r'[^"]*biz_seq_no.so', "biz_seq_no.so", text))
             settings.pop("lock", None)
             settings["datasources"] = {"primary": {"driver": "sqlite", "path": f"{number}.db"}}
             (self.folder / "nebis.yaml").write_text(json.dumps({"nebis": {"idempotent": settings}}))
-            for subcommand in SUBCOMMANDS:
+            settings["datasources"]["primary"] |= {"path": f"other-{number}.db", "create-schema": True}
+            (self.folder / "other.yaml").write_text(json.dumps({"nebis": {"idempotent": settings}}))
+            (self.folder / "backup.db").unlink(missing_ok=True)
+            for subcommand in SUBCOMMANDS + INCONCLUSIVE:
                 with self.subTest(file=str(file), subcommand=subcommand):
                     result = self.run_program(NEBIS, *subcommand.split(), "--config", "nebis.yaml")
-                    self.assertEqual(result.returncode, 0, result.stderr)
+                    self.assertIn(result.returncode, (0, 1) if subcommand in INCONCLUSIVE else (0,), result.stderr)
 
 
 if __name__ == "__main__":

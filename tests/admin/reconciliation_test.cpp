@@ -88,6 +88,34 @@ TEST_F(Reconciling, FindsOrdersAsPayersWriteThem) {
               "| SO-1002:conflict | SO-1001 SO-1003");
 }
 
+TEST_F(Reconciling, AVoidRowFreesNothingThatAnotherLineMayRepeat) {
+    lose_three();
+    for (const char* rows : {"SO-1002;VOID\nSO-1002;PENDING", "SO-1002;PENDING\nSO-1002;VOID",
+                             "SO-1002;VOID\nOrder 1002;PAID", "SO-1002;VOID\nxSO-10021;PAID"})
+        EXPECT_EQ(groups(with_states("Reference;State\n" + std::string(rows))), "| SO-1002:conflict | SO-1001 SO-1003")
+            << rows;
+    EXPECT_EQ(groups(with_states("Reference;State\nSO-1002;PENDING\nSO-1002;PAID\n")), "SO-1002 | | SO-1001 SO-1003");
+}
+
+TEST_F(Reconciling, LooksForAShortOrderNumberWhicheverColumnComesFirst) {
+    for (const auto& [order, cents] : {std::pair("10022", "990"), {"10023", "1250"}, {"10024", "730"}})
+        pay(order, 0, "alice", R"(,"amount":)" + std::string(cents));
+    for (const auto& match :
+         {std::vector<std::string>{"order=Reference", "amount=Sum"}, {"amount=Sum", "order=Reference"}}) {
+        const Plan planned = plan(admin_, statement("Reference;Sum\n10022;990\n10023;1249\n", match)).value();
+        EXPECT_EQ(std::tuple(planned.count, planned.doubtful.size(), planned.to_free), std::tuple(1U, 1U, 1U));
+    }
+}
+
+TEST_F(Reconciling, NeedsATimeRangeIfTheFileHasOnlyFinishedPayments) {
+    pay("SO-900");
+    lose_three();
+    Request request = statement("Reference\nSO-900\n");
+    EXPECT_THAT(groups(request), HasSubstr("only finished records"));
+    request.filter = {.from = 1};
+    EXPECT_EQ(groups(request), "| | SO-1001 SO-1002 SO-1003");
+}
+
 TEST_F(Reconciling, DoesNotTakeOneOrderForAnother) {
     lose({"order-1", "order-10", "order-11", "42"});
     EXPECT_EQ(groups(with_states("Reference;Note;State\norder-10;order-10 paid;PAID\norder-11;1427;VOID\n")),

@@ -6,7 +6,7 @@ import re
 import textwrap
 
 from admin_support import NEBIS, ORDER_FIELD, AdminTest, eventually, main
-from crashed_shop import DOUBTFUL, FREED, PAYMENTS, SETTLED, CrashedShop, runbook
+from crashed_shop import DOUBTFUL, FREED, KIND_OF, PAYMENTS, SETTLED, CrashedShop, amount_of, order_of, payment, runbook
 
 
 def commands_of(text):
@@ -48,6 +48,15 @@ class Runbook(CrashedShop, AdminTest):
         self.assertIn(f"Settled {SETTLED + FREED} of {SETTLED + FREED} records", done.stdout)
         self.retry_all()
         self.assertIn("no record was changed", self.shell(settling.replace("--dry-run", "--yes"), code=4).stderr)
+
+        self.assertIn("without `--free-unmentioned`", runbook())
+        cleared = KIND_OF.index("pending")
+        (self.folder / "later.csv").write_text(
+            f"Reference,Amount,Charge,State\n{order_of(cleared)},{amount_of(cleared)},ch_late,PAID\n")
+        later = settling.replace("bank.xlsx", "later.csv").replace("--free-unmentioned", "")
+        self.assertIn("Settled 1 of 1 record", self.shell(later.replace("--dry-run", "--confirm 1")).stdout)
+        self.assertEqual(self.gateway.exchange(payment(cleared)).json()["charge"], "ch_late")
+        self.assertEqual(len(json.loads(self.shell(listing + " -o json").stdout)), DOUBTFUL - 1)
 
     def test_a_time_without_a_zone_says_how_it_was_read(self):
         self.start_admin(pay=ORDER_FIELD)

@@ -68,7 +68,7 @@ Result<MatchColumn> detect_identifying_column(const Sheet& sheet, const std::deq
     std::vector<std::string> identifying;
     for (const std::string& field : fields) {
         if (sheet.info.columns.size() == 1 && sheet.has_title(field)) return MatchColumn{field, 0};
-        if (identifies_requests(field, records)) identifying.push_back(field);
+        if (identity_of(field, records) == Identity::distinctive) identifying.push_back(field);
     }
     std::vector<std::string> attributes{"id", "key"};
     if (identifying.size() == 1) attributes.push_back(identifying.front());
@@ -76,15 +76,6 @@ Result<MatchColumn> detect_identifying_column(const Sheet& sheet, const std::deq
     for (const std::string& field : identifying.empty() ? fields : identifying)
         example += (example.empty() ? "" : "=COLUMN' or '") + field;
     return detect_column(sheet, attributes, records, example.empty() ? "key" : example);
-}
-
-/// Orders the columns by how well each tells records apart.
-int rank_of(const MatchColumn& one, const std::deque<RecordView>& records) {
-    if (one.what == "caller" || one.what == "tenant" || one.what == "operation") return 2;
-    if (identifies_requests(one.what, records)) return 0;
-    return std::ranges::any_of(records, [&](const RecordView& view) { return is_amount(attribute_of(view, one.what)); })
-               ? 3
-               : 1;
 }
 
 }  // namespace
@@ -122,19 +113,20 @@ Result<std::vector<MatchColumn>> choose_columns(const Sheet& sheet, const std::v
         columns.push_back({*what, *column});
     }
     const auto best =
-        std::ranges::min_element(columns, {}, [&](const MatchColumn& one) { return rank_of(one, records); });
+        std::ranges::min_element(columns, {}, [&](const MatchColumn& one) { return identity_of(one.what, records); });
     std::rotate(columns.begin(), best, best + 1);
     return columns;
 }
 
-bool identifies_requests(const std::string& what, const std::deque<RecordView>& records) {
-    if (what == "id" || what == "key" || what == "request-id") return true;
+Identity identity_of(const std::string& what, const std::deque<RecordView>& records) {
+    if (what == "id" || what == "key" || what == "request-id") return Identity::distinctive;
+    if (what == "caller" || what == "tenant" || what == "operation") return Identity::group;
     std::set<std::tuple<std::string_view, std::string_view, std::string_view>> different;
     std::size_t values = 0;
     bool distinctive = false;
     for (const RecordView& view : records) {
         const std::string_view value = attribute_of(view, what);
-        if (is_amount(value)) return false;
+        if (is_amount(value)) return Identity::amount;
         distinctive = distinctive || is_distinctive(value);
         // A failed request is often sent again under a new key.
         if (value.empty() || view.record.status == RecordStatus::fail || view.record.status == RecordStatus::rejected)
@@ -142,7 +134,7 @@ bool identifies_requests(const std::string& what, const std::deque<RecordView>& 
         different.emplace(view.record.operation, view.caller, value);
         ++values;
     }
-    return distinctive && different.size() * 10 >= values * 9;
+    return distinctive && different.size() * 10 >= values * 9 ? Identity::distinctive : Identity::unclear;
 }
 
 }  // namespace nebis::bulk

@@ -3,6 +3,7 @@
 
 #include "admin/sheets/sheet.hpp"
 
+#include <cstdint>
 #include <deque>
 #include <string>
 #include <vector>
@@ -22,7 +23,13 @@ Result<std::vector<MatchColumn>> choose_columns(const Sheet& sheet, const std::v
                                                 const std::deque<RecordView>& records,
                                                 const std::vector<std::string>& fields);
 
-/// True if an attribute's values tell these records apart, and are unlikely to equal a cell by chance.
-bool identifies_requests(const std::string& what, const std::deque<RecordView>& records);
+/// How well an attribute identifies a request, best first.
+enum class Identity : std::uint8_t {
+    distinctive,  ///< its values tell the records apart, and are unlikely to equal a cell by chance
+    unclear,      ///< short numbers, words or repeated values
+    group,        ///< a caller, a tenant or an operation
+    amount,
+};
+Identity identity_of(const std::string& what, const std::deque<RecordView>& records);
 
 }  // namespace nebis::bulk

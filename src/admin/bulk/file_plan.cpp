@@ -32,13 +32,15 @@ public:
             sheet_.drop_header();
         if (auto prepared = planner_.prepare_responses(&sheet_); !prepared) return prepared;
         std::optional<Reconciliation> reconciliation;
-        if (request_.verb != Verb::purge && !columns_.empty())
-            reconciliation.emplace(planner_, sheet_, columns_.front());
+        if (request_.verb != Verb::purge && !columns_.empty()) reconciliation.emplace(planner_, sheet_, columns_);
         for (const CsvRow& row : sheet_.rows) {
             Matcher::Match match = matcher.find(row);
             if (reconciliation) reconciliation->add(row, match);
             if (auto added = add_row(row, std::move(match)); !added) return added;
         }
+        // A pending payment may be the repeat of a voided one.
+        for (const auto& [view, line] : skipped_)
+            if (!planner_.settles_as_happened(*view)) planner_.dispute(*view, line);
         describe();
         if (!reconciliation) return {};
         auto reconciled = reconciliation->finish();
@@ -198,7 +200,10 @@ private:
         if (!outcome && std::ranges::all_of(match.records, is_final, [](auto* view) { return view->record.status; }))
             return report(Row::State::unchanged, "already-done", "the record is finished already");
         if (!outcome) return report(Row::State::problem, "bad-outcome", outcome.error().text());
-        if (*outcome == Outcome::skip) return report(Row::State::unchanged, "skipped", "its outcome is 'skip'");
+        if (*outcome == Outcome::skip) {
+            for (const RecordView* view : match.records) skipped_.emplace_back(view, row.line);
+            return report(Row::State::unchanged, "skipped", "its outcome is 'skip'");
+        }
         narrow(match.records, *outcome);
         if (match.records.size() > 1) return report(Row::State::problem, "ambiguous", describe_several(match.records));
         if (!is_final(match.records.front()->record.status)) open_rows_.push_back(&cells);
@@ -249,6 +254,7 @@ private:
     std::optional<std::size_t> checked_column_;  ///< has outcomes that must agree with the one for all rows
     std::map<std::string, Outcome> meanings_;
     std::vector<const CsvRow*> open_rows_;
+    std::vector<std::pair<const RecordView*, std::size_t>> skipped_;  ///< with the line of the skipped row
 };
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <iterator>
 #include <set>
+#include <span>
 
 namespace nebis::bulk {
 namespace {
@@ -21,6 +22,15 @@ std::string number_part(std::string_view value) {
 }
 
 }  // namespace
+
+Reconciliation::Reconciliation(Planner& planner, const Sheet& sheet, const std::vector<MatchColumn>& matched)
+    : planner_(planner), sheet_(sheet), identifying_(matched.front()) {
+    // Short order numbers and amounts in cents look alike.
+    const std::deque<RecordView>& records = planner.candidates.records();
+    if (identity_of(identifying_.what, records) != Identity::unclear) return;
+    for (const MatchColumn& one : std::span(matched).subspan(1))
+        if (identity_of(one.what, records) == Identity::unclear) alternatives_.push_back(one.what);
+}
 
 void Reconciliation::add(const CsvRow& row, const Matcher::Match& match) {
     const std::string_view cell = bare_cell(row.cell(identifying_.column));
@@ -41,6 +51,7 @@ std::vector<std::string> Reconciliation::values_of(const RecordView& view) const
     if (named_.contains(&view)) return values;  // its own row may have the others
     if (std::string number = as_spreadsheet_number(values.front()); number != values.front())
         values.push_back(std::move(number));
+    for (const std::string& what : alternatives_) values.emplace_back(attribute_of(view, what));
     for (const std::string& what : other_attributes_)
         if (const std::string_view value = attribute_of(view, what); is_distinctive(value)) values.emplace_back(value);
     return values;
@@ -61,10 +72,10 @@ std::optional<Reconciliation::Finding> Reconciliation::best_finding(const Record
         consider(found.anywhere, value, &value == &values.front() && is_distinctive(value));
     consider(found.in_references, number_part(values.front()), false);
     if (best) return best;
-    if (const auto listed = listed_.find(own); listed != listed_.end())
-        return Finding{{.line = listed->second}, values.front()};
     if (rounded_line_ > 0 && std::ranges::all_of(own, base::is_digit))
         return Finding{{.line = rounded_line_}, values.front()};
+    if (const auto listed = listed_.find(own); listed != listed_.end())
+        return Finding{.source = {.line = listed->second}, .value = values.front(), .is_own_row = true};
     return std::nullopt;
 }
 
@@ -80,9 +91,10 @@ void Reconciliation::report(const RecordView& view, const Finding& finding) {
                                    "; read it, and settle the record by its id");
     planner_.doubt(view, row);
     // Another line does not change what a row says has happened. It may show that a voided payment was repeated.
-    if (!finding.is_clear || planner_.settles_as_happened(view)) return;
+    if (finding.is_own_row || planner_.settles_as_happened(view)) return;
+    if (finding.is_clear || planner_.request.verb == Verb::settle) planner_.dispute(view, source.line);
+    if (!finding.is_clear) return;
     has_clear_mention_ = true;
-    planner_.dispute(view, source.line);
     planner_.plan.rows.push_back(row);
 }
 
@@ -100,6 +112,9 @@ Result<void> Reconciliation::check_freeing() const {
     if (named_.empty() && !has_clear_mention_)
         return bad_input("no row names a record, so the file may be of another day or account",
                          "check the file and the matched column; nothing can be freed with it");
+    if (!has_clear_mention_ && !planner_.filter().from && std::ranges::none_of(named_, &RecordView::awaits_outcome))
+        return bad_input("the rows name only finished records, so the file may be of another day",
+                         "filter by the time range that it covers");
     return {};
 }
 
@@ -107,7 +122,7 @@ Result<void> Reconciliation::finish() {
     const std::deque<RecordView>& records = planner_.candidates.records();
     other_attributes_ = {"id", "key", "request-id"};
     for (const std::string& field : planner_.candidates.fields())
-        if (identifies_requests(field, records)) other_attributes_.push_back(field);
+        if (identity_of(field, records) == Identity::distinctive) other_attributes_.push_back(field);
     for (const Table& table : sheet_.others.all)
         for (const CsvRow& row : table.rows) anywhere_.add(row, {table.name, row.line});
 

@@ -9,7 +9,6 @@
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
-#include <utility>
 #include <vector>
 
 namespace nebis::bulk {
@@ -17,9 +16,8 @@ namespace nebis::bulk {
 /// Decides which unknown outcomes a file does not mention at all. Only those may be freed without a row.
 class Reconciliation {
 public:
-    /// `identifying` is the first of the matched columns.
-    Reconciliation(Planner& planner, const Sheet& sheet, MatchColumn identifying)
-        : planner_(planner), sheet_(sheet), identifying_(std::move(identifying)) {}
+    /// The first of the matched columns identifies the records.
+    Reconciliation(Planner& planner, const Sheet& sheet, const std::vector<MatchColumn>& matched);
 
     /// Call it for every row of the table, also for titles and closing lines.
     void add(const CsvRow& row, const Matcher::Match& match);
@@ -31,7 +29,8 @@ private:
     struct Finding {
         Mentions::Source source;
         std::string value;
-        bool is_clear = false;  ///< the operator should look at that line
+        bool is_clear = false;    ///< the operator should look at that line
+        bool is_own_row = false;  ///< the line names the record, or another with the same value
     };
     struct Found {
         std::unordered_map<std::string, Mentions::Mention> anywhere, in_references;
@@ -46,6 +45,7 @@ private:
     Planner& planner_;
     const Sheet& sheet_;
     const MatchColumn identifying_;
+    std::vector<std::string> alternatives_;  ///< other matched fields that could be the identifying one
     std::vector<std::string> other_attributes_;
     Mentions anywhere_;
     Mentions references_;  ///< the identifying cells of the rows that name no record
