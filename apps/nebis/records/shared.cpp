@@ -91,6 +91,8 @@ void print_steps(const RequestProgress& progress) {
     }
     print_line("");
     print_rows(rows);
+    if (progress.unfinished && !progress.resumable)
+        print_note("a step without a record may have run, because finished steps expire");
     if (progress.truncated) print_note("items may be missing; `nebis records list --operation PARENT.STEP` has all");
 }
 

@@ -262,7 +262,8 @@ export const en = {
     noRecord: "No record",
     why: "Why it stopped",
     resumable: "The request has stopped part-way. A retry continues it, once no step is unknown.",
-    notResumable: "It is too old to resume, or its steps have changed. Finish it by hand, and settle it.",
+    notResumable:
+      "It is too old to resume, or its steps have changed. Finish it by hand, and settle it. A step without a record may have run, because finished steps expire.",
     resumeUntil: "It can resume until",
     truncated: "Items of a loop may be missing.",
     count: (count: string) => `Unfinished requests: ${count}`,

@@ -248,7 +248,7 @@ export const zh: Messages = {
     noRecord: "没有记录",
     why: "中断的原因",
     resumable: "请求执行到一半中断了。只要没有结果未知的步骤，重试就会继续执行。",
-    notResumable: "该请求太旧，或者它的步骤已改变，无法继续。请手工完成后裁定。",
+    notResumable: "该请求太旧，或者它的步骤已改变，无法继续。请手工完成后裁定。已完成的步骤会过期，所以没有记录的步骤也可能执行过。",
     resumeUntil: "可继续执行的期限：",
     truncated: "循环中的条目可能没有列全。",
     count: (count) => `未完成的请求：${count}`,

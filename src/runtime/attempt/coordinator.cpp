@@ -2,12 +2,14 @@
 #include "runtime/attempt/coordinator.hpp"
 
 #include "base/coverage_point.hpp"
+#include "identify/body/canonical.hpp"
 #include "nebis/commit_observer.hpp"
 
 namespace nebis::runtime {
 
 Resolution ask_coordinator(TransactionHooks& hooks, const Record& record) {
     Resolution resolution;
+    if (identify::has_steps_flag(record.request_hash.scheme)) return resolution;  // no transaction covers its steps
     if (record.outcome_ref.empty()) {
         // The id is recorded before the first branch starts, so no branch has started.
         resolution.kind = Resolution::Kind::did_not_happen;

@@ -43,10 +43,13 @@ Result<void> StepRun::enter(const std::string& key, const std::string& step, boo
         return refuse("was called after its request had ended", "wait for the step in the handler", "step-outside");
     if (called_.size() >= max_step_calls && !called_.contains(key))
         return refuse("exceeds the limit of 10000 steps in one request", "split the request", "too-many-steps");
+    // After a failure, only an item shows that the next call is the same one, and not the next turn of a loop.
+    const bool may_be_another_call = !has_item && called_.contains(key);
     Called& called = called_[key];
-    if (called.running || called.ending.has_result)
+    if (may_be_another_call || called.running || called.ending.has_result)
         return refuse(has_item ? "was called twice for one item" : "was called twice in one request",
-                      "in a loop, give each call its own item", "step-repeated");
+                      "give each call of a loop its own item, and the tries of one call the same item",
+                      "step-repeated");
     called.running = true;
     return {};
 }
@@ -73,6 +76,11 @@ bool StepRun::has_effects() const {
     return resumed() || std::ranges::any_of(called_, [](const auto& one) {
                return one.second.running || one.second.ending.may_have_effect;
            });
+}
+
+bool StepRun::has_blocked_step() const {
+    const std::lock_guard lock(mutex_);
+    return std::ranges::any_of(called_, [](const auto& one) { return one.second.ending.blocked; });
 }
 
 std::optional<Response> StepRun::refusal_for(const std::exception_ptr& failure) const {

@@ -42,6 +42,7 @@ public:
     struct Ending {
         bool has_result = false;  ///< a value or a refusal
         bool may_have_effect = true;
+        bool blocked = false;  ///< its outcome is unknown, or the engine did not run it
         payload::StepMark unknown = {};
         std::exception_ptr refusal = {};  ///< the exception that the step's own rules made final
         Response refusal_response = {};
@@ -72,6 +73,7 @@ public:
     void close();
     /// True if the request must not start from its beginning again.
     bool has_effects() const;
+    bool has_blocked_step() const;
     /// The response of the step whose refusal is `failure`.
     std::optional<Response> refusal_for(const std::exception_ptr& failure) const;
     payload::StepMark mark() const;

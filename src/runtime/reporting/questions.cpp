@@ -23,6 +23,7 @@ constexpr std::size_t resolver_threads = 16;
 constexpr std::chrono::milliseconds answering_time{2'000};
 
 Resolution call_resolver(const config::OperationSettings& settings, const RecordView& view, Deadline deadline) {
+    if (view.progress) return {};  // a resolver of code without steps cannot know how far they got
     try {
         if (settings.mode == Mode::hooked) return ask_coordinator(*settings.transaction_hooks.object, view.record);
         OutcomeResolver& resolver = *settings.outcome_resolver.object;

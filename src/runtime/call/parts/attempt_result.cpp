@@ -21,10 +21,21 @@ std::exception_ptr failure_of(const AtomicReport& report) {
     return std::make_exception_ptr(Rejected(report.response.body, report.response.status));
 }
 
+bool is_rejection(const std::exception_ptr& failure) {
+    try {
+        std::rethrow_exception(failure);
+    } catch (const Rejected&) {
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
 /// The effects of a request are those of its steps, so they decide what its exception means.
 Classification classify_with_steps(const StepRun& run, const std::exception_ptr& failure) noexcept try {
     Classification classified = classify(run.settings(), failure);
-    if (is_terminal(classified.status)) return classified;
+    // A broad list of final exceptions also covers the error of a step that waits for its store or for an operator.
+    if (is_terminal(classified.status) && (!run.has_blocked_step() || is_rejection(failure))) return classified;
     if (auto refusal = run.refusal_for(failure)) return {RecordStatus::rejected, *std::move(refusal)};
     return {run.has_effects() ? RecordStatus::unknown : RecordStatus::fail, {}};
 } catch (const std::exception&) {

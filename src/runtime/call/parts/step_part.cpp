@@ -163,7 +163,7 @@ StepRun::Ending StepPart::ending_of(const AttemptResult& result, const Answer& a
     const bool unknown =
         fresh ? result.thrown_as() == RecordStatus::unknown : answer.outcome == Outcome::outcome_unknown;
     const bool not_started = answer.outcome == Outcome::unavailable && !answer.handler_ran;
-    StepRun::Ending ending{.may_have_effect = unknown || !(fresh || not_started)};
+    StepRun::Ending ending{.may_have_effect = unknown || !(fresh || not_started), .blocked = unknown || !fresh};
     const protocol::Rules& rules = ctx_.rules();
     const bool runs_again = fresh && (rules.on_unknown == OnUnknown::retry || rules.mode == Mode::atomic);
     if (unknown && !runs_again) {

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "identify/body/canonical.hpp"
 #include "nebis/testing.hpp"
 #include "unit/runtime/support.hpp"
 
@@ -202,6 +203,7 @@ struct HookedCrash : testing::Test {
         begin.operation = "order";
         begin.owner.bytes[0] = 1;
         begin.request_hash = hash;
+        if (with_steps) begin.request_hash.scheme += identify::steps_flag;
         begin.lease_millis = 1;
         begin.retention_millis = 60'000;
         Result<BeginOutcome> begun = BeginOutcome{};
@@ -222,6 +224,7 @@ struct HookedCrash : testing::Test {
         session->finish({&note, 1}, {&noted, 1}, deadline);
         ASSERT_TRUE(noted->applied);
     }
+    bool with_steps = false;
     RecordStatus recovered() {
         clock.advance(std::chrono::seconds(2));  // past the processing time-out
         Engine engine = engine_on(store, quick);
@@ -237,6 +240,12 @@ struct HookedCrash : testing::Test {
         return engine.inspect(order, request_with("k")).value()->status;
     }
 };
+
+TEST_F(HookedCrash, recovery_does_not_free_a_request_that_code_with_steps_began) {
+    with_steps = true;
+    crash("", false);
+    EXPECT_EQ(recovered(), RecordStatus::unknown);
+}
 
 TEST_F(HookedCrash, after_the_reference_recovery_asks_and_records_the_commit) {
     crash("tx-9", true);

@@ -178,6 +178,33 @@ TEST_F(Steps, a_final_refusal_of_a_step_ends_its_request) {
     EXPECT_EQ(replay.response.body, "no cover");
 }
 
+TEST_F(Steps, a_broad_list_of_final_exceptions_does_not_end_a_request_whose_step_is_blocked) {
+    const auto scripted = std::make_shared<FaultyStore>(store_);
+    store_ = scripted;
+    const Shop service = shop({"reserve", "charge"}, {}, "final-exceptions: [std::runtime_error]");
+    before_effect_ = [&](const std::string& name) {
+        if (name == "reserve") scripted->next("begin", Fault::damage);
+    };
+    EXPECT_FALSE(service.run_all().rejected);
+    EXPECT_TRUE(test::eventually([&] { return service.run_all().response.body == "reserve;charge;"; }));
+    EXPECT_THAT(effects_, ElementsAre("reserve", "charge"));
+}
+
+TEST_F(Steps, a_failed_step_is_called_again_only_with_an_item) {
+    const Shop service = shop({"ship"});
+    const auto ship_twice = [&](const std::string& item) {
+        return service.run([&](const Execution& parent) {
+            before_effect_ = [](const std::string&) { throw NotExecuted("busy"); };
+            EXPECT_EQ(error_of([&] { service.call("ship", parent, item); }), "busy");
+            before_effect_ = nullptr;
+            return service.call("ship", parent, item);
+        });
+    };
+    EXPECT_THAT(failure_of(ship_twice({})), HasSubstr("called twice in one request"));
+    EXPECT_THAT(effects_, ElementsAre());
+    EXPECT_EQ(ship_twice("a").response.body, "ship");
+}
+
 TEST_F(Steps, each_item_of_a_loop_runs_once_in_any_order) {
     const Shop service = shop({"ship"});
     const auto ship = [&](const std::vector<std::string>& items) {
