@@ -62,6 +62,9 @@ endif()
 # For tests, examples and other code that takes longer to compile than to run.
 set(NEBIS_UNOPTIMIZED $<$<CONFIG:Debug>:-O0>)
 
+# For code that no request runs. The full optimization would only lengthen a release build.
+set(NEBIS_LIGHTLY_OPTIMIZED $<$<CONFIG:Release>:-O1>)
+
 # Linked by the few that read files of the sources when they run. An absolute path on everybody's command line would keep
 # clones from sharing objects.
 add_library(nebis_source_dir INTERFACE)
