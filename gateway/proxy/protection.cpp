@@ -3,6 +3,7 @@
 
 #include "base/digest.hpp"
 #include "headers.hpp"
+#include "identify/request_forms.hpp"
 #include "net/text.hpp"
 #include "proxy/attempt.hpp"
 #include "proxy/body_budget.hpp"
@@ -99,7 +100,11 @@ void issue_token(Client& client, const Request& request) {
 /// Depends only on the record's id, so all instances agree, and raising the percentage keeps every key that was in.
 bool is_rolled_out(const Setup& setup, const Route& route, const Request& request) {
     if (route.enforce_percent == 100) return true;
-    const auto id = setup.engine->trace_id(route.operation, request);
+    // A webhook's subscription is left out, so that the events that release 0.3.0 has recorded stay in the share.
+    std::optional<Request> event;
+    if (request.forms && request.forms->previous_caller)
+        event.emplace(request).principal = request.forms->previous_caller->principal;
+    const auto id = setup.engine->trace_id(route.operation, event ? *event : request);
     if (!id) return false;
     const base::Digest digest = base::sha256(*id);
     return (digest[0] * 256U + digest[1]) * 100 / 65536 < route.enforce_percent;

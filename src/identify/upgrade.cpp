@@ -164,8 +164,9 @@ std::vector<Identity> Identification::identities_of_older_forms(const Identity& 
     const bool key_changed = !forms.message_key.empty() ||
                              ((forms.received || forms.binary_body) && current.source == KeyRule::Kind::all_parameters);
     const bool had_other_input = forms.previous_caller || forms.headers_are_new;
-    if (!state_.rules.has_older_forms || !state_.rules.check_previous_keys || (!key_changed && !had_other_input))
-        return all;
+    // The setting may date from an earlier upgrade, and a provider redelivers a webhook for days.
+    const bool checks = state_.rules.check_previous_keys || forms.proxied;
+    if (!state_.rules.has_older_forms || !checks || (!key_changed && !had_other_input)) return all;
     Request older = request_;
     older.forms.reset();
     const auto add = [&] {

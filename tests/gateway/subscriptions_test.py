@@ -33,11 +33,27 @@ class Subscriptions(WebhookTest):
         self.assert_runs(6)
 
     def test_a_redelivery_finds_the_record_of_an_older_release(self):
-        self.start_providers(store="sqlite")
-        for provider in "stripe", "github", "shopify":
-            first = self.assert_fresh(self.copy(provider, None), 200)
-            self.assert_replay(self.copy(provider, "2024-06-20", 1), first)
-        self.assert_runs(3)
+        for checks in True, False:
+            self.start_providers(top={"check_previous_keys": checks})
+            for provider in "stripe", "github", "shopify":
+                first = self.assert_fresh(self.copy(provider, None), 200)
+                self.assert_replay(self.copy(provider, "2024-06-20", 1), first)
+            self.gateway.stop()
+        self.assert_runs(6)
+
+    def test_a_roll_out_keeps_the_events_of_an_older_release(self):
+        self.start(routes={"github": {"paths": "/github/**", "enforce_percent": 50,
+                                      "webhook": {"provider": "github", "secret": SECRET}}})
+        self.answer(200, b"success")
+        enforced = set()
+        for number in range(30):
+            body, headers = self.signed("github", f"e{number}")
+            headers.pop("X-GitHub-Hook-ID", None)
+            _, old, new = (self.deliver("github", (body, headers | extra)).get("Idempotency-Replayed")
+                           for extra in ({}, {}, {"X-GitHub-Hook-ID": "7"}))
+            self.assertEqual(new, old)
+            enforced.add(old)
+        self.assertEqual(enforced, {"true", None})
 
     def test_observing_reserves_no_key(self):
         self.start_providers(store="sqlite", top={"enforcement": "observe"})

@@ -167,7 +167,8 @@ std::vector<Row> operation_rows() {
          .about = "If an earlier release or older defaults gave a request a different key, Nebis also looks for a "
                   "record under that key and reserves it, which costs one more write. This applies to operations that "
                   "were registered then, and to all operations with `key-rule-guard: false`. Set `false` once you will "
-                  "not roll back and the old records have expired; see docs/operate/upgrade.md."},
+                  "not roll back and the old records have expired; see docs/operate/upgrade.md. A webhook's key "
+                  "without its subscription is always checked."},
         {.path = "compare",
          .field = [](T& t) -> Field { return choice(t.operation.compare); },
          .kind = Kind::choice,
