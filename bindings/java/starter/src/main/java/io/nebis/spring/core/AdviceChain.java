@@ -4,6 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.Defaults;
 import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.guess.AdviceNames;
+import java.security.CodeSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
@@ -56,7 +57,8 @@ final class AdviceChain {
             Advice advice = advisor.getAdvice();
             AbstractAspectJAdvice aspect = advice instanceof AbstractAspectJAdvice found ? found : null;
             Class<?> owner = aspect != null ? aspect.getAspectJAdviceMethod().getDeclaringClass() : advice.getClass();
-            boolean own = !FRAMEWORK.matcher(owner.getName()).lookingAt();
+            boolean own = !FRAMEWORK.matcher(owner.getName()).lookingAt()
+                    || policy.effects().isDeclared() && isShippedWith(owner, targetClass);
             boolean after = aspect != null && aspect.isAfterAdvice();
             mayChangeValue |= own && (aspect == null || advice instanceof AspectJAfterReturningAdvice
                     || !after && !aspect.isBeforeAdvice());
@@ -69,6 +71,13 @@ final class AdviceChain {
             selected.addAdvisor(0, ExposeInvocationInterceptor.ADVISOR);
         }
         checks = selected.getInterceptorsAndDynamicInterceptionAdvice(call.getMethod(), targetClass);
+    }
+
+    /** An application may use a framework's package, as those that began as one of its samples do. */
+    private static boolean isShippedWith(Class<?> advice, Class<?> target) {
+        CodeSource source = advice.getProtectionDomain().getCodeSource();
+        return source != null && source.equals(target.getProtectionDomain().getCodeSource())
+                && !source.equals(AdviceChain.class.getProtectionDomain().getCodeSource());
     }
 
     /** Nothing says whether advice without an order is meant to run before or after Nebis, so it may be a check. */
