@@ -203,7 +203,10 @@ struct HookedCrash : testing::Test {
         begin.operation = "order";
         begin.owner.bytes[0] = 1;
         begin.request_hash = hash;
-        if (with_steps) begin.request_hash.scheme += identify::steps_flag;
+        if (with_steps) {
+            ASSERT_TRUE(engine.purge(order, request_with("k"), "a test").value());
+            begin.request_hash.scheme += identify::steps_flag;
+        }
         begin.lease_millis = 1;
         begin.retention_millis = 60'000;
         Result<BeginOutcome> begun = BeginOutcome{};
