@@ -131,20 +131,20 @@ void finish_against_recovery(StoreBench& b) {
     auto recovery = std::async(std::launch::async, [&] {
         while (!done) (void)b.other_session().recover({.limit = 3}, StoreBench::soon());
     });
-    bool all = true;
+    std::vector<Result<FinishOutcome>> outcomes;
     try {
-        for (int round = 0; round < rounds; ++round) {
-            const auto out = finish(b.session(), "k" + std::to_string(round), versions[static_cast<std::size_t>(round)],
-                                    owner(9), RecordStatus::success);
-            all = all && out && out->applied;
-        }
+        for (int round = 0; round < rounds; ++round)
+            outcomes.push_back(finish(b.session(), "k" + std::to_string(round),
+                                      versions[static_cast<std::size_t>(round)], owner(9), RecordStatus::success));
     } catch (...) {
         done = true;
         throw;
     }
     done = true;
     recovery.get();
-    b.expect(all, "a finish by the owner is applied while recover runs");
+    for (Result<FinishOutcome>& outcome : outcomes)
+        b.expect(b.take(std::move(outcome), "finish returns no error").applied,
+                 "a finish by the owner is applied while recover runs");
     for (int round = 0; round < rounds; ++round)
         b.expect(b.row("k" + std::to_string(round)).status == RecordStatus::success,
                  "a concurrent recover never overwrites a SUCCESS row");

@@ -60,7 +60,7 @@ constexpr const char* h2_set_isolation = "SET SESSION CHARACTERISTICS AS TRANSAC
 Statements open_h2(Purpose purpose) {
     const std::string isolation =
         "(SELECT ISOLATION_LEVEL FROM INFORMATION_SCHEMA.SESSIONS WHERE SESSION_ID = SESSION_ID())";
-    return {"SET @nebis_lock_timeout = LOCK_TIMEOUT()", "SET @nebis_isolation = " + isolation,
+    return {"SET @nebis_isolation = " + isolation, "SET @nebis_lock_timeout = LOCK_TIMEOUT()",
             purpose == Purpose::maintenance ? "SET LOCK_TIMEOUT 2000" : "SET LOCK_TIMEOUT 50",
             std::string(h2_set_isolation) + "READ COMMITTED", "BEGIN"};
 }
@@ -71,6 +71,14 @@ Statements opening_statements(const Dialect& dialect, Purpose purpose, Deadline 
                               Parameters& parameters) {
     if (dialect.mysql_family()) return open_mysql(dialect, locks);
     return dialect.is(Product::postgres) ? open_postgres(purpose, deadline, parameters) : open_h2(purpose);
+}
+
+// Only INFORMATION_SCHEMA.SESSIONS has the isolation level. H2 fills it from all sessions without a lock, and fails
+// with a general error if one of them ends its transaction meanwhile.
+bool should_open_again(const Dialect& dialect, const Replies& opening) {
+    constexpr int h2_general_error = 50000;
+    return dialect.is(Product::h2) && opening.replies.empty() && opening.failure &&
+           opening.failure->vendor_code == h2_general_error;
 }
 
 std::string same_session_check(const Dialect& dialect) {

@@ -17,6 +17,9 @@ inline constexpr const char* locks_variable = "@nebis_locks";
 Statements opening_statements(const Dialect& dialect, Purpose purpose, Deadline deadline, const std::string& locks,
                               Parameters& parameters);
 
+/// Whether the first opening statement failed by chance. Nothing has run then.
+bool should_open_again(const Dialect& dialect, const Replies& opening);
+
 /// Starts with `end`, which is COMMIT or ROLLBACK. Also releases the named locks.
 Statements closing_statements(const Dialect& dialect, const std::string& end, std::span<const std::string> lock_names);
 

@@ -12,6 +12,7 @@ namespace {
 /// A rollback may run this long past the deadline. Closing connections instead would add load to a slow server.
 constexpr std::chrono::milliseconds rollback_grace{100};
 constexpr std::size_t packet_overhead = 64;
+constexpr int opening_tries = 5;
 
 void check_deadline(Deadline deadline) {
     if (std::chrono::steady_clock::now() >= deadline)
@@ -155,6 +156,9 @@ Reply Transaction::send(bool then_commit) {
             fail(too_big(dialect_));
 
     Replies result = run(encoded, then_commit, deadline_);
+    for (int tries = 1; tries < opening_tries && state_ == State::unopened && should_open_again(dialect_, result);
+         ++tries)
+        result = run(encoded, then_commit, deadline_);
     const bool committed = then_commit && result.replies.size() > (joins() ? 0 : before_commit);
     if (result.failure && !committed) {
         state_ = State::open;

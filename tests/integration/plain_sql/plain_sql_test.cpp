@@ -361,6 +361,37 @@ TEST_P(PlainInnodb, a_server_without_durable_commits_is_refused) {
     EXPECT_EQ(code_of(plain_sql::store(pool_, {}, table_)->verify(limit())), "mysql-not-durable");
 }
 
+/// Answers like an H2 whose list of sessions fails `races` times. It denies the next transaction, which ends the call.
+struct RacingH2 final : plain_sql::Connection {
+    explicit RacingH2(int races) : races_(races) {}
+
+    plain_sql::Replies run(std::span<const SqlStatement> statements, Deadline) override {
+        const auto text = [](const char* bytes) { return plain_sql::Value{plain_sql::Value::Kind::text, 0, bytes}; };
+        const std::string& sql = statements.front().text;
+        if (contains(sql, "version()")) return {{{.rows = {{text("PostgreSQL 8.2.23 H2 2.3")}}}}, {}};
+        if (contains(sql, "H2VERSION()")) return {{{.rows = {{text("2.3.232"), text("REGULAR")}}}}, {}};
+        if (contains(sql, "SESSIONS") && races_-- > 0) return {{}, plain_sql::Failure{"HY000", 50000, "General error"}};
+        return {{}, plain_sql::Failure{"90096", 90096, "Not enough rights"}};
+    }
+    void discard() noexcept override {}
+
+private:
+    int races_;
+};
+
+TEST(PlainH2, a_transaction_begins_again_if_the_list_of_sessions_fails) {
+    struct Source final : plain_sql::ConnectionSource {
+        Result<std::unique_ptr<plain_sql::Connection>> borrow(plain_sql::Purpose, Deadline) override {
+            return std::unique_ptr<plain_sql::Connection>(std::make_unique<RacingH2>(races));
+        }
+        int races = 4;
+    };
+    const auto source = std::make_shared<Source>();
+    EXPECT_EQ(code_of(plain_sql::store(source)->verify(limit())), "h2-permission");
+    source->races = 5;
+    EXPECT_EQ(code_of(plain_sql::store(source)->verify(limit())), "h2-lost");
+}
+
 auto kinds_except(std::initializer_list<std::string> left_out) {
     std::vector<std::string> kinds = plain_sql_kinds();
     for (const std::string& kind : left_out) std::erase(kinds, kind);
