@@ -2,44 +2,15 @@
 // The caller types that need only the request's headers: public, credential-bound, api-key and trusted-header.
 #include "base/ascii.hpp"
 #include "base/credential_headers.hpp"
-#include "base/digest.hpp"
+#include "base/keyed_digest.hpp"
 #include "callers/fields.hpp"
 #include "callers/identity_headers.hpp"
 #include "callers/types.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace nebis::gateway::callers {
 namespace {
-
-/// HMAC-SHA-256 (RFC 2104) with a fixed key. It runs for each replay, and `base::hmac_sha256` spends most of its time
-/// looking up the algorithm in OpenSSL.
-class KeyedDigest {
-public:
-    explicit KeyedDigest(std::string key) {
-        if (key.size() > inner_.size()) key = base::as_text(base::sha256(key));
-        key.resize(inner_.size());
-        std::ranges::transform(key, inner_.begin(), [](unsigned char c) { return c ^ 0x36; });
-        std::ranges::transform(key, outer_.begin(), [](unsigned char c) { return c ^ 0x5c; });
-    }
-
-    base::Digest operator()(std::string_view bytes) const noexcept {
-        return padded(outer_, base::as_text(padded(inner_, bytes)));
-    }
-
-private:
-    using Pad = std::array<unsigned char, 64>;
-
-    static base::Digest padded(const Pad& pad, std::string_view bytes) noexcept {
-        base::Sha256 hash;
-        hash.update(base::as_text(pad));
-        hash.update(bytes);
-        return hash.finish();
-    }
-
-    Pad inner_{}, outer_{};
-};
 
 std::string lowered(std::string text) {
     std::ranges::transform(text, text.begin(), base::lower);
@@ -101,7 +72,7 @@ private:
     }
 
     std::string header_, cookie_;
-    KeyedDigest digest_;
+    base::KeyedDigest digest_;
 };
 
 class ApiKeyCaller final : public Caller {
@@ -131,7 +102,7 @@ private:
     }
 
     std::string header_;
-    KeyedDigest digest_;
+    base::KeyedDigest digest_;
 };
 
 class TrustedHeaderCaller final : public Caller {

@@ -4,6 +4,8 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "base/digest.hpp"
 
+#include "base/keyed_digest.hpp"
+
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -54,6 +56,35 @@ Digest hmac_sha256(std::string_view secret, std::string_view bytes) {
         throw std::bad_alloc();
     }
     return digest;
+}
+
+/// The states of the two hashes after their padded keys.
+struct KeyedDigest::Start {
+    SHA256_CTX inner, outer;
+};
+
+KeyedDigest::KeyedDigest(std::string key) {
+    if (key.size() > SHA256_CBLOCK) key = as_text(sha256(key));
+    key.resize(SHA256_CBLOCK);
+    const auto start_with = [&key](unsigned char pad) {
+        std::string padded = key;
+        for (char& c : padded) c = static_cast<char>(static_cast<unsigned char>(c) ^ pad);
+        SHA256_CTX state;
+        SHA256_Init(&state);
+        SHA256_Update(&state, padded.data(), padded.size());
+        return state;
+    };
+    start_ = std::make_shared<const Start>(Start{start_with(0x36), start_with(0x5c)});
+}
+
+Digest KeyedDigest::operator()(std::string_view bytes) const noexcept {
+    const auto finish = [](SHA256_CTX state, std::string_view rest) {
+        Digest digest;
+        SHA256_Update(&state, rest.data(), rest.size());
+        SHA256_Final(digest.data(), &state);
+        return digest;
+    };
+    return finish(start_->outer, as_text(finish(start_->inner, bytes)));
 }
 
 bool constant_time_equal(std::string_view a, std::string_view b) noexcept {

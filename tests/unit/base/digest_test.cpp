@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/digest.hpp"
 
+#include "base/keyed_digest.hpp"
 #include "unit/identify/support.hpp"
 
 #include <set>
@@ -46,6 +47,15 @@ TEST(Digest, hmac_fits_rfc4231) {
               "bc2847bdca0aefc8eebf802c0d5c25d30453e0aa52966eea20aa60c406bf757c");
     EXPECT_EQ(base::to_hex(base::hmac_sha256(std::string(65, '\xaa'), "text")),
               "c15e09994f48e7740d168a8aa0e02538f79e280c756f3d7958472cef86044f98");
+}
+
+TEST(Digest, a_keyed_digest_is_the_hmac) {
+    for (const std::size_t key_size : {0, 20, 64, 65, 200}) {
+        const std::string key(key_size, '\xaa');
+        const base::KeyedDigest digest(key);
+        for (const std::string& text : {std::string(), std::string("text"), std::string(200, 'x')})
+            EXPECT_EQ(digest(text), base::hmac_sha256(key, text)) << key_size;
+    }
 }
 
 TEST(Digest, base64url_fits_rfc4648_and_round_trips) {
