@@ -112,6 +112,17 @@ TEST(CCall, a_failure_decides_what_the_retry_gets) {
     }
 }
 
+TEST(CCall, a_handler_that_returned_without_an_effect_is_not_logged_as_an_exception) {
+    const Program program;
+    finish(begin(program.add(), "empty"), result("", NEBIS_NOT_EXECUTED));
+    char* line = nullptr;
+    for (std::string logged; logged.find("the handler had no effect") == std::string::npos;) {
+        ASSERT_EQ(nebis_next_log(program.get(), 60'000, &line), NEBIS_OK);
+        logged = taken(line);
+        ASSERT_THAT(logged, testing::Not(HasSubstr("threw")));
+    }
+}
+
 TEST(CCall, a_freed_call_is_unknown_and_a_value_that_was_not_encoded_is_done) {
     const Program program;
     auto* const pay = program.add();

@@ -84,6 +84,11 @@ public:
         if (!(unknown ? ctx_.operation->unknown_exception_lines : ctx_.operation->exception_lines).admit(event)) return;
         base::Thrown thrown = describe_any(failure);
         event.error_kind = thrown.type;
+        // A host names no type if its handler returned.
+        if (thrown.type.empty() && result.thrown_as() == RecordStatus::fail) {
+            event.level = telemetry::Level::info;
+            event.message = "the handler had no effect, so a retry runs it again";
+        }
         // The gateway has no handler. It reports what its upstream did with these words.
         if (thrown.type.starts_with("nebis::") && thrown.text.starts_with("the upstream "))
             event.message =
@@ -203,7 +208,7 @@ void log_unscoped_credentials(EngineContext& engine, OperationState& operation, 
     if (header == request.headers.end() || !operation.watches_credentials.exchange(false)) return;
     engine.telemetry->log->write(
         {.level = telemetry::Level::warn,
-         .message = "a request has credentials but no principal, so callers who use the same key share one answer",
+         .message = "a request has credentials but no principal, so its keys are shared with other callers",
          .operation = *operation.name,
          .detail = "the request has the header " + header->name,
          .hint = "set the request's principal, or name the header that identifies the caller, such as "
