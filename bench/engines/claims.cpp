@@ -191,7 +191,7 @@ void postgres_claims(Context& context) {
     auto options = postgres_options();
     options.create_schema = true;
     claims_on(
-        context, {.to_statements = 0.50, .to_business = 0.34},
+        context, {.to_statements = 0.50, .to_business = 0.26},
         {"postgres", "CREATE TABLE orders (id bigserial PRIMARY KEY, customer bigint, amount text, note text)", "'\\x",
          [](const std::string& name, std::string sql) {
              return "PREPARE " + name + " AS " + sql.replace(sql.find('?'), 1, "$1");

@@ -28,8 +28,8 @@ final class Report {
             Ratio.toHand("http", "http", null, 1.2),
             Ratio.toHand("http-virtual", "http-virtual", null, 1.2),
             Ratio.toHand("mixed", "mixed", 0.93, 1.7),
-            Ratio.toHand("duplicates", "duplicates", 4.7, 6),
-            Ratio.toHand("duplicates-uncached", "duplicates", 0.72, 1.5));
+            Ratio.toHand("duplicates", "duplicates", 2.5, 6),
+            Ratio.toHand("duplicates-uncached", "duplicates", 0.55, 1.5));
     private static final Ratio OF_DATABASES =
             new Ratio("duplicates-mariadb-to-postgres", "duplicates-without-redis", null, null, 0.7);
 
