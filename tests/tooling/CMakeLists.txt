@@ -1,5 +1,6 @@
 nebis_script_test(tooling.deps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/deps_test.py" LABELS integration TIMEOUT 180)
 nebis_script_test(tooling.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py" LABELS integration TIMEOUT 180)
+nebis_script_test(tooling.workflows COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/workflows_test.py" LABELS integration TIMEOUT 300)
 
 # The benchmark harness with made-up figures: a missed bound fails a run, a missed aim does not.
 if(NEBIS_BUILD_BENCH)
