@@ -3,8 +3,8 @@
 
 #include "base/coverage_point.hpp"
 #include "base/owner_id.hpp"
-#include "base/recycling_allocator.hpp"
 #include "identify/trace_id.hpp"
+#include "runtime/call/parts/recycling_allocator.hpp"
 #include "runtime/call/request_log.hpp"
 #include "runtime/call/request_report.hpp"
 #include "runtime/call/senders.hpp"
@@ -78,7 +78,7 @@ Answer Call::run(const std::shared_ptr<EngineContext>& engine, const std::shared
             prepare_response(*engine, *admission.answer);
             return *std::move(admission.answer);
         }
-        call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), engine, operation);
+        call = std::allocate_shared<Call>(RecyclingAllocator<Call>(), engine, operation);
         call->ctx_.request = &request;
         call->runner_.set_handler(&handler);
         call->adopt(std::move(admission));
@@ -100,7 +100,7 @@ void Call::start(const std::shared_ptr<EngineContext>& engine, const std::shared
         Admission admission = admit(*engine, *operation, request, handler);
         answer = std::move(admission.answer);
         if (!answer) {
-            call = std::allocate_shared<Call>(base::RecyclingAllocator<Call>(), engine, operation);
+            call = std::allocate_shared<Call>(RecyclingAllocator<Call>(), engine, operation);
             auto& arguments = call->owned_.emplace<std::pair<Request, Handler>>(std::move(request), std::move(handler));
             call->ctx_.request = &arguments.first;
             call->runner_.set_handler(&arguments.second);

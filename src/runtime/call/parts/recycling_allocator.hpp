@@ -7,7 +7,7 @@
 #include <memory>
 #include <utility>
 
-namespace nebis::base {
+namespace nebis::runtime {
 
 /// An allocator for `std::allocate_shared` of one large object per request. Each thread reuses the block that it freed
 /// last. Blocks above a kilobyte bypass malloc's per-thread cache, and its slow path costs more than constructing the
@@ -56,4 +56,4 @@ private:
     };
 };
 
-}  // namespace nebis::base
+}  // namespace nebis::runtime
