@@ -89,6 +89,10 @@ nebis_script_test(spring.seata
     LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 set_tests_properties(spring.seata PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
 
+nebis_script_test(compat.0.4.0.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> 0.4.0 spring
+    NEEDS nebis_jni LABELS integration TIMEOUT 300 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+set_tests_properties(compat.0.4.0.spring PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+
 nebis_script_test(spring.installed
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres redis --
             "${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py" "$<TARGET_FILE:nebis_jni>" "$<TARGET_FILE:nebis>"
