@@ -10,11 +10,14 @@ import com.baomidou.dynamic.datasource.toolkit.DynamicDataSourceContextHolder;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
@@ -85,6 +88,38 @@ class PoolsTest {
         pool.getConnection().close();
         assertThatThrownBy(() -> Shop.start(pool, "nebis.idempotent.limits.start-timeout-millis=2s").close())
                 .hasStackTraceContaining("raise the size of its connection pool");
+    }
+
+    /** DBCP forgets a waiting thread that it has woken just before it closes. */
+    @Test
+    void noThreadIsInThePoolWhenItCloses() throws SQLException {
+        AtomicInteger inside = new AtomicInteger();
+        AtomicInteger insideAtClose = new AtomicInteger(-1);
+        var pool = new org.apache.commons.dbcp2.BasicDataSource() {
+            @Override
+            public Connection getConnection() throws SQLException {
+                inside.incrementAndGet();
+                try {
+                    Connection connection = super.getConnection();
+                    LockSupport.parkNanos(Duration.ofMillis(100).toNanos());  // as on a busy machine
+                    return connection;
+                } finally {
+                    inside.decrementAndGet();
+                }
+            }
+
+            @Override
+            public synchronized void close() throws SQLException {
+                insideAtClose.set(inside.get());
+                super.close();
+            }
+        };
+        pool.setUrl(Databases.url("postgres"));
+        pool.setUsername(Databases.USER);
+        pool.setMaxTotal(1);
+        pool.getConnection().close();
+        assertThatThrownBy(() -> Shop.start(pool, "nebis.idempotent.limits.start-timeout-millis=2s").close());
+        assertThat(insideAtClose).hasValue(0);
     }
 
     @Test

@@ -103,13 +103,16 @@ final class JdbcSessions {
         dispatch();
     }
 
-    /** Waits briefly, so that the pool has its connections back before it closes. */
+    /**
+     * Waits briefly, so that the pool has its connections back before it closes. That includes those that are being
+     * opened: a thread that DBCP has woken for a returned connection waits forever if the pool closes first.
+     */
     synchronized void close() {
         closed = true;
         stopUpkeep.release();
         List.copyOf(idle).forEach(this::drop);
         notifyAll();
-        await(MAX_CLOSE_WAIT, () -> held.isEmpty() && closing == 0);
+        await(MAX_CLOSE_WAIT, () -> held.isEmpty() && opening == 0 && closing == 0);
     }
 
     /** Lends idle sessions, gets more for the remaining borrowers, and closes those that are not needed. */
