@@ -225,9 +225,8 @@ typedef enum nebis_certainty {
 
 enum {
     /// With NEBIS_DONE: the response is an HTTP response, and the gateway's rules apply. `nebis_http_certainty` decides
-    /// what happens to the record. All headers but the unsafe ones are stored; with `defaults: "0.2"`, only the
-    /// standard
-    /// ones and those of `http.replay-headers`. `nebis_http_response` gives the first caller the other headers too.
+    /// what happens to the record. All headers but the unsafe ones are stored. With `defaults: "0.2"`, only the
+    /// standard ones and those of `http.replay-headers` are. `nebis_http_response` gives the first caller the rest.
     NEBIS_HTTP_RULES = 1
 };
 
