@@ -73,6 +73,7 @@ struct Gateway::State {
     Result<void> apply(const Configuration& configuration, const Engine& engine, const Setup* replaced) {
         auto next = load_setup(configuration);
         if (!next) return std::move(next).error();
+        (*next)->demo = demo;
         auto log = AccessLog::open((*next)->access_log);
         if (!log) return std::move(log).error();
         if (auto registered = register_routes(**next, replaced, configuration, engine); !registered) return registered;
@@ -138,6 +139,7 @@ struct Gateway::State {
 
     Shared shared;
     Configuration started_with;
+    bool demo = false;
     admin::Settings dashboard;       ///< of the last setup that had an admin listener
     mutable std::mutex setup_mutex;  ///< held to replace `setup`, and to read it on the admin threads
     std::shared_ptr<const Setup> setup;
@@ -151,8 +153,9 @@ struct Gateway::State {
 Gateway::Gateway(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Gateway::~Gateway() = default;
 
-Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configuration, const Engine& engine) {
+Result<std::unique_ptr<Gateway>> Gateway::start(const Configuration& configuration, const Engine& engine, bool demo) {
     auto state = std::make_unique<State>(configuration, engine);
+    state->demo = demo;
     if (auto applied = state->apply(configuration, engine, nullptr); !applied) return std::move(applied).error();
     const Setup& setup = *state->setup;
     state->bound = setup.listen;

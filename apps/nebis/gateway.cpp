@@ -89,12 +89,12 @@ public:
 
     /// The routes' other data sources are opened here.
     Result<std::unique_ptr<gateway::Gateway>> start(Configuration configuration, Engine engine) {
-        auto proxy = gateway::Gateway::start(configuration, engine);
+        auto proxy = gateway::Gateway::start(configuration, engine, flags_.demo);
         if (proxy || standby_) return proxy;
         const auto standby = enter_standby(proxy.error(), configuration);
         if (!standby) return standby.error();
         engine = *standby;
-        return gateway::Gateway::start(configuration, engine);
+        return gateway::Gateway::start(configuration, engine, flags_.demo);
     }
 
     /// Returns at a stop signal, or with an error that would have refused the start if the store had been up.

@@ -88,7 +88,8 @@ std::vector<detail::RouteMove> find_moves(std::string_view earlier_text, const S
     return moves;
 }
 
-std::string upstream_text(const Upstream& upstream) {
+std::string upstream_text(const Setup& setup, const Upstream& upstream) {
+    if (setup.demo && &upstream == setup.default_upstream.get()) return "the demo shop";
     std::set<std::string> authorities;
     for (const Endpoint& endpoint : upstream.endpoints) authorities.insert(endpoint.authority);
     std::string text = "the upstream";
@@ -101,7 +102,7 @@ std::string installation_of(const Setup& setup) {
     std::array<char, 256> host{};
     (void)gethostname(host.data(), host.size() - 1);
     const std::string text = std::string(host.data()) + " " + setup.listen.text() + " " +
-                             (setup.default_upstream ? upstream_text(*setup.default_upstream) : "");
+                             (setup.default_upstream ? upstream_text(setup, *setup.default_upstream) : "");
     return base::to_hex(base::sha256(text)).substr(0, 16);
 }
 
@@ -113,7 +114,7 @@ detail::Routing routing_of(const Setup& setup, const Setup* replaced) {
     if (replaced) routing.replaced_routes = routes_text(replaced->routes);
     routing.default_routes = implicit_route_text;
     routing.installation = installation_of(setup);
-    for (const Route& route : setup.routes) routing.served_by[route.name] = upstream_text(*route.upstream);
+    for (const Route& route : setup.routes) routing.served_by[route.name] = upstream_text(setup, *route.upstream);
     routing.moves_since = [&setup](std::string_view earlier) { return find_moves(earlier, setup); };
     return routing;
 }

@@ -50,6 +50,7 @@ struct Setup {
     mutable std::atomic_flag reported_unrouted_key;
     std::vector<std::shared_ptr<const Upstream>> upstreams;
     std::shared_ptr<const Upstream> default_upstream;  ///< may be null
+    bool demo = false;  ///< the default upstream is the demo shop, whose port changes with each start
     http::Presentation presentation;
     std::optional<http::Cors> cors;  ///< for problems outside a protected route
 };

@@ -22,6 +22,13 @@ class Pages(GatewayTest):
             self.assertIn(expected, self.run_program(*words).stdout)
         self.assertIn("default", self.run_program(NEBIS, "records", "list").stdout)
 
+        self.gateway.stop()
+        self.launch(*shlex.split(start)[2:], "--listen", "127.0.0.1:0")
+        repeat = shlex.split(lines[1].replace("http://127.0.0.1:8080", self.gateway.url), comments=True)
+        self.assertIn("Idempotency-Replayed: true", self.run_program(*repeat).stdout)
+        self.gateway.stop()
+        self.assertNotIn('"level":"warn"', self.gateway.log())
+
     def test_configurations_have_no_warning(self) -> None:
         (self.folder / "secret").write_text("whsec_1")
         for text in examples("gateway-tutorial.md", "yaml") + examples("guide/webhooks.md", "yaml"):

@@ -22,8 +22,10 @@ inline constexpr const char* cannot_listen = "cannot-listen";
 /// **Threads**: use it from one thread. The process must ignore SIGPIPE.
 class Gateway {
 public:
-    /// Starts serving. `engine` must have been opened from `configuration`.
-    static Result<std::unique_ptr<Gateway>> start(const Configuration& configuration, const Engine& engine);
+    /// Starts serving. `engine` must have been opened from `configuration`. `demo` says that the default upstream is
+    /// the demo shop.
+    static Result<std::unique_ptr<Gateway>> start(const Configuration& configuration, const Engine& engine,
+                                                  bool demo = false);
     ~Gateway();
 
     /// The bound addresses, as URLs. The last two are empty if they are not served.
