@@ -10,7 +10,7 @@ set(NEBIS_INSTALL OFF)
 # Sources that the C API never reaches, as patterns for the start of their paths.
 set(NEBIS_NOT_PORTABLE
     "src/admin/(bulk/|copy/|erase/|sheets/|consumers/parked[.]|action|checkup|detail_filter|drain)"
-    "src/admin/(inputs|json|key_explainer|list|reseal|search|split|stat|trial)"
+    "src/admin/(inputs|json|key_explainer|list|reseal|search|split|stat|step_records|trial)"
     "src/branch/"
     "src/config/reference_page"
     "adapters/http/(net/|branch|chunks|cors|dispatcher|failure_log|path|router|server)"

@@ -12,6 +12,7 @@ endif()
 
 nebis_program(platform_test SOURCES $<TARGET_OBJECTS:platform_cases> LINK nebis_c_static Nebis::core)
 nebis_script_test(platform.linux COMMAND platform_test LABELS integration TIMEOUT 120)
+nebis_script_test(platform.portable_sources COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/portable_sources_test.py" LABELS integration)
 
 # The same on the code for macOS. The linker prefers these objects to those in Nebis::core, so the engine uses them too.
 get_target_property(layer nebis_platform SOURCES)
