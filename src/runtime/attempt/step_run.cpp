@@ -21,7 +21,7 @@ bool can_resume(const Record& record, const payload::StoredSteps& stored, const 
 }
 
 bool StepRun::resume(const Record& record, const payload::StoredSteps& stored, StoreMillis now) {
-    const std::int64_t millis = std::min(stored.resume_millis, config::resume_time(settings_).count());
+    const auto millis = std::min<std::int64_t>(stored.resume_millis, config::resume_time(settings_).count());
     const std::chrono::milliseconds left(millis - (now - record.create_time));
     // A claim for the run that this call has resumed before may still be applied.
     if (!can_resume(record, stored, settings_.steps, now) || left.count() <= 0 ||
