@@ -88,7 +88,9 @@ class OneNode(SearchTest):
         self.assert_fresh(self.send("lost"))
         self.assertIn("did-not-happen", json.dumps(api.read("audit")))
         wait_for(lambda: self.nebis("stats", "--config", self.config)["totals"]["replays"], "the figures")
-        self.nebis("erase", "--caller", "user-2", "--reason", "asked", "--yes", "--config", self.config)
+        erased = self.nebis("erase", "--caller", "user-2", "--tenant", "north", "--reason", "asked", "--yes",
+                            "--config", self.config)
+        self.assertEqual((erased["deleted"], erased["warnings"]), (1, []))
         self.assert_fresh(self.send("first", user="user-2"))
 
     def survive_outages(self) -> None:
