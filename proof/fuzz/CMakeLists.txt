@@ -12,6 +12,7 @@ nebis_fuzz(fuzz_record_notes SOURCES record_notes.cpp LINK Nebis::core CORPUS co
 nebis_fuzz(fuzz_redis_reply SOURCES redis_reply.cpp LINK nebis_lock_redis CORPUS corpus/redis_reply)
 nebis_fuzz(fuzz_result SOURCES result.cpp LINK Nebis::core CORPUS corpus/result)
 nebis_fuzz(fuzz_sealed SOURCES sealed.cpp LINK Nebis::core CORPUS corpus/sealed)
+nebis_fuzz(fuzz_senders SOURCES senders.cpp LINK Nebis::core CORPUS corpus/senders)
 nebis_fuzz(fuzz_settings SOURCES settings.cpp LINK Nebis::core CORPUS corpus/settings)
 nebis_fuzz(fuzz_snapshot SOURCES snapshot.cpp LINK Nebis::core CORPUS corpus/snapshot)
 nebis_fuzz(fuzz_spring_files SOURCES spring_files.cpp LINK Nebis::core CORPUS corpus/spring_files)
