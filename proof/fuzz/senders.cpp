@@ -11,15 +11,27 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 using namespace nebis;
 using identify::Sender;
 
 namespace {
 
+/// The C API and Spring pass the headers and the query in the sender.
+Request sent_through(Request request, Sender::EntryPoint entry_point) {
+    Sender sender{.entry_point = entry_point, .address = "192.0.2.1"};
+    if (entry_point == Sender::EntryPoint::c_api || entry_point == Sender::EntryPoint::spring) {
+        sender.headers = request.headers;
+        sender.query = request.query;
+    }
+    request.sender = std::make_shared<Sender>(std::move(sender));
+    return request;
+}
+
 Request with_header(Request request, const char* name, const char* value) {
     request.headers.push_back({name, value});
-    return request;
+    return sent_through(request, request.sender->entry_point);
 }
 
 Response stored_for(const Request& request, KeyRule::Kind key_source, const identify::SharingRules& rules) {
@@ -68,8 +80,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     request.query.swap(request.body);
     constexpr std::array entry_points{Sender::EntryPoint::http_library, Sender::EntryPoint::gateway,
                                       Sender::EntryPoint::c_api, Sender::EntryPoint::spring};
-    request.sender = std::make_shared<Sender>(
-        Sender{.entry_point = entry_points.at(size % entry_points.size()), .address = "192.0.2.1"});
+    request = sent_through(std::move(request), entry_points.at(size % entry_points.size()));
     check_response_binding(request,
                            size / entry_points.size() % 2 == 0 ? KeyRule::Kind::header : KeyRule::Kind::all_parameters);
     check_hash_binding(request);
