@@ -18,7 +18,7 @@ namespace nebis::test {
 
 namespace {
 
-constexpr std::chrono::seconds longest_wait{300};  // RocketMQ's first start includes its download
+constexpr std::chrono::seconds longest_wait{900};  // a download, and the longest start that tools/servers allows
 
 }  // namespace
 

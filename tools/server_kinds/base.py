@@ -14,7 +14,8 @@ import time
 
 HOST = "127.0.0.1"
 CLOCK = os.path.join(os.path.dirname(os.path.dirname(os.path.realpath(__file__))), "clock", "run")
-START_SECONDS = 60
+START_SECONDS = 60       # without progress
+MAX_START_SECONDS = 600  # with it
 STOP_SECONDS = 10
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER, IPC_RMID = 1, 36, 0
 libc = ctypes.CDLL(None, use_errno=True)
@@ -27,7 +28,7 @@ class Failure(Exception):
 
 
 def need(program, package):
-    path = shutil.which(program)
+    path = shutil.which(program) or shutil.which(program, path="/usr/sbin:/sbin")
     if path is None:
         raise Failure(f"{program} is missing: package {package}; `make deps` installs it", 3)
     return path
@@ -102,6 +103,40 @@ def send(pid, number):
         pass
 
 
+def processor_seconds(root: int) -> float:
+    """The processor time of a process and its descendants, including those that have ended."""
+    ticks = 0
+    for pid in [root, *children_of(root)]:
+        try:
+            with open(f"/proc/{pid}/stat", "rb") as file:
+                ticks += sum(map(int, file.read().rpartition(b")")[2].split()[11:15]))
+        except OSError:
+            pass
+    return ticks / os.sysconf("SC_CLK_TCK")
+
+
+class StartLimit:
+    """Grants a process one period after another, as long as it computed or wrote to its log in the last one."""
+
+    IDLE_SHARE = 0.02  # of one core; the timers of an idle JVM or Erlang node take less
+
+    def __init__(self, pid: int, log: str, period: float) -> None:
+        self.pid, self.log, self.period = pid, log, period
+        self.started = self.checked = time.monotonic()
+        self.log_size, self.computed = os.path.getsize(log), 0.0
+
+    def is_reached(self) -> bool:
+        now = time.monotonic()
+        if now - self.started >= MAX_START_SECONDS:
+            return True
+        if now - self.checked < self.period:
+            return False
+        log_size, computed = os.path.getsize(self.log), processor_seconds(self.pid)
+        progressed = log_size > self.log_size or computed - self.computed > self.period * self.IDLE_SHARE
+        self.checked, self.log_size, self.computed = now, log_size, computed
+        return not progressed
+
+
 class Server:
     """One server process with a port and a data directory, both kept over restarts."""
 
@@ -158,7 +193,7 @@ class Server:
 
     def tool(self, command):
         result = subprocess.run(command, cwd=self.dir, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                stderr=subprocess.STDOUT, timeout=60, **self.identity())
+                                stderr=subprocess.STDOUT, timeout=MAX_START_SECONDS, **self.identity())
         if result.returncode != 0:
             raise Failure(f"{self.name}: {command[0]}: {result.stdout.decode(errors='replace')[-800:]}")
 
@@ -207,8 +242,8 @@ class Server:
                                             env=self.environment(), **self.identity())
 
     def await_ready(self):
-        until = time.monotonic() + self.start_seconds
-        while time.monotonic() < until:
+        limit = StartLimit(self.process.pid, os.path.join(self.dir, "log"), self.start_seconds)
+        while not limit.is_reached():
             if self.process.poll() is not None:
                 break
             try:

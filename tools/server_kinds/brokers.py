@@ -85,7 +85,7 @@ class Kafka(Broker):
 
     def __init__(self, name: str, base: str, quick: bool, node: int = 1, mutual_ports: Sequence[int] = ()) -> None:
         """The nodes of a cluster get the same `mutual_ports`, one for each node."""
-        java = need("java", "openjdk-17-jre-headless")
+        java = need("java", "default-jre-headless")
         classes = jars("kafka") + "/*"
         super().__init__(name, base, quick)
         self.java = [java, "-Xmx384m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
@@ -139,7 +139,7 @@ class CappedKafka(Kafka):
     def __init__(self, name: str, base: str, quick: bool) -> None:
         super().__init__(name, base, quick)
         policy = pathlib.Path(__file__).resolve().parent / "kafka_policy/SizeCap.java"
-        self.tool([need("javac", "openjdk-17-jdk-headless"), "-proc:none", *self.java[-2:], "-d", ".", str(policy)])
+        self.tool([need("javac", "default-jdk-headless"), "-proc:none", *self.java[-2:], "-d", ".", str(policy)])
         self.java[-1] += f":{self.dir}"
 
     def command(self) -> list[str]:

@@ -3,7 +3,9 @@
 
 The role `app` has the rights that docs/guide/stores.md lists for a role that also makes the tables. The superuser
 `admin` is for the tests' own set-up and fault injection; `app` may read and write the tables that it makes."""
+import glob
 import os
+import re
 import signal
 import subprocess
 
@@ -19,15 +21,24 @@ INITIALIZE = ('"$1" -D "$3" -A trust -U admin --no-sync -E UTF8 --locale=C.UTF-8
               'echo "$4" | "$2" --single -F -D "$3" -c exit_on_error=on postgres')
 
 
+def programs_folder() -> str:
+    """The newest version in the folders of Debian and of PostgreSQL's own RPMs, or else the one on PATH."""
+    if folder := os.environ.get("NEBIS_POSTGRES_BIN"):
+        return folder
+    installed = glob.glob("/usr/lib/postgresql/*/bin/postgres") + glob.glob("/usr/pgsql-*/bin/postgres")
+    newest = max(installed, key=lambda path: list(map(int, re.findall(r"\d+", path))), default=None)
+    return os.path.dirname(os.path.realpath(newest or need("postgres", "postgresql")))
+
+
 class Postgres(Server):
     account = "postgres"                 # it refuses root
     death_signal = signal.SIGQUIT        # SIGKILL would leave its shared memory behind
     stop_signal = signal.SIGINT          # "fast": doesn't wait for clients
 
     def __init__(self, *arguments):
-        self.bin = os.environ.get("NEBIS_POSTGRES_BIN", "/usr/lib/postgresql/15/bin")
+        self.bin = programs_folder()
         if not os.path.exists(f"{self.bin}/postgres"):
-            raise Failure(f"{self.bin}/postgres is missing: package postgresql-15; `make deps` installs it", 3)
+            raise Failure(f"{self.bin}/postgres is missing: correct NEBIS_POSTGRES_BIN", 3)
         super().__init__(*arguments)
         self.data = os.path.join(self.dir, "data")
         self.fill()

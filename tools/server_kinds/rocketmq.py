@@ -21,7 +21,7 @@ class RocketMq(Broker):
     start_seconds = 180
 
     def __init__(self, name: str, base: str, quick: bool) -> None:
-        java = need("java", "openjdk-17-jdk-headless")
+        java = need("java", "default-jdk-headless")
         classes = jars("rocketmq") + "/*"
         super().__init__(name, base, quick)
         names = free_port()
@@ -38,7 +38,7 @@ class RocketMq(Broker):
                      "-Drocketmq.broker.diskSpaceWarningLevelRatio=0.99",
                      "-Drocketmq.broker.diskSpaceCleanForciblyRatio=0.99",
                      f"-Drmq.logback.configurationFile={logging}", "-cp", f"{self.dir}:{classes}"]
-        self.tool([need("javac", "openjdk-17-jdk-headless"), "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes,
+        self.tool([need("javac", "default-jdk-headless"), "-J-XX:TieredStopAtLevel=1", "-proc:none", "-cp", classes,
                    "-d", ".", str(LAUNCHER / "Launcher.java")])
         self.tool([need("gcc", "gcc"), "-shared", "-fPIC", "-o", "loopback.so", str(LAUNCHER / "loopback.c")])
         self.write("namesrv.conf", f"bindAddress={HOST}", f"listenPort={names}")

@@ -12,7 +12,7 @@ class Zookeeper(Server):
     CLASSES = ("/usr/share/java/zookeeper.jar", "/usr/share/java/slf4j-simple.jar")  # the latter logs to stderr
 
     def __init__(self, *arguments):
-        self.program = need("java", "openjdk-17-jre-headless")
+        self.program = need("java", "default-jre-headless")
         for path in self.CLASSES:
             if not os.path.exists(path):
                 raise Failure(f"{path} is missing: package libzookeeper-java; `make deps` installs it", 3)
