@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -69,6 +70,24 @@ class Bundle(unittest.TestCase):
         licences = (self.folder / "LICENSES.txt").read_text()
         for text in "==== openssl=", "==== mariadb=", "GNU LESSER GENERAL PUBLIC LICENSE":
             self.assertIn(text, licences)
+
+    def test_accepts_a_library_without_a_package_only_for_local_use(self):
+        own, user = self.scratch / "libown.so", self.scratch / "libuser.so"
+        link = ["cc", "-shared", "-Wl,--no-as-needed", f"-L{self.scratch}", f"-Wl,-rpath,{self.scratch}", "-lz"]
+        subprocess.run([*link, "-o", own], check=True)
+        subprocess.run([*link, "-lown", "-o", user], check=True)
+        self.assertIn("libown.so is unknown", run(ROOT / "tools/bundle", user, self.scratch / "refused").stderr)
+
+        subprocess.run([ROOT / "tools/bundle", "--local", user, self.scratch / "local"], check=True)
+        self.assertRegex((self.scratch / "local/LICENSES.txt").read_text(), "(?s)not included.*libown.so.*==== zlib=")
+
+        without_dpkg = self.scratch / "programs"
+        without_dpkg.mkdir()
+        for name in ("as", "cc", "ld", "ldd", "patchelf", "strip"):
+            (without_dpkg / name).symlink_to(shutil.which(name))
+        subprocess.run([sys.executable, ROOT / "tools/bundle", "--local", user, self.scratch / "elsewhere"], check=True,
+                       env={"PATH": without_dpkg})
+        self.assertRegex((self.scratch / "elsewhere/LICENSES.txt").read_text(), "(?s)not included.*libz.so")
 
     def test_refuses_other_files_and_a_folder_in_use(self):
         self.assertIn("is not a 64-bit", run(ROOT / "tools/bundle", __file__, self.scratch / "new").stderr)
