@@ -59,17 +59,16 @@ if(PROJECT_IS_TOP_LEVEL)
     endif()
 endif()
 
+# The JNI glue needs a JDK's headers.
+find_program(NEBIS_JAVAC javac)
+if(NEBIS_JAVAC)
+    file(REAL_PATH "${NEBIS_JAVAC}" javac)
+    cmake_path(GET javac PARENT_PATH jdk_bin)
+    find_path(NEBIS_JNI_INCLUDE jni.h HINTS "$ENV{JAVA_HOME}/include" "${jdk_bin}/../include")
+endif()
+
 # For tests, examples and other code that takes longer to compile than to run.
 set(NEBIS_UNOPTIMIZED $<$<CONFIG:Debug>:-O0>)
-
-# For code that no request runs. The full optimization would only lengthen a release build.
-set(NEBIS_LIGHTLY_OPTIMIZED $<$<CONFIG:Release>:-O1>)
-
-# For a target that mostly waits for a server or a disk. It compiles in about 60 % of the time.
-function(nebis_optimize_moderately target)
-    target_compile_options(${target} PRIVATE $<$<CONFIG:Release>:-O2>)
-    set_target_properties(${target} PROPERTIES NEBIS_USUAL_INLINING ON)
-endfunction()
 
 # Linked by the few that read files of the sources when they run. An absolute path on everybody's command line would keep
 # clones from sharing objects.
@@ -85,16 +84,13 @@ add_library(nebis_flags INTERFACE)
 target_compile_features(nebis_flags INTERFACE cxx_std_20)
 target_compile_options(nebis_flags INTERFACE -Wall -Wextra -Wpedantic -Wno-mismatched-new-delete)
 if(NEBIS_WERROR)
-    target_compile_options(nebis_flags INTERFACE -Werror)
+    target_compile_options(nebis_flags INTERFACE -Werror -Werror=invalid-pch)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ 12 reports std::string's own operator+ (GCC PR 105651).
     target_compile_options(nebis_flags INTERFACE -Wno-restrict)
     # At -O3 it reports its own clean-up of nested aggregates; the preset dev keeps this warning.
     target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-maybe-uninitialized>)
-    # It stops inlining once a file has grown by 40 %, and then the move of a string is a call on every request's way.
-    target_compile_options(nebis_flags INTERFACE
-        $<$<AND:$<CONFIG:Release>,$<NOT:$<BOOL:$<TARGET_PROPERTY:NEBIS_USUAL_INLINING>>>>:--param=inline-unit-growth=300>)
     if(NEBIS_BATCHES)
         # It takes the sources of a batch for headers.
         target_compile_options(nebis_flags INTERFACE -Wno-subobject-linkage)

@@ -6,16 +6,7 @@ if(NOT NEBIS_PORTABLE_PREFIXES)
 endif()
 set(NEBIS_BUILD_C_API ON)
 set(NEBIS_INSTALL OFF)
-
-# Sources that the C API never reaches, as patterns for the start of their paths.
-set(NEBIS_NOT_PORTABLE
-    "src/admin/(bulk/|copy/|erase/|sheets/|consumers/parked[.]|action|checkup|detail_filter|drain)"
-    "src/admin/(inputs|json|key_explainer|list|reseal|search|split|stat|step_records|trial)"
-    "src/branch/"
-    "src/config/reference_page"
-    "adapters/http/(net/|branch|chunks|cors|dispatcher|failure_log|path|router|server)"
-    "adapters/messaging/(consumer[.]|consumer_loop|held_messages|signals)"
-    "drivers/starter/connections")
+set(NEBIS_C_API_ONLY ON)
 
 function(nebis_import_library_ target name)
     foreach(prefix IN LISTS NEBIS_PORTABLE_PREFIXES)
@@ -51,7 +42,8 @@ function(nebis_portable_library)
     endif()
     set(c_api "${Nebis_SOURCE_DIR}/bindings/c")
     file(GLOB jni_sources "${Nebis_SOURCE_DIR}/bindings/java/jni/*.cpp")
-    add_library(nebis_portable SHARED $<TARGET_OBJECTS:nebis_c_objects> ${jni_sources})
+    get_target_property(objects nebis_c_objects NEBIS_OBJECTS)
+    add_library(nebis_portable SHARED ${objects} ${jni_sources})
     target_link_libraries(nebis_portable PRIVATE nebis_flags nebis_c_static)
     target_include_directories(nebis_portable SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
     target_include_directories(nebis_portable INTERFACE "${c_api}/include")
@@ -85,7 +77,8 @@ function(nebis_portable_library)
     list(TRANSFORM headers REPLACE ".+" "#include <\\0>\n")
     string(JOIN "" text "#include <stddef.h>\n#include <stdint.h>\n#pragma ${push}\n" ${headers} "#pragma ${pop}\n")
     file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/exported.h" CONTENT "${handles}${text}")
-    target_compile_options(nebis_c_objects PRIVATE -include "${CMAKE_BINARY_DIR}/exported.h")
+    set_property(TARGET nebis_c_objects nebis_c_objects_plain APPEND PROPERTY
+                 COMPILE_OPTIONS -include "${CMAKE_BINARY_DIR}/exported.h")
 
     if(APPLE)  # dyld never unloads a library that has thread-local variables
         target_link_options(nebis_portable PRIVATE "LINKER:-dead_strip" "LINKER:-install_name,@rpath/libnebis.dylib")

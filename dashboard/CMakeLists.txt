@@ -24,7 +24,7 @@ if(NEBIS_BUILD_DASHBOARD)
 endif()
 
 add_library(nebis_dashboard_assets STATIC "${embedded}")
-set_target_properties(nebis_dashboard_assets PROPERTIES UNITY_BUILD OFF)
+set_target_properties(nebis_dashboard_assets PROPERTIES UNITY_BUILD OFF DISABLE_PRECOMPILE_HEADERS ON)
 nebis_position_independent_(nebis_dashboard_assets)
 target_include_directories(nebis_dashboard_assets PUBLIC "${Nebis_SOURCE_DIR}")
 target_link_libraries(nebis_dashboard_assets PRIVATE nebis_flags)

@@ -3,17 +3,19 @@ add_subdirectory(order_service)  # stays optimized, because the torture tests pu
 add_compile_options(${NEBIS_UNOPTIMIZED})
 add_subdirectory(gateway)
 
+if(NOT NEBIS_BUILD_EXAMPLES)  # NEBIS_BUILD_DEMO needs only the tutorial's first program
+    nebis_program(charge SOURCES tutorial/charge.cpp LINK Nebis::starter)
+    return()
+endif()
+
 # The tutorial is a project of its own that calls find_package(Nebis). An empty package leaves it this build's targets.
 set(Nebis_DIR "${CMAKE_CURRENT_BINARY_DIR}/empty_package")
 file(CONFIGURE OUTPUT "${Nebis_DIR}/NebisConfig.cmake" CONTENT "")
 add_subdirectory(tutorial)
 foreach(program IN ITEMS charge server orders)
     target_link_libraries(${program} PRIVATE nebis_flags)
+    set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # a reader has none
 endforeach()
-
-if(NOT NEBIS_BUILD_EXAMPLES)
-    return()  # NEBIS_BUILD_DEMO needs no more
-endif()
 
 add_subdirectory(01_wrap_a_function)
 add_subdirectory(02_http_server)

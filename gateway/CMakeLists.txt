@@ -1,5 +1,5 @@
 # The reverse proxy of `nebis gateway`. It is linked into that program and is not installed as a library.
-add_library(nebis_gateway STATIC
+nebis_library(nebis_gateway STATIC
     gateway.cpp routes.cpp demo/shop.cpp
     net/address.cpp net/body.cpp net/head.cpp net/loop.cpp net/socket.cpp net/tls.cpp
     setup/engine_request.cpp setup/route_warnings.cpp setup/webhook_route.cpp proxy/mismatch.cpp proxy/replay.cpp
@@ -14,10 +14,9 @@ add_library(nebis_gateway STATIC
     admin/audit_actions.cpp admin/bulk_api.cpp admin/bulk_jobs.cpp admin/fleet_metrics.cpp admin/record_filter.cpp
     admin/uploads.cpp
 )
-nebis_position_independent_(nebis_gateway)
 target_include_directories(nebis_gateway PUBLIC include . "${Nebis_SOURCE_DIR}/adapters/http" PRIVATE ${NEBIS_PRIVATE_INCLUDES})
 target_link_libraries(nebis_gateway PUBLIC Nebis::http
-                                    PRIVATE nebis_flags OpenSSL::SSL OpenSSL::Crypto event_core crypt
+                                    PRIVATE OpenSSL::SSL OpenSSL::Crypto event_core crypt
                                             nebis_dashboard_assets)
 
 # admin/api.cpp includes the OpenAPI file as a string literal.

@@ -1,21 +1,24 @@
-add_library(nebis_c_objects OBJECT
+if(TARGET Nebis::redis)
+    set(redis_host host/redis_host.cpp)
+endif()
+nebis_library(nebis_c_objects OBJECT
     async_calls.cpp async_steps.cpp calls.cpp engine.cpp errors.cpp inputs.cpp locations.cpp lock_check.cpp outputs.cpp
     atomic_steps.cpp claim_statements.cpp
     logins.cpp own_transaction.cpp policy.cpp ready_queue.cpp records.cpp repeats.cpp resolver.cpp rules.cpp steps.cpp
-    host/hosts.cpp host/sql_host.cpp
+    host/hosts.cpp host/sql_host.cpp ${redis_host}
     consumers/consumer.cpp consumers/delivery.cpp consumers/failures.cpp consumers/functions.cpp consumers/messages.cpp)
-nebis_position_independent_(nebis_c_objects)
+get_target_property(objects nebis_c_objects NEBIS_OBJECTS)
 target_include_directories(nebis_c_objects PRIVATE . include ${NEBIS_PRIVATE_INCLUDES} "${Nebis_SOURCE_DIR}/adapters/common"
                                                    "${Nebis_SOURCE_DIR}/adapters/http" "${Nebis_SOURCE_DIR}/adapters/messaging")
-target_link_libraries(nebis_c_objects PRIVATE nebis_flags Nebis::starter Nebis::http Nebis::messaging)
+target_link_libraries(nebis_c_objects PRIVATE Nebis::starter Nebis::http Nebis::messaging)
 target_link_libraries(nebis_c_objects PRIVATE Nebis::plain_sql)
 
 # For other bindings and for tests, which link the C API into themselves.
-add_library(nebis_c_static STATIC $<TARGET_OBJECTS:nebis_c_objects>)
+add_library(nebis_c_static STATIC ${objects})
 target_include_directories(nebis_c_static PUBLIC include)
 target_link_libraries(nebis_c_static PRIVATE Nebis::starter Nebis::http Nebis::messaging)
 
-add_library(nebis_c SHARED $<TARGET_OBJECTS:nebis_c_objects>)
+add_library(nebis_c SHARED ${objects})
 add_library(Nebis::c ALIAS nebis_c)
 target_include_directories(nebis_c PUBLIC "$<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>"
                                           "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
@@ -29,7 +32,6 @@ set_target_properties(nebis_c PROPERTIES OUTPUT_NAME nebis EXPORT_NAME c SOVERSI
 nebis_install_component_(c nebis_c "${CMAKE_CURRENT_SOURCE_DIR}/include" "" "")
 
 if(TARGET Nebis::redis)
-    target_sources(nebis_c_objects PRIVATE host/redis_host.cpp)
     target_compile_definitions(nebis_c_objects PRIVATE NEBIS_WITH_REDIS)
     foreach(target IN ITEMS nebis_c_objects nebis_c_static nebis_c)
         target_link_libraries(${target} PRIVATE "$<BUILD_INTERFACE:Nebis::redis>" "$<BUILD_INTERFACE:Nebis::redis_store>")

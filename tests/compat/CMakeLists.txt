@@ -7,6 +7,8 @@ nebis_program(compat_user_0_4 SOURCES 0.4.0/user.cpp LINK Nebis::starter)
 foreach(program IN ITEMS compat_user compat_user_0_2 compat_user_0_3 compat_user_0_4)
     # The source is frozen, so a new warning in it cannot be fixed.
     target_compile_options(${program} PRIVATE -w)
+    # It must compile with only the headers that it includes.
+    set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endforeach()
 
 function(nebis_compat_test release part)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A source of the portable library must not need one that the library leaves out.
 
-Only the linker for Windows reports that, and only in `make test-platforms`. This finds it from the #include lines.
+A linker reports that only in `make install-spring` and `make test-platforms`. This finds it from the #include lines.
 """
 import re
 import unittest
@@ -11,7 +11,7 @@ ROOT = Path(__file__).resolve().parents[2]
 FOLDERS = ("src", "adapters/http", "adapters/messaging", "drivers/starter", "bindings/c")
 # Portable sources use only what these headers define themselves.
 SELF_CONTAINED = {"src/config/reference_page.hpp", "adapters/http/dispatcher.hpp"}
-SETTING = re.search(r'set\(NEBIS_NOT_PORTABLE\n(.*?")\)\n', (ROOT / "cmake/NebisPortable.cmake").read_text(), re.S)[1]
+SETTING = re.search(r'set\(NEBIS_BEYOND_C_API\n(.*?")\)\n', (ROOT / "cmake/NebisSources.cmake").read_text(), re.S)[1]
 LEFT_OUT = re.compile("|".join(re.findall(r'"(.+)"', SETTING)))
 
 
@@ -34,7 +34,7 @@ class PortableSources(unittest.TestCase):
                  for folder in FOLDERS for source in (ROOT / folder).rglob("*.cpp") if not is_left_out(source)
                  for header in headers_of(source) if is_left_out(header.with_suffix(".cpp"))}
         self.assertEqual(sorted(need for need in needs if need[1] not in SELF_CONTAINED), [],
-                         "change NEBIS_NOT_PORTABLE, so that it leaves out both sources or neither")
+                         "change NEBIS_BEYOND_C_API, so that it leaves out both sources or neither")
         self.assertEqual({header for _, header in needs}, SELF_CONTAINED)
 
 

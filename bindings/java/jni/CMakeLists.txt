@@ -1,10 +1,4 @@
 # libnebis_jni.so: the C API for io.nebis.jni. It is built if a JDK is installed.
-find_program(NEBIS_JAVAC javac)
-if(NEBIS_JAVAC)
-    file(REAL_PATH "${NEBIS_JAVAC}" javac)
-    cmake_path(GET javac PARENT_PATH jdk_bin)
-    find_path(NEBIS_JNI_INCLUDE jni.h HINTS "$ENV{JAVA_HOME}/include" "${jdk_bin}/../include")
-endif()
 if(NOT NEBIS_JNI_INCLUDE)
     message(STATUS "No JDK found: libnebis_jni.so is not built")
     return()
@@ -15,5 +9,8 @@ target_include_directories(nebis_jni SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NE
 target_link_libraries(nebis_jni PRIVATE nebis_flags nebis_c_static)
 target_link_options(nebis_jni PRIVATE "LINKER:--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exports.map"
                                       "LINKER:-z,nodelete")
+if(NEBIS_SPRING_ONLY)  # a source that was wrongly left out must fail here, not in the JVM
+    target_link_options(nebis_jni PRIVATE "LINKER:-z,defs")
+endif()
 set_target_properties(nebis_jni PROPERTIES LIBRARY_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/lib"
                                            LINK_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/exports.map")

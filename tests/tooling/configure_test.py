@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""What the README's targets demand of a system, and how they compile. Nothing is built."""
+import json
+import re
+import shlex
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+
+
+class Configure(unittest.TestCase):
+    def setUp(self):
+        self.build = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def configure(self, target, hidden=(), exits=0):
+        """Runs the target's own CMake command, in another folder and without the hidden packages."""
+        recipe = subprocess.check_output(["env", "-u", "MAKEFLAGS", "-u", "ARGS", "make", "-n", target], cwd=ROOT,
+                                         text=True)
+        command = shlex.split(re.search(r"^cmake [^>\n]*", recipe, re.M)[0])
+        command += ["-B", self.build, *(f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in hidden)]
+        result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False)
+        self.assertEqual(result.returncode, exits, result.stderr)
+        return result.stderr
+
+    def commands(self):
+        """Returns the command that compiles each source of a batch."""
+        entries = json.loads((self.build / "compile_commands.json").read_text())
+        return {name.removeprefix(f"{ROOT}/"): entry["command"] for entry in entries if "/Unity/" in entry["file"]
+                for name in re.findall(r'#include "(.+)"', Path(entry["file"]).read_text())}
+
+    def test_the_demo_needs_no_libpq_and_tolerates_warnings(self):
+        self.configure("run", hidden=["PostgreSQL", "GTest"])
+        self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
+
+    def test_warnings_are_errors_only_after_make_lint(self):
+        self.configure("test")
+        self.assertNotIn("-Werror", self.commands()["gateway/gateway.cpp"])
+        self.configure("lint")
+        self.configure("test")
+        self.assertIn(" -Werror ", self.commands()["gateway/gateway.cpp"])
+
+    def test_one_error_names_every_missing_package(self):
+        errors = self.configure("test", hidden=["Boost", "PostgreSQL", "rapidcheck", "yaml-cpp"], exits=1)
+        self.assertEqual(errors.count("CMake Error"), 1)
+        for package in ("libboost-json-dev", "libpq-dev", "librapidcheck-dev", "libyaml-cpp-dev"):
+            self.assertIn(package, errors)
+
+    def test_the_starter_compiles_a_part_of_the_installation(self):
+        self.configure("install-spring", hidden=["CLI11", "GTest"])
+        starter = self.commands()
+        self.configure("install")
+        whole = self.commands()
+        self.assertEqual(starter.items() - whole.items(), set())
+        self.assertLessEqual({"src/admin/bulk/plan.cpp", "adapters/http/server.cpp"}, whole.keys() - starter.keys())
+
+    def test_only_the_request_path_is_fully_optimized(self):
+        self.configure("install")
+        commands = self.commands()
+        for source, level in {"src/runtime/call/call.cpp": "3", "src/runtime/maintenance/scheduler.cpp": "2",
+                              "src/config/load.cpp": "1"}.items():
+            self.assertEqual(re.findall(r" -O(\d)", commands[source])[-1], level, source)
+            self.assertEqual("inline-unit-growth" in commands[source], level == "3", source)
+
+
+if __name__ == "__main__":
+    unittest.main()
