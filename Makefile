@@ -1,9 +1,10 @@
 # Thin targets over cmake, ctest and the scripts of tools/. `make` alone explains them.
 
 PRESET ?= dev
-JOBS   ?= $(shell nproc)
+CORES  := $(shell nproc 2>/dev/null || echo 2)
+JOBS   ?= $(CORES)
 # Tests wait for servers, leases and disks more than they compute.
-TESTS  ?= $(shell expr 2 '*' $$(nproc) + 1)
+TESTS  ?= $(shell expr 2 '*' $(CORES) + 1)
 ARGS   ?=
 T      ?= 60
 GROUP  ?=
@@ -68,13 +69,15 @@ fmt:  ## Format the sources, and update the links to tests in the documents
 	@tools/lint/web --fix
 	@tools/lint/links --fix
 
+# From here on, the compiler's warnings are errors in build/dev, as they are in CI.
 lint:  ## Check the formatting, and run the linters and the repository's own checks
 	@tools/deps lint
+	@cmake --preset dev -DNEBIS_WERROR=ON >/dev/null
 	@tools/lint/all
 
 # With ARGS no package is installed: the caller chooses the drivers and provides their libraries.
 install:  ## Install the library and `nebis` into PREFIX (default build/prefix; ARGS=-DNEBIS_WITH_MYSQL=OFF omits a driver)
-	$(if $(ARGS),,@tools/deps install)
+	@$(if $(ARGS),NEBIS_SKIP_DEPS=1 )tools/deps install
 	cmake --fresh --preset install $(ARGS)
 	cmake --build build/install -j$(JOBS)
 	cmake --install build/install --prefix $(or $(PREFIX),build/prefix)
@@ -94,15 +97,17 @@ help:  ## Show this list
 ##@ More demos
 
 run-orders:  ## Start the C++ order service and send it duplicates (ONCE=1: exit after the demo)
-	@tools/deps run
+	@tools/deps drivers
 	$(call BUILD_RUN,ON) --target nebis-order-show
 	build/$(PRESET)-run/bin/nebis-order-show $(if $(ONCE),--once)
 
-run-cluster: deps  ## Run three order services while killing them and their servers (STORE=postgres or mysql)
+run-cluster:  ## Run three order services while killing them and their servers (STORE=postgres or mysql)
+	@tools/deps test
 	$(call BUILD,$(PRESET)) --target nebis-order-cluster
 	build/$(PRESET)/bin/nebis-order-cluster --store $(or $(STORE),postgres) $(ARGS)
 
-run-spring: deps  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout or seata: only that scene)
+run-spring:  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout or seata: only that scene)
+	@tools/deps scenes
 	$(call BUILD,$(PRESET)) --target nebis nebis_jni
 	tools/maven compile
 	examples/spring/scenes/run --library build/$(PRESET)/lib/libnebis_jni.so --nebis build/$(PRESET)/bin/nebis $(ARGS)
@@ -117,7 +122,7 @@ deps:  ## Install the Debian 12 packages for all tests and linters
 
 install-spring:  ## Install the Spring Boot and Spring Cloud starters into the local Maven repository
 	@tools/deps spring
-	cmake --preset install >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
+	cmake --preset install -DNEBIS_SPRING_ONLY=ON >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
 	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)
 
 package:  ## Build Debian packages, a tarball and the Spring jars into build/packages/ (ARGS='jar macos-aarch64': only that)
@@ -188,6 +193,10 @@ test-platforms:  ## Build the starter for all platforms, and test it under Wine 
 test-newest: deps  ## Build and run the unit tests with conda-forge's newest g++, clang and Boost (ARGS=clang++: one compiler)
 	JOBS=$(JOBS) tools/test-newest $(ARGS)
 
+test-systems:  ## Run the README's commands in a clean Debian 13 (needs root; ARGS=--resume: continue after a failure)
+	@tools/deps systems
+	tools/test-systems $(ARGS)
+
 test-package: deps package test-image  ## Install, run, upgrade and purge the packages in a clean Debian 12 (needs root)
 	tools/servers run postgres -- tests/packaging/clean_root_test.py build/packages
 
@@ -197,14 +206,16 @@ test-image: deps package  ## Build the container image with buildah, and run the
 
 ##@ Verification
 
-explore: deps  ## Check every interleaving of the protocol's state machines
+explore:  ## Check every interleaving of the protocol's state machines
+	@tools/deps develop
 	$(call BUILD,release) --target nebis-explore
 	build/release/bin/nebis-explore $(ARGS)
 
 model: deps  ## Check the protocol model with Spin
 	proof/model/check $(ARGS)
 
-sim: deps  ## Simulate fleets of the real engine with 20,000 seeds
+sim:  ## Simulate fleets of the real engine with 20,000 seeds
+	@tools/deps develop
 	$(call BUILD,release) --target nebis-sim
 	build/release/bin/nebis-sim $(or $(ARGS),--seeds 20000 --pace 1000)
 

@@ -18,7 +18,7 @@ jobs:
       options: --privileged --init
     steps:
       # Without git, the checkout has no repository, and the lints need one.
-      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates make
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
@@ -28,6 +28,20 @@ jobs:
         with:
           init-shell: none
       - run: .ci/run
+  ubuntu:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # The runner's own image has MySQL, which conflicts with the MariaDB of `make test`.
+    container:
+      image: ubuntu:24.04
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl make
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: HOME=/root tests/systems/readme  # Maven ignores the runner's HOME
   jar:
     runs-on: ubuntu-24.04
     timeout-minutes: 120

@@ -13,11 +13,12 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 SOURCE = HERE.parents[1]
-MOCKED = ("apt-get", "dpkg-query", "dpkg-deb", "sudo", "update-rc.d", "invoke-rc.d", "systemctl", "pg_ctlcluster")
+MOCKED = ("apt-get", "apt-cache", "dpkg-query", "dpkg-deb", "sudo", "update-rc.d", "invoke-rc.d", "systemctl",
+          "pg_ctlcluster")
 
 
 class Deps(unittest.TestCase):
-    def machine(self, *installed, upgraded=(), install_fails=False):
+    def machine(self, *installed, upgraded=(), install_fails=False, boosts=("1.74", "1.81"), postgres=15):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ("bin", "usr/sbin", "running", "clone/tools"):
             (self.root / folder).mkdir(parents=True)
@@ -27,10 +28,12 @@ class Deps(unittest.TestCase):
         mock.chmod(0o755)
         for name in MOCKED:
             (self.root / "bin" / name).symlink_to(mock)
-        state = {"installed": installed, "upgraded": upgraded, "install_fails": install_fails}
+        state = {"installed": installed, "upgraded": upgraded, "install_fails": install_fails, "boosts": boosts,
+                 "postgres": postgres}
+        (self.root / "lists").touch()
         (self.root / "state.json").write_text(json.dumps(state))
 
-    def deps(self, *arguments, exits=0, typed=None):
+    def deps(self, *arguments, exits=0, typed=None, **variables):
         stdin = subprocess.DEVNULL
         if typed is not None:
             keyboard, stdin = pty.openpty()
@@ -40,7 +43,8 @@ class Deps(unittest.TestCase):
         (self.root / "calls.log").write_text("")
         run = subprocess.run([self.root / "clone/tools/deps", *arguments], stdin=stdin, stdout=subprocess.PIPE,
                              stderr=subprocess.STDOUT, text=True, check=False,
-                             env={"PATH": f"{self.root}/bin:/usr/bin:/bin", "NEBIS_DEPS_ROOT": str(self.root)})
+                             env={"PATH": f"{self.root}/bin:/usr/bin:/bin", "NEBIS_DEPS_ROOT": str(self.root),
+                                  **variables})
         self.assertEqual(run.returncode, exits, run.stdout)
         return run.stdout
 
@@ -58,7 +62,7 @@ class Deps(unittest.TestCase):
         for group in ("run", "install"):
             self.machine()
             self.deps(group)
-            self.assertLessEqual({"zlib1g-dev", "libboost-json1.81-dev", "libhiredis-dev"}, self.installed())
+            self.assertLessEqual({"zlib1g-dev", "libboost-json1.81-dev", "libsqlite3-dev"}, self.installed())
             self.assertEqual({name for name in self.installed() if not name.endswith("-dev")},
                              {"g++", "cmake", "ninja-build", "make", "nodejs", "npm"})
             self.assertEqual("libgtest-dev" in self.installed(), group == "install")
@@ -90,7 +94,8 @@ class Deps(unittest.TestCase):
     def test_the_test_group_has_the_databases_and_no_other_toolchain_or_server(self):
         self.machine()
         self.deps("test")
-        self.assertLessEqual({"postgresql-15", "mariadb-server", "redis-server", "libgmock-dev"}, self.installed())
+        self.assertLessEqual({"postgresql-15", "mariadb-server", "redis-server", "libgmock-dev", "libhiredis-dev"},
+                             self.installed())
         unwanted = re.compile("jdk|java|maven|rabbitmq|kafka|amqp|golang|chromium|clang|grpc|protobuf|coap|nginx|etcd")
         self.assertEqual(list(filter(unwanted.search, self.installed())), [])
 
@@ -155,7 +160,7 @@ class Deps(unittest.TestCase):
 
     def test_any_other_conflict_is_explained_and_changes_nothing(self):
         self.machine("libmysqlclient-dev")
-        self.assertRegex(self.deps("run", exits=1), r"would remove these packages of yours:\s+libmysqlclient-dev")
+        self.assertRegex(self.deps("install", exits=1), r"would remove these packages of yours:\s+libmysqlclient-dev")
         self.assertEqual(self.installed(), {"libmysqlclient-dev"})
 
     def test_on_a_terminal_it_shows_the_list_and_asks(self):
@@ -165,6 +170,62 @@ class Deps(unittest.TestCase):
             self.assertNotIn("apt-get", self.calls())
         self.deps("run", typed="y\n")
         self.assertIn("libsqlite3-dev", self.installed())
+
+    def program(self, name, output=""):
+        (self.root / "bin" / name).write_text(f"#!/bin/sh\necho {output}\n")
+        (self.root / "bin" / name).chmod(0o755)
+
+    def test_a_target_gets_only_what_it_uses(self):
+        for group, unused in (("run", "pq|mariadb|redis|zookeeper|gtest"), ("spring", "node|npm|gtest|kafka|cli11")):
+            self.machine()
+            self.deps(group)
+            self.assertEqual([name for name in self.installed() if re.search(unused, name)], [])
+
+    def test_a_newer_system_gets_its_own_versions_even_without_package_lists(self):
+        self.machine(boosts=("1.83", "1.81", "1.88"), postgres=17)
+        (self.root / "lists").unlink()
+        self.deps("test")
+        self.assertEqual({name for name in self.installed() if "boost" in name},
+                         {"libboost1.83-dev", "libboost-json1.83-dev"})
+        self.assertIn("manual", (self.root / "etc/postgresql/17/main/start.conf").read_text())
+
+    def test_installed_versions_are_used_if_they_are_new_enough(self):
+        self.machine("libboost1.88-dev", "postgresql-16", "openjdk-25-jdk-headless", boosts=("1.83", "1.88"))
+        self.deps("scenes")
+        self.assertEqual({name for name in self.installed() if re.search("boost|postgres|jdk", name)},
+                         {"libboost1.88-dev", "libboost-json1.88-dev", "postgresql-16", "openjdk-25-jdk-headless"})
+
+    def test_macos_is_sent_to_a_container(self):
+        self.machine()
+        self.program("uname", "Darwin")
+        self.assertRegex(self.deps("run", exits=1), "(?s)needs Linux.*docker run")
+        self.assertEqual(self.calls(), "")
+
+    def test_an_old_release_is_sent_to_a_container_unless_the_user_provides_the_libraries(self):
+        self.machine()
+        (self.root / "etc").mkdir()
+        (self.root / "etc/os-release").write_text('PRETTY_NAME="Ubuntu 22.04.5 LTS"\nID=ubuntu\nVERSION_ID="22.04"\n')
+        self.assertRegex(self.deps("run", exits=1), "(?s)Ubuntu 22.04.*docker run.*NEBIS_SKIP_DEPS=1")
+        self.assertEqual(self.calls(), "")
+        self.assertEqual(self.deps("run", NEBIS_SKIP_DEPS="1"), "")
+
+    def test_any_system_with_only_an_old_boost_is_sent_to_a_container(self):
+        self.machine(boosts=("1.74",))
+        self.assertRegex(self.deps("run", exits=1), "(?s)no such Boost.*docker run")
+        self.assertNotRegex(self.calls(), "update|install")
+
+    def test_without_apt_it_only_checks_that_cmake_can_run(self):
+        self.machine()
+        programs = self.root / "bin"
+        (programs / "apt-get").unlink()
+        for name in ("bash", "dirname", "uname", "g++"):
+            (programs / name).symlink_to(shutil.which(name))
+        self.assertIn("first: cmake ninja.", self.deps("run", exits=1, PATH=programs))
+        self.program("ninja")
+        self.program("cmake", "cmake version 3.22.1")
+        self.assertRegex(self.deps("run", exits=1, PATH=programs), "(?s)CMake 3.25.*docker run")
+        self.program("cmake", "cmake version 4.0.1")
+        self.assertEqual(self.deps("run", PATH=programs), "")
 
     def test_an_unknown_group_is_refused(self):
         self.machine()

@@ -13,7 +13,8 @@ ROOT = Path(os.environ["NEBIS_DEPS_ROOT"])
 STATE = json.loads((ROOT / "state.json").read_text())
 SERVICES = {"redis-server": "redis-server", "mariadb-server": "mariadb", "etcd-server": "etcd",
             "postgresql-common": "postgresql", "pgbouncer": "pgbouncer"}
-DEPENDS = {"postgresql-15": ["postgresql-common"], "prometheus-cpp-dev": ["libcurl4-openssl-dev"]}
+POSTGRES = f"postgresql-{STATE['postgres']}"
+DEPENDS = {"postgresql": [POSTGRES, "postgresql-common"], "prometheus-cpp-dev": ["libcurl4-openssl-dev"]}
 CONFLICTS = {"libboost1.81-dev": ["libboost1.74-dev", "libboost-all-dev"],
              "libcurl4-openssl-dev": ["libcurl4-gnutls-dev"], "libmariadb-dev": ["libmysqlclient-dev"]}
 
@@ -25,8 +26,8 @@ def write(name, text=""):
 
 def set_up(package):
     """Does what a Debian package does to its service: enables it, and starts it if the policy allows."""
-    if package == "postgresql-15":
-        write("etc/postgresql/15/main/start.conf", "# a comment\nauto\n")
+    if package == POSTGRES:
+        write(f"etc/postgresql/{STATE['postgres']}/main/start.conf", "# a comment\nauto\n")
     if service := SERVICES.get(package):
         write(f"etc/init.d/{service}")
         write(f"etc/rc2.d/S01{service}")
@@ -40,6 +41,10 @@ def set_up(package):
 
 def apt_get(words):
     verb, *names = (word for word in words if not word.startswith("-") and "::" not in word)
+    if verb == "update":
+        write("lists")
+    if verb == "indextargets" and (ROOT / "lists").exists():
+        print("Identifier: Packages")
     if verb == "download":
         for name in names:
             Path(f"{name}_1_amd64.deb").write_text(name)
@@ -68,6 +73,9 @@ def main(program, words):
         return apt_get(words)
     if program == "sudo":
         os.execvp(words[0], words)
+    elif program == "apt-cache" and (ROOT / "lists").exists():
+        offered = [f"libboost{version}-dev" for version in STATE["boosts"]]  # the default comes first
+        print(f"libboost-dev\n  Depends: {offered[0]}" if words[0] == "depends" else "\n".join(offered))
     elif program == "dpkg-query" and words[0] == "-W":
         print("config-files libhiredis-dev", *(f"installed {name}" for name in STATE["installed"]), sep="\n")
     elif program == "dpkg-query":
