@@ -55,7 +55,8 @@ endif()
 if(NEBIS_PORTABLE)
     add_subdirectory(tests/platform_layer)
 endif()
-if(PROJECT_IS_TOP_LEVEL AND NEBIS_BATCHES AND NOT NEBIS_COVERAGE AND NOT NEBIS_PORTABLE)
+# A header that clang precompiled holds its clone's path, so a new clone would find none of its objects in ccache.
+if(PROJECT_IS_TOP_LEVEL AND NEBIS_BATCHES AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT NEBIS_COVERAGE)
     add_subdirectory(cmake/precompiled)
 endif()
 

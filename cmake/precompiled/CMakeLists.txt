@@ -33,9 +33,6 @@ function(nebis_use_precompiled_headers_ target)
         add_library(${owner} OBJECT EXCLUDE_FROM_ALL "${CMAKE_CURRENT_BINARY_DIR}/empty.cpp")
         set_target_properties(${owner} PROPERTIES COMPILE_OPTIONS "${options}" UNITY_BUILD OFF
                                                   POSITION_INDEPENDENT_CODE "${position_independent}")
-        if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # otherwise ccache cannot reuse the header
-            target_compile_options(${owner} PRIVATE "SHELL:-Xclang -fno-pch-timestamp")
-        endif()
         target_link_libraries(${owner} PRIVATE nebis_flags ${libraries})
         target_precompile_headers(${owner} PRIVATE ${headers})
     endif()
