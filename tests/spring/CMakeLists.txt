@@ -7,6 +7,11 @@ set(maven "${Nebis_SOURCE_DIR}/tools/maven")
 # Compiles all Java modules once. A test that uses their classes requires the fixture `java`.
 nebis_script_test(spring.compile COMMAND "${maven}" test-compile LABELS integration TIMEOUT 900)
 set_tests_properties(spring.compile PROPERTIES FIXTURES_SETUP java)
+# Tests that only read the classes use a copy, and so need not wait for the lock `maven`.
+set(classes "${CMAKE_CURRENT_BINARY_DIR}/classes")
+nebis_script_test(spring.copy_classes COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/copy_classes.py" "${classes}"
+                  LABELS integration TIMEOUT 900)
+set_tests_properties(spring.copy_classes PROPERTIES FIXTURES_SETUP java DEPENDS spring.compile)
 
 # nebis_junit_test(<name> TAGS <JUnit tag expression> LABEL <label> SERVERS <server>... [MODULES <Maven module>...])
 # The matching classes of the starter and the further modules, in one Maven run on one set of servers.
@@ -49,45 +54,28 @@ list(TRANSFORM jni_sources PREPEND "${Nebis_SOURCE_DIR}/bindings/java/jni/")
 nebis_test(bridge_conformance_test SOURCES bridge_conformance.cpp ${jni_sources}
            LINK nebis_c_static nebis_test_servers Nebis::conformance Nebis::redis_store nebis_faultproxy "${NEBIS_JVM}"
            LABELS integration TIMEOUT 900 TOGETHER
-           ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target")
+           ENVIRONMENT "NEBIS_BRIDGE_TARGET=${classes}/bindings/java/bridge-tests/target")
 target_include_directories(bridge_conformance_test PRIVATE "${Nebis_SOURCE_DIR}/bindings")
 target_include_directories(bridge_conformance_test SYSTEM PRIVATE "${NEBIS_JNI_INCLUDE}" "${NEBIS_JNI_INCLUDE}/linux")
-set_tests_properties(bridge_conformance_test PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+set_tests_properties(bridge_conformance_test PROPERTIES FIXTURES_REQUIRED java)
 nebis_script_test(spring.bridge_redis_groups COMMAND bridge_conformance_test LABELS long TIMEOUT 900 SERIAL
-    ENVIRONMENT "NEBIS_BRIDGE_TARGET=${Nebis_SOURCE_DIR}/bindings/java/bridge-tests/target"
+    ENVIRONMENT "NEBIS_BRIDGE_TARGET=${classes}/bindings/java/bridge-tests/target"
                 "NEBIS_BRIDGE_SERVERS=lettuce:redis-sentinel lettuce:redis-cluster jedis:redis jedis:redis-sentinel jedis:redis-cluster")
-set_tests_properties(spring.bridge_redis_groups PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+set_tests_properties(spring.bridge_redis_groups PROPERTIES FIXTURES_REQUIRED java)
 
-nebis_script_test(spring.orders
-    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" orders --short --library $<TARGET_FILE:nebis_jni>
-            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/orders"
-    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
-# The lock keeps Maven from rewriting the classes while an instance starts.
-set_tests_properties(spring.orders PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
-
-nebis_script_test(spring.hosts
-    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" hosts --short --library $<TARGET_FILE:nebis_jni>
-            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/hosts"
-    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
-set_tests_properties(spring.hosts PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
-
-nebis_script_test(spring.chain
-    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" chain --short --library $<TARGET_FILE:nebis_jni>
-            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/chain"
-    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
-set_tests_properties(spring.chain PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
-
-nebis_script_test(spring.checkout
-    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" checkout --short --library $<TARGET_FILE:nebis_jni>
-            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/checkout"
-    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
-set_tests_properties(spring.checkout PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
-
-nebis_script_test(spring.seata
-    COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" seata --short --library $<TARGET_FILE:nebis_jni>
-            --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/seata"
-    LABELS integration TIMEOUT 900 PROCESSORS 2 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
-set_tests_properties(spring.seata PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK maven)
+foreach(scene IN ITEMS orders hosts checkout chain seata)
+    set(tier 2)
+    if(scene MATCHES "chain|seata")  # in tier 2, JUnit tests cover Spring Cloud and Seata
+        set(tier 3)
+    endif()
+    nebis_script_test(spring.${scene}
+        COMMAND "${Nebis_SOURCE_DIR}/examples/spring/scenes/run" ${scene} --short --library $<TARGET_FILE:nebis_jni>
+                --nebis $<TARGET_FILE:nebis> --logs "${CMAKE_CURRENT_BINARY_DIR}/${scene}"
+        LABELS integration TIMEOUT 900 PROCESSORS 2 TIER ${tier}
+        ENVIRONMENT "NEBIS_CLASSES=${classes}" "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    # Each scene starts several JVMs at once, so they take turns.
+    set_tests_properties(spring.${scene} PROPERTIES FIXTURES_REQUIRED java RESOURCE_LOCK scene)
+endforeach()
 
 nebis_script_test(compat.0.4.0.spring COMMAND "${Nebis_SOURCE_DIR}/tests/compat/run" $<TARGET_FILE_DIR:nebis> 0.4.0 spring
     NEEDS nebis_jni LABELS integration TIMEOUT 300 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
