@@ -48,8 +48,8 @@ std::string hex(std::string_view bytes) {
     return std::string(script.sql());
 }
 
-std::string quoted(std::string_view name) { return "`" + std::string(name) + "`"; }
-std::string column(std::string_view row, std::string_view name) { return std::string(row) + quoted(name); }
+std::string backquoted(std::string_view name) { return "`" + std::string(name) + "`"; }
+std::string column(std::string_view row, std::string_view name) { return std::string(row) + backquoted(name); }
 
 std::string names() {
     std::string all;
@@ -167,8 +167,8 @@ std::string TableAdoption::assignments(std::string_view row) const {
 
 std::vector<PlannedStep> TableAdoption::steps() const {
     std::vector<PlannedStep> steps;
-    const std::string table = quoted(table_), copy = quoted(copy_of(table_));
-    const auto trigger = [&](const char* letter) { return quoted(copy_of(table_) + "_" + letter); };
+    const std::string table = backquoted(table_), copy = backquoted(copy_of(table_));
+    const auto trigger = [&](const char* letter) { return backquoted(copy_of(table_) + "_" + letter); };
     std::vector<std::string> drop_triggers;
     drop_triggers.reserve(events.size() + 1);
     for (const auto& [letter, event] : events) drop_triggers.push_back("DROP TRIGGER IF EXISTS " + trigger(letter));
@@ -227,7 +227,7 @@ std::vector<PlannedStep> TableAdoption::steps() const {
                             StepKind::batches));
     steps.push_back(
         step_of("swap the new table with the old one",
-                {"RENAME TABLE " + table + " TO " + quoted(before_of(table_)) + ", " + copy + " TO " + table}));
+                {"RENAME TABLE " + table + " TO " + backquoted(before_of(table_)) + ", " + copy + " TO " + table}));
     steps.push_back(step_of("drop the old table's triggers", std::move(drop_triggers)));
     return steps;
 }
@@ -262,11 +262,11 @@ std::vector<SchemaObstacle> TableAdoption::obstacles_of_the_table() const {
 }
 
 std::vector<RowCheck> TableAdoption::checks_of_the_rows() const {
-    const std::string from = "SELECT COUNT(*) FROM " + quoted(table_) + " AS was WHERE ";
+    const std::string from = "SELECT COUNT(*) FROM " + backquoted(table_) + " AS was WHERE ";
     std::vector<RowCheck> checks;
     if (!catalogue_.key())
         checks.push_back(RowCheck::duplicate_key(
-            "SELECT COUNT(*) FROM (SELECT 1 FROM " + quoted(table_) + " WHERE trace_id IS NOT NULL GROUP BY " +
+            "SELECT COUNT(*) FROM (SELECT 1 FROM " + backquoted(table_) + " WHERE trace_id IS NOT NULL GROUP BY " +
             (ours_ ? "trace_id" : bytes("", "biz_type") + "," + bytes("", "trace_id")) +
             " HAVING COUNT(*)>1) AS twice"));
     if (!anew_) return checks;
