@@ -16,6 +16,15 @@
 namespace nebis::identify {
 namespace {
 
+std::string position_of(XML_Parser parser) {
+#if XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION >= 209
+    const auto line = XML_GetCurrentLineNumber64(parser), column = XML_GetCurrentColumnNumber64(parser);
+#else
+    const auto line = XML_GetCurrentLineNumber(parser), column = XML_GetCurrentColumnNumber(parser);
+#endif
+    return "line " + std::to_string(line) + ", column " + std::to_string(column + 1);
+}
+
 /// Receives Expat's events and writes them to a tape.
 class XmlReader {
 public:
@@ -42,10 +51,8 @@ public:
         if (status == XML_STATUS_OK) return {};
         const XML_Error code = XML_GetErrorCode(parser_.get());
         if (code == XML_ERROR_NO_MEMORY) throw std::bad_alloc();
-        return Error(ErrorKind::rejected_input,
-                     "the body is not readable XML at line " + std::to_string(XML_GetCurrentLineNumber(parser_.get())) +
-                         ", column " + std::to_string(XML_GetCurrentColumnNumber(parser_.get()) + 1) + ": " +
-                         (stopped_ ? stopped_ : XML_ErrorString(code)))
+        return Error(ErrorKind::rejected_input, "the body is not readable XML at " + position_of(parser_.get()) + ": " +
+                                                    (stopped_ ? stopped_ : XML_ErrorString(code)))
             .with_code("body-invalid");
     }
 
