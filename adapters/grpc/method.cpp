@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "base/ascii.hpp"
+#include "base/defaults/behaviours.hpp"
 #include "base/detailed_rejection.hpp"
 #include "base/handler_pool.hpp"
 #include "identify/request_forms.hpp"
@@ -42,7 +43,8 @@ struct Exchange {
     Response keep(const grpc::Status& status) {
         own.status = status;
         const auto& classify = method->options.certainty;
-        const bool errors_roll_back = method->body.runner && method->operation.defaults() >= DefaultsVersion::v0_3;
+        const bool errors_roll_back =
+            method->body.runner && base::behaviours_of(method->operation).rolls_back_grpc_errors;
         Certainty certainty = classify ? classify(status) : certainty_of(status);
         if (errors_roll_back && !status.ok() && certainty == Certainty::done)
             certainty = certainty_after_rollback(status);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Apart from the dispatcher, because the C API needs it without a server.
+#include "base/defaults/behaviours.hpp"
 #include "dispatcher.hpp"
 #include "headers.hpp"
 #include "problems.hpp"
@@ -19,10 +20,9 @@ Presentation presentation_from(const Engine& engine, const ServerOptions& option
         if (!cors || !is_cors_header(name)) presentation.replay_headers.emplace_back(name);
     presentation.in_progress_status = std::stoi(engine.setting("http.in-progress-status"));
     presentation.mismatch_status = std::stoi(engine.setting("http.mismatch-status"));
-    if (engine.defaults() >= DefaultsVersion::v0_3) {
-        presentation.certainty = certainty_with_retry_after;
-        presentation.replays_all_headers = true;
-    }
+    const base::Behaviours& behaviours = base::behaviours_of(engine.defaults());
+    if (behaviours.releases_key_on_retry_after) presentation.certainty = certainty_with_retry_after;
+    if (behaviours.replays_all_headers) presentation.replays_all_headers = true;
     return presentation;
 }
 

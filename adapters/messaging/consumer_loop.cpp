@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "consumer_loop.hpp"
 
+#include "base/defaults/behaviours.hpp"
 #include "held_messages.hpp"
 #include "outage_detector.hpp"
 #include "telemetry/consumer_metrics.hpp"
@@ -326,11 +327,12 @@ private:
     const Settings& settings_;
     const std::function<bool()>& stopping_;
     telemetry::ConsumerMetrics& metrics_;
-    const BatchOptions options_{.claim_together = true,  // `work` chooses the size of a batch
-                                .detects_outages = consumer_.processor.operation().defaults() >= DefaultsVersion::v0_3,
-                                .stopping = stopping_,
-                                // Several threads share their commits with each other.
-                                .claim_in_sequence = !settings_.claim_batches && settings_.threads == 1};
+    const BatchOptions options_{
+        .claim_together = true,  // `work` chooses the size of a batch
+        .detects_outages = base::behaviours_of(consumer_.processor.operation()).pauses_on_outage,
+        .stopping = stopping_,
+        // Several threads share their commits with each other.
+        .claim_in_sequence = !settings_.claim_batches && settings_.threads == 1};
 
     // Only for the thread that talks to the broker.
     telemetry::LogLimit log_limit_;

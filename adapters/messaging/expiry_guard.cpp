@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "expiry_guard.hpp"
 
-#include "telemetry/telemetry.hpp"
+#include "base/defaults/behaviours.hpp"
+#include "telemetry/unenforced_rules.hpp"
 
 namespace nebis::messaging {
 namespace {
@@ -33,7 +34,7 @@ bool ExpiryGuard::needs_check(const Try& attempt) {
 
 Result<bool> ExpiryGuard::blocks(const Message& message, const Request& request) {
     const bool resent = is_late_resend(message);
-    const bool enforced = resent || operation_.defaults() >= DefaultsVersion::v0_3;
+    const bool enforced = resent || base::behaviours_of(operation_).parks_expired_messages;
     const auto suspect = resent ? Result<bool>(true) : is_rewound(message);
     if (!suspect && enforced) return suspect.error();
     if (!suspect || !*suspect) return false;
@@ -47,14 +48,10 @@ Result<bool> ExpiryGuard::blocks(const Message& message, const Request& request)
     if (enforced) return true;
 
     const std::string record_id = telemetry::key_hash(*trace_id);
-    telemetry::Event event{
-        .level = telemetry::Level::warn,
-        .message = "a message runs again after a rewind, because its record has expired",
-        .operation = operation_.name(),
-        .key_hash = record_id,
-        .detail = message.position,
-        .hint = "set defaults to \"0.3\" or later to park such messages; see docs/guide/messaging.md"};
-    if (log_limit_.admit(event)) telemetry::log_of(engine_).log.write(event);
+    telemetry::report_unenforced_rule(engine_, operation_, &base::Behaviours::parks_expired_messages,
+                                      {.message = "a message runs again after a rewind, because its record has expired",
+                                       .key_hash = record_id,
+                                       .detail = message.position});
     return false;
 }
 

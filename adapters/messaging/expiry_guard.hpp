@@ -3,7 +3,6 @@
 
 #include "admin/consumers/history.hpp"
 #include "nebis/messaging.hpp"
-#include "telemetry/log_limit.hpp"
 
 namespace nebis::messaging {
 
@@ -30,7 +29,6 @@ private:
     const Operation operation_;
     const std::string group_;
     admin::ConsumerHistory history_;
-    telemetry::LogLimit log_limit_;
 };
 
 }  // namespace nebis::messaging

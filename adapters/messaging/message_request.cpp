@@ -3,6 +3,7 @@
 
 #include "admin/consumers/origins.hpp"
 #include "base/ascii.hpp"
+#include "base/defaults/behaviours.hpp"
 #include "base/digest.hpp"
 #include "identify/body/canonical.hpp"
 #include "identify/message_ids.hpp"
@@ -109,7 +110,7 @@ std::shared_ptr<const identify::RequestForms> MessageRequests::forms_for(const M
 
 bool MessageRequests::uses_id(const Message& message, const Request& without_id) const {
     if (message.id_kind == IdKind::own) return !message.id.empty();
-    if (message.id_kind == IdKind::position && operation_.defaults() < DefaultsVersion::v0_3) return false;
+    if (message.id_kind == IdKind::position && !base::behaviours_of(operation_).uses_position_as_id) return false;
     // Release 0.2.0 did not know this id. A rule such as `#parameters['id'] ?: #body.order` must keep the key it made.
     const auto earlier = engine_.trace_id(operation_, without_id);
     return earlier ? earlier->empty() : earlier.error().kind() == ErrorKind::rejected_input;

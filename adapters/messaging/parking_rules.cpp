@@ -3,6 +3,7 @@
 
 #include "admin/consumers/unfinished.hpp"
 #include "attempt_limits.hpp"
+#include "base/defaults/behaviours.hpp"
 
 #include <algorithm>
 #include <array>
@@ -10,7 +11,8 @@
 namespace nebis::messaging {
 
 std::uint32_t crash_limit(const Operation& operation, const RetryRules& retry) {
-    return operation.defaults() >= DefaultsVersion::v0_3 ? max_crashed_attempts : retry.max_attempts + crash_allowance;
+    return base::behaviours_of(operation).parks_after_few_crashes ? max_crashed_attempts
+                                                                  : retry.max_attempts + crash_allowance;
 }
 
 bool has_no_end(const Record& record) { return !is_final(record.status) && !admin::step_mark_of(record); }

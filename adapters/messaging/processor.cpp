@@ -4,6 +4,7 @@
 #include "admin/consumers/unfinished.hpp"
 #include "attempt_limits.hpp"
 #include "base/ascii.hpp"
+#include "base/defaults/behaviours.hpp"
 #include "base/exception_info.hpp"
 #include "base/number.hpp"
 #include "base/utf8.hpp"
@@ -158,7 +159,7 @@ private:
     bool last_attempt_had_no_end() const {
         const Try& only = tries_.front();
         if (!only.message->redelivered || only.failures + only.excused_failures > 0 ||
-            state_.operation.defaults() < DefaultsVersion::v0_3)
+            !base::behaviours_of(state_.operation).parks_after_few_crashes)
             return false;
         const auto record = state_.engine.inspect(state_.operation, items_.front().request);
         return record && *record && has_no_end(**record);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "upkeep.hpp"
 
+#include "base/defaults/behaviours.hpp"
 #include "parked/review.hpp"
 #include "telemetry/telemetry.hpp"
 
@@ -100,7 +101,7 @@ Result<bool> Upkeep::needs_review(std::uint64_t number) {
     const auto requested = index_.has_requests();
     if (!requested) return requested.error();
     if (*requested) return true;
-    if (consumer_.processor.operation().defaults() < DefaultsVersion::v0_3) return false;
+    if (!base::behaviours_of(consumer_.processor.operation()).resumes_settled_messages) return false;
     if (number % static_cast<std::uint64_t>(std::chrono::minutes(1) / interval_) == 0) {
         const auto reviewed = index_.was_reviewed();
         if (!reviewed) return reviewed.error();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/defaults/behaviours.hpp"
 #include "nebis/answer.hpp"
 #include "nebis/policy.hpp"
 #include "nebis/request.hpp"
@@ -22,7 +23,7 @@ struct CallerSettings {
     std::string key_file, audience_claim, subject_claim, tenant_claim;
     std::vector<std::string> issuers, audiences, jwks_urls, algorithms, copy_headers;
     bool allow_http = false;
-    DefaultsVersion defaults = DefaultsVersion::v0_2;
+    base::Behaviours behaviours = {};
     std::string url, ca_file, proxy;
     std::chrono::milliseconds timeout{3000};
     std::string credential_secret;  ///< `gateway.credential-secret`

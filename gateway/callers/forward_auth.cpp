@@ -35,7 +35,7 @@ public:
           timeout_(settings.timeout),
           headers_(settings),
           copied_(settings.copy_headers),
-          speaks_to_client_(settings.defaults >= DefaultsVersion::v0_3) {}
+          speaks_to_client_(settings.behaviours.relays_auth_responses) {}
 
     std::optional<Result<Identity>> identify(const Request&, const Origin&) const override { return std::nullopt; }
 

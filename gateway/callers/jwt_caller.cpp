@@ -35,7 +35,7 @@ public:
           algorithms_(std::move(algorithms)),
           sources_(std::move(sources)),
           clocks_(std::move(clocks)),
-          requires_proof_(settings.defaults >= DefaultsVersion::v0_3),
+          requires_proof_(settings.behaviours.requires_dpop_proof),
           needs_scheme_(settings.key_file.empty()) {}
 
     std::optional<Result<Identity>> identify(const Request& request, const Origin&) const override {

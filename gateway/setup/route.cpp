@@ -122,8 +122,8 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
         }
     }
     // For dtm, 409 is a final failure whatever its headers are.
-    const auto by_status =
-        route.defaults >= DefaultsVersion::v0_3 && !route.dtm ? http::certainty_with_retry_after : http::certainty_of;
+    const auto by_status = route.behaviours.releases_key_on_retry_after && !route.dtm ? http::certainty_with_retry_after
+                                                                                      : http::certainty_of;
     return
         [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook, by_status](const http::Reply& reply) {
             if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
@@ -145,7 +145,7 @@ std::shared_ptr<const http::Presentation> route_presentation(const Section& sect
     http::Presentation presentation = read_presentation(configuration);
     if (presentation.documentation_url.empty()) presentation.documentation_url = draft_url;
     presentation.certainty = read_statuses(section, route);
-    presentation.replays_all_headers = route.defaults >= DefaultsVersion::v0_3;
+    presentation.replays_all_headers = route.behaviours.replays_all_headers;
     if (route.webhook) presentation.in_progress_status = 409;  // a configured 202 would acknowledge the event
     if (configuration.text("http.cors.allowed-origins").empty())
         for (const char* name :
@@ -168,7 +168,7 @@ void read_replay_settings(const Section& section, Route& route) {
     const std::string encoding = section.text("accept-encoding");
     if (encoding == "keep")
         route.accept_encoding = AcceptEncoding::keep;
-    else if (encoding == "gzip" || (encoding.empty() && route.defaults >= DefaultsVersion::v0_3 && !route.webhook))
+    else if (encoding == "gzip" || (encoding.empty() && route.behaviours.requests_gzip && !route.webhook))
         route.accept_encoding = AcceptEncoding::gzip;
 }
 
@@ -249,7 +249,7 @@ void read_protection(const Section& gateway, const Section& section, Route& rout
     route.enabled = keys.text("enforcement") != "off";
     route.observes = keys.text("enforcement") == "observe";
     route.enforce_percent = section.number("enforce-percent");
-    route.defaults = section.configuration().defaults(policy).value();
+    route.behaviours = base::behaviours_of(section.configuration().defaults(policy).value());
     choose_bindings(gateway, route);
     route.writes_scheme_4 = !identify::pins_scheme_before_4(gateway.configuration().text("request-hash-scheme"));
     read_replay_settings(section, route);

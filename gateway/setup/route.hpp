@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/defaults/behaviours.hpp"
 #include "callers/caller.hpp"
 #include "callers/webhook.hpp"
 #include "identify/senders/hash_binding.hpp"
@@ -59,7 +60,7 @@ struct Route {
     const callers::WebhookProvider* webhook = nullptr;
     bool passes_handshakes = false;  ///< a verified delivery without an event id is only forwarded
     bool writes_scheme_4 = true;
-    DefaultsVersion defaults = DefaultsVersion::v0_2;
+    base::Behaviours behaviours = {};
     bool replays_cookies = false;
     AcceptEncoding accept_encoding = AcceptEncoding::identity;
     /// Whether the log has said that a request had no recognized credential.

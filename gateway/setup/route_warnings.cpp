@@ -45,7 +45,7 @@ private:
                 "'" + path + "' looks like a pattern of another router, and would not match as it does there";
             const char* hint =
                 "write {id} for one segment and ** for the rest, or escape a literal character, as in %5B";
-            if ((route.protects ? route.defaults : gateway_.defaults()) >= DefaultsVersion::v0_3)
+            if ((route.protects ? route.behaviours : gateway_.behaviours()).refuses_foreign_patterns)
                 gateway_.refuse(key, message, hint);
             warn(key, message, hint);
         }

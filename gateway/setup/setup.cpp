@@ -39,11 +39,10 @@ void read_listener(const Section& gateway, Setup& setup) {
 }
 
 void read_lifecycle(const Section& gateway, Setup& setup) {
-    setup.defaults = gateway.defaults();
-    setup.watches_files =
-        gateway.has("watch-files") ? gateway.flag("watch-files") : setup.defaults >= DefaultsVersion::v0_3;
+    setup.behaviours = gateway.behaviours();
+    setup.watches_files = gateway.has("watch-files") ? gateway.flag("watch-files") : setup.behaviours.watches_files;
     auto required = gateway.list("requires");
-    if (!gateway.has("requires")) required = {setup.defaults >= DefaultsVersion::v0_3 ? "upstream" : "store"};
+    if (!gateway.has("requires")) required = {setup.behaviours.readiness_follows_upstream ? "upstream" : "store"};
     setup.requires_store = std::erase(required, "store") > 0;
     setup.requires_upstream = std::erase(required, "upstream") > 0;
     if (!required.empty())
@@ -99,7 +98,7 @@ bool keeps_default_route(const Section& gateway, const Setup& setup) {
         return route.protects || route.name == "default" ||
                (route.hosts.empty() && std::ranges::any_of(route.paths, covers_all));
     };
-    return setup.routes.empty() || (gateway.defaults() >= DefaultsVersion::v0_3 && setup.default_upstream &&
+    return setup.routes.empty() || (gateway.behaviours().keeps_default_route && setup.default_upstream &&
                                     std::ranges::none_of(setup.routes, replaces_default));
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin/settings.hpp"
+#include "base/defaults/behaviours.hpp"
 #include "nebis/configuration.hpp"
 #include "setup/router.hpp"
 
@@ -28,7 +29,7 @@ struct Setup {
     std::size_t threads = 1;
     TlsContext tls;  ///< null: plain HTTP
     std::string access_log;
-    DefaultsVersion defaults = DefaultsVersion::v0_2;
+    base::Behaviours behaviours = {};
     bool requires_store = true, requires_upstream = false, watches_files = false;
     std::optional<Engine> engine;  ///< in which the routes are registered
 

@@ -114,7 +114,7 @@ public:
     /// True if the record may have had another status when the operator saw only its version.
     bool needs_seen_status() const {
         if (action.seen_status || !is_final(record().status) || record().status == RecordStatus::marked) return false;
-        if (found.view.cause || state.core.context()->settings.has_defaults(DefaultsVersion::v0_3)) return true;
+        if (found.view.cause || state.core.context()->settings.behaviours().purge_requires_status) return true;
         const auto entries = state.core.notes().client().run([&](AdminSession& session, Deadline deadline) {
             return session.audit({.record_id = found.view.id, .limit = 1'000}, deadline);
         });

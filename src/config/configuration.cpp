@@ -118,7 +118,8 @@ std::string Configuration::file(std::string_view path) const {
     const fs::path given = platform::native_path(name);
     const fs::path beside = platform::native_path(written->second.source).parent_path() / given;
     std::error_code ignored;
-    if (fs::exists(given, ignored) && !(settings_->has_defaults(DefaultsVersion::v0_3) && fs::exists(beside, ignored)))
+    if (fs::exists(given, ignored) &&
+        !(settings_->behaviours().prefers_file_beside_configuration && fs::exists(beside, ignored)))
         return name;
     return platform::path_text(beside);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/defaults/behaviours.hpp"
 #include "nebis/policy.hpp"
 #include "telemetry/messages.hpp"
 
@@ -120,9 +121,8 @@ struct OperationSettings {
     Extension<TransactionHooks> transaction_hooks;
     Extension<const Redactor> redactor;
 
-    /// True if this operation has these `defaults` or later ones. Each behaviour that depends on it has a row in
-    /// default_changes.cpp.
-    bool has_defaults(DefaultsVersion version) const noexcept { return defaults_version >= version; }
+    /// What this operation's `defaults` switch on.
+    const base::Behaviours& behaviours() const noexcept { return base::behaviours_of(defaults_version); }
 };
 
 /// A store's database (`datasources.<name>`) or a lock service (`lock`, `locks.<name>`).

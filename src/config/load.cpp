@@ -165,7 +165,7 @@ private:
             }
         }
         for (const auto& [path, written] : all) put(path, written);
-        if (settings_.has_defaults(DefaultsVersion::v0_3) && !all.contains("scheduler-time-zone"))
+        if (settings_.behaviours().cleans_up_in_local_time && !all.contains("scheduler-time-zone"))
             settings_.scheduler.time_zone = "local";
     }
 

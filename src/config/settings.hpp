@@ -107,8 +107,8 @@ struct Settings {
     std::map<std::string, Location, std::less<>> where;  ///< the location of each written value, by dotted path
     std::vector<std::string> warnings;                   ///< "file:line:column: …"
 
-    /// True if the instance has these `defaults` or later ones. For one operation, ask its `OperationSettings`.
-    bool has_defaults(DefaultsVersion version) const noexcept { return defaults.has_defaults(version); }
+    /// What the instance's `defaults` switch on. For one operation, ask its `OperationSettings`.
+    const base::Behaviours& behaviours() const noexcept { return defaults.behaviours(); }
 };
 
 /// The token secrets as TokenService::make takes them.

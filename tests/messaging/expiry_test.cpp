@@ -47,6 +47,7 @@ TEST_F(MessageExpiry, a_rewind_is_parked_and_an_old_backlog_runs) {
     EXPECT_EQ(decisions[0].reason, "expired");
     EXPECT_EQ(decisions[1].action, Action::acknowledge);
     EXPECT_EQ(runs_, 1);
+    EXPECT_THAT(engine_.metrics(), testing::Not(testing::HasSubstr("nebis_unenforced_total{")));
 }
 
 TEST_F(MessageExpiry, offsets_before_an_upgrade_or_a_crash_count_as_handled) {
@@ -73,6 +74,8 @@ TEST_F(MessageExpiry, the_old_defaults_run_a_rewind_but_no_late_resend) {
     EXPECT_EQ(start().process(parked_as("poison")).action, Action::acknowledge);
     EXPECT_EQ(start().process(at(1)).action, Action::acknowledge);
     EXPECT_EQ(runs_, 2);
+    EXPECT_THAT(engine_.metrics(),
+                testing::HasSubstr(R"(nebis_unenforced_total{operation="points",rule="parks_expired_messages"} 1)"));
 }
 
 TEST_F(MessageExpiry, a_rewind_within_the_retention_is_a_duplicate) {

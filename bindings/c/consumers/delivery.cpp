@@ -2,6 +2,7 @@
 #include "consumers/delivery.hpp"
 
 #include "admin/consumers/unfinished.hpp"
+#include "base/defaults/behaviours.hpp"
 #include "base/json_writer.hpp"
 #include "binding_processor.hpp"
 #include "consumers/messages.hpp"
@@ -27,8 +28,9 @@ nebis_delivery::~nebis_delivery() {
     if (probe_) consumer_->failures->end_probe();
 }
 
-bool nebis_delivery::has_defaults(nebis::DefaultsVersion version) const {
-    return processor_.operation().defaults() >= version;
+bool nebis_delivery::handles_failures() const {
+    return !has(NEBIS_OWN_ERROR_HANDLING) &&
+           nebis::base::behaviours_of(processor_.operation()).handles_listener_failures;
 }
 
 bool nebis_delivery::reruns_unknown() const {
@@ -130,7 +132,7 @@ void nebis_delivery::report(nebis_handling handling, std::string_view problem, s
 }
 
 void nebis_delivery::after_failure(bool refused, std::string_view detail) {
-    const bool own_handling = has(NEBIS_OWN_ERROR_HANDLING) || !has_defaults(nebis::DefaultsVersion::v0_3);
+    const bool own_handling = !handles_failures();
     const auto record = read_record();
     if (record && is_terminal(record->status)) return park_if(!own_handling, "rejected", detail);
     const auto left = messaging::Aftermath::of(record);
@@ -155,7 +157,7 @@ void nebis_delivery::after_problem(std::string_view problem, std::string_view de
     if (reason == "damaged") return park_if(parks_unknown(), reason, detail);
     // A default error handler would drop a distinct message, so this one does not depend on `defaults`.
     if (reason == "mismatch") return park_if(!has(NEBIS_OWN_ERROR_HANDLING), reason, messaging::mismatch_text);
-    park_if(!has(NEBIS_OWN_ERROR_HANDLING) && has_defaults(nebis::DefaultsVersion::v0_3), reason, detail);
+    park_if(handles_failures(), reason, detail);
 }
 
 void nebis_delivery::after_unknown(std::string_view detail) {

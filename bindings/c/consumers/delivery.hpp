@@ -18,7 +18,8 @@ struct nebis_delivery {
 
 private:
     bool has(std::uint64_t consumer_flag) const { return (consumer_->flags & consumer_flag) != 0; }
-    bool has_defaults(nebis::DefaultsVersion version) const;
+    /// True if Nebis retries and parks failed messages, and false if the program does.
+    bool handles_failures() const;
     /// True if a message whose attempt had no end runs again without an operator.
     bool reruns_unknown() const;
     bool parks_unknown() const;

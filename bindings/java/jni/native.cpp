@@ -312,6 +312,14 @@ JNIEXPORT void Java_io_nebis_jni_Native_registerOrigin(JNIEnv* env, jclass, jlon
     guarded(env, [&] { check(env, nebis_register_origin(as_operation(operation), Reader(env, packed).name())); });
 }
 
+JNIEXPORT void Java_io_nebis_jni_Native_reportUnenforcedRule(JNIEnv* env, jclass, jlong operation, jbyteArray packed) {
+    guarded(env, [&] {
+        Reader in(env, packed);
+        const char* rule = in.name();
+        check(env, nebis_report_unenforced_rule(as_operation(operation), rule, in.bytes()));
+    });
+}
+
 JNIEXPORT void Java_io_nebis_jni_Native_leaveTransaction(JNIEnv* env, jclass, jlong call) {
     guarded(env, [&] { check(env, nebis_leave_transaction(as_call(call))); });
 }

@@ -37,23 +37,25 @@ public:
           rule_{.unbound = is_gateway() ? std::span<const std::string>(sender_.unbound) : rules.unbound} {}
 
     std::vector<SenderPart> parts(KeyRule::Kind key_source, std::string_view key) const {
-        const bool newest =
-            rules_.defaults >= DefaultsVersion::v0_4 || sender_.entry_point == Sender::EntryPoint::c_api;
+        using base::Behaviours;
+        // The C API has had all of these rules since it first took a sender.
+        const auto applies = [this](base::BehaviourFlag flag) {
+            return rules_.behaviours.*flag || sender_.entry_point == Sender::EntryPoint::c_api;
+        };
         const bool known = is_caller_known();
         std::vector<SenderPart> parts;
-        if ((rules_.scope == Scope::tenant && known) || (sender_.gets_no_response && !newest)) return parts;
+        if (rules_.scope == Scope::tenant && known) return parts;
+        if (sender_.gets_no_response && !applies(&Behaviours::binds_void_calls_to_account)) return parts;
         if (!is_gateway()) parts.push_back(SenderPart::accounts);
         if (sender_.gets_no_response) return parts;
-        if (newest && !is_gateway()) parts.push_back(SenderPart::host);
+        if (applies(&Behaviours::binds_to_host) && !is_gateway()) parts.push_back(SenderPart::host);
         if (known) return parts;
-        if (!newest) {
-            if (key_source == KeyRule::Kind::all_parameters)
-                parts.push_back(SenderPart::unfamiliar);
-            else if (sender_.lacks_named_credential)
-                parts.push_back(SenderPart::credentials);
-        } else if (!is_chosen_by_client(key_source, key)) {
+        const bool compares_whole_sender = applies(&Behaviours::compares_whole_sender);
+        if (compares_whole_sender && !is_chosen_by_client(key_source, key)) {
             parts.push_back(SenderPart::everything);
-        } else if (!is_gateway() || sender_.lacks_named_credential) {
+        } else if (!compares_whole_sender && key_source == KeyRule::Kind::all_parameters) {
+            parts.push_back(SenderPart::unfamiliar);
+        } else if (sender_.lacks_named_credential || (applies(&Behaviours::binds_to_credentials) && !is_gateway())) {
             parts.push_back(SenderPart::credentials);
         }
         return parts;

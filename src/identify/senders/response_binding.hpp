@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/defaults/behaviours.hpp"
 #include "nebis/answer.hpp"
 #include "nebis/policy.hpp"
 
@@ -22,7 +23,7 @@ struct SharingRules {
     std::string_view operation;
     Scope scope = Scope::caller;
     std::string_view scope_header = {};
-    DefaultsVersion defaults = DefaultsVersion::v0_2;
+    base::Behaviours behaviours = {};
     std::span<const std::string> unbound = {};  ///< `http.unbound-names`
 };
 

@@ -240,7 +240,8 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
                 event.result = result_.set_exception(std::move(report.failure), runner_.started());
                 // Nothing was committed, even if a classifier reports success.
                 if (event.result == RecordStatus::success) event.result = RecordStatus::fail;
-                if (ctx_.settings().has_defaults(DefaultsVersion::v0_3) && ctx_.rules().on_unknown != OnUnknown::retry)
+                if (ctx_.settings().behaviours().holds_unknown_after_rollback &&
+                    ctx_.rules().on_unknown != OnUnknown::retry)
                     hold_mark_ = report.hold_mark;
                 result_.check_size(Overflow::tombstone);
                 runner_.count_duration(event.result);

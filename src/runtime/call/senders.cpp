@@ -16,7 +16,7 @@ identify::SharingRules sharing_rules(const EngineContext& engine, const Operatio
     return {.operation = settings.operation,
             .scope = settings.scope,
             .scope_header = settings.scope_header,
-            .defaults = settings.defaults_version,
+            .behaviours = settings.behaviours(),
             .unbound = engine.settings.http.unbound_names};
 }
 

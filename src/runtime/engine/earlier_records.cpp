@@ -43,7 +43,7 @@ bool is_missing_table(const Error& error) { return lacks_admin_tables(error) || 
 
 /// Release 0.2.0 started with any configuration that does not name its service.
 bool refuses_hiding(const config::OperationSettings& settings, bool reload) {
-    return reload || settings.has_defaults(DefaultsVersion::v0_3) || !settings.service.empty();
+    return reload || settings.behaviours().refuses_hidden_records || !settings.service.empty();
 }
 
 }  // namespace

@@ -10,8 +10,8 @@ namespace nebis::identify {
 namespace {
 
 using EntryPoint = Sender::EntryPoint;
-constexpr SharingRules pay_0_3{.operation = "pay", .defaults = DefaultsVersion::v0_3};
-constexpr SharingRules pay_0_4{.operation = "pay", .defaults = DefaultsVersion::v0_4};
+const SharingRules pay_0_3{.operation = "pay", .behaviours = base::behaviours_of(DefaultsVersion::v0_3)};
+const SharingRules pay_0_4{.operation = "pay", .behaviours = base::behaviours_of(DefaultsVersion::v0_4)};
 
 Request sent_by(Sender sender) { return {.sender = std::make_shared<Sender>(std::move(sender))}; }
 

@@ -25,7 +25,7 @@ extern "C" {
 
 // NOLINTBEGIN(modernize-*): this header is C
 
-#define NEBIS_API_VERSION 3
+#define NEBIS_API_VERSION 4
 
 typedef struct nebis_engine nebis_engine;
 typedef struct nebis_operation nebis_operation;
@@ -132,11 +132,17 @@ typedef enum nebis_defaults {
     NEBIS_DEFAULTS_INVALID = 0,
     NEBIS_DEFAULTS_0_2 = 2,
     NEBIS_DEFAULTS_0_3 = 3,
-    NEBIS_DEFAULTS_0_4 = 4
+    NEBIS_DEFAULTS_0_4 = 4,
+    NEBIS_DEFAULTS_0_5 = 5
 } nebis_defaults;
 
 /// Reads a value of `defaults` in any spelling that the configuration accepts, such as "0.4" or "v0.4.0".
 nebis_defaults nebis_parse_defaults(nebis_bytes text);
+
+/// Counts a case that later `defaults` would have stopped, and logs a rate-limited warning. `rule` is a name such as
+/// "requires_effects"; see docs/operate/upgrade.md. `detail` describes the case, and must not contain a key. Leave it
+/// empty if you log the case yourself. Since version 4.
+nebis_status nebis_report_unenforced_rule(nebis_operation* operation, const char* rule, nebis_bytes detail);
 
 // ---- calls
 

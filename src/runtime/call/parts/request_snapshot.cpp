@@ -54,7 +54,7 @@ bool stores_details(const OperationState& operation, const Request& request) {
     if (settings.store_details != config::StoreDetails::automatic)
         return settings.store_details == config::StoreDetails::always;
     // A program for release 0.2.0 may read the column by SQL, or pass a secret as the principal. A gateway passes none.
-    return settings.has_defaults(DefaultsVersion::v0_3) || has_business_fields(operation, request) ||
+    return settings.behaviours().stores_record_details || has_business_fields(operation, request) ||
            (identify::proxied_form(request) && !settings.store_request);
 }
 
