@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.jni;
 
-/** The values of the setting {@code defaults}, in the order of nebis.h. */
+/** The values of the setting {@code defaults}, in the order of nebis.h. Code asks for a {@link Behaviour}. */
 public enum Defaults {
-    V0_2, V0_3, V0_4;
+    V0_2, V0_3, V0_4, V0_5;
 
     /** The number that nebis.h gives the first value. */
     private static final int FIRST = 2;
@@ -18,6 +18,11 @@ public enum Defaults {
         }
         NativeLibrary.load();
         return values()[Math.max(0, Native.parseDefaults(new Packer(32).text(text).array()) - FIRST)];
+    }
+
+    /** Returns the value as a configuration has it, such as "0.4". */
+    String text() {
+        return name().substring(1).replace('_', '.');
     }
 
     /** Returns whether these defaults are that version or a later one. */

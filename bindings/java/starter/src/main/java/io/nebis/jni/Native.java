@@ -71,6 +71,8 @@ final class Native {
 
     static native void setLogin(long engine, byte[] arguments);
 
+    static native void reportUnenforcedRule(long operation, byte[] arguments);
+
     static native void registerOrigin(long operation, byte[] name);
 
     static native void leaveTransaction(long call);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.boot;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -205,10 +205,10 @@ final class SpringConnections {
                 : "Set " + NebisSettings.PREFIX + section + ".url="
                 + (property.endsWith("uri") ? "${" + property + "}" : "mongodb://host/database")
                 + ", and install libmongoc; see docs/guide/stores.md.";
-        if (Defaults.parse(Objects.requireNonNullElse(settings.get("defaults"), "0.2")).includes(Defaults.V0_4)) {
+        if (Behaviour.of(settings.get("defaults")).contains(Behaviour.REQUIRES_STORE_CHOICE)) {
             throw new NebisStartupException(problem, remedy);
         }
-        LOG.warn("{} {}", problem, remedy);
+        LOG.warn("{} {} {}", problem, remedy, Behaviour.REQUIRES_STORE_CHOICE.howToEnforce());
     }
 
     private void useSqlite(String section) {

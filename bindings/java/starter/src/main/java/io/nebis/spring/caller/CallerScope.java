@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.caller;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
 import io.nebis.jni.Sender;
@@ -15,7 +15,7 @@ public final class CallerScope {
     private final Callers callers;
     private final String scope;
     private final boolean scopedByHeader;
-    private final Defaults defaults;
+    private final boolean requiresNamedUser;
     private final boolean keepsDeclaredCaller;
     private final boolean returnsNothing;
 
@@ -32,7 +32,7 @@ public final class CallerScope {
         this.returnsNothing = returnsNothing;
         scope = operation.setting("scope");
         scopedByHeader = !operation.setting("scope-header").isEmpty();
-        defaults = Defaults.parse(operation.setting("defaults"));
+        requiresNamedUser = Behaviour.of(operation.setting("defaults")).contains(Behaviour.REQUIRES_NAMED_USER);
     }
 
     /**
@@ -42,7 +42,7 @@ public final class CallerScope {
      */
     public void apply(Request request, boolean signedToken) {
         boolean perCaller = "caller".equals(scope);
-        Callers.Found found = callers.find(!defaults.includes(Defaults.V0_3) || !perCaller);
+        Callers.Found found = callers.find(!requiresNamedUser || !perCaller);
         if (!perCaller && !"tenant".equals(scope)) {
             request.principal(found.stable().principal()).tenant(found.stable().tenant());
             return;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.guess.AdviceNames;
 import java.security.CodeSource;
@@ -45,7 +45,7 @@ final class AdviceChain {
 
     AdviceChain(ProxyMethodInvocation call, Class<?> targetClass, OperationPolicy policy) {
         this.targetClass = targetClass;
-        showsResult = policy.hasRulesOf04();
+        showsResult = policy.usesDeclaredRepeatRules();
         ProxyFactory selected = new ProxyFactory();
         boolean inside = false;
         for (Advisor advisor : call.getProxy() instanceof Advised proxy ? proxy.getAdvisors() : new Advisor[0]) {
@@ -86,8 +86,9 @@ final class AdviceChain {
         if (policy.effects().isDeclared()) {
             return own && unordered || owner.getName().startsWith("org.springframework.security.");
         }
-        return AdviceNames.suggestAuthorization(owner) || policy.defaults().includes(Defaults.V0_3) && own && unordered
-                && advisor.getAdvice() instanceof AbstractAspectJAdvice;
+        boolean unorderedAspect = own && unordered && advisor.getAdvice() instanceof AbstractAspectJAdvice;
+        return AdviceNames.suggestAuthorization(owner)
+                || unorderedAspect && policy.has(Behaviour.RUNS_ASPECTS_BEFORE_REPLAY);
     }
 
     /** Returns whether a replay's checks see its result, in place of an exception that says that it is a duplicate. */

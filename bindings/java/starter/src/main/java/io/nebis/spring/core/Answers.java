@@ -2,7 +2,7 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.Answer;
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeRules;
@@ -46,7 +46,7 @@ final class Answers {
         try {
             value = valueOf(call, invocation, cause);
         } catch (IdempotentException refusal) {
-            if (method.defaults().includes(Defaults.V0_3) && refusal.getHttpResponse() != null
+            if (method.has(Behaviour.REPORTS_UNFINISHED_WORK) && refusal.getHttpResponse() != null
                     && NativeRules.redeliveryFor(refusal.getProblem()) != NativeRules.Redelivery.FAIL) {
                 invocation.request().protectStatus(refusal);
             }
@@ -60,7 +60,7 @@ final class Answers {
 
     /** Is called for each exception that leaves the method. Under the earlier rules, {@link #deliver} does less. */
     void protectStatus(Throwable failure, Invocation invocation) {
-        if (method.hasRulesOf04() && failure instanceof IdempotentException refusal
+        if (method.usesDeclaredRepeatRules() && failure instanceof IdempotentException refusal
                 && refusal.getHttpResponse() != null) {
             invocation.request().protectStatus(refusal);
         }
@@ -142,7 +142,7 @@ final class Answers {
             throw new IdempotentException(answer.problem(), answer.message(), answer.retryAfterMillis(),
                     call.httpResponse(), cause);
         }
-        boolean needsValue = !finished && kind == MethodKind.SERVICE && method.defaults().includes(Defaults.V0_3);
+        boolean needsValue = !finished && kind == MethodKind.SERVICE && method.has(Behaviour.REPORTS_UNFINISHED_WORK);
         boolean mayReturn = finished || kind != MethodKind.LISTENER && !(needsValue && values.isVoid());
         if (answer.produced() && mayReturn) {
             return decode(answer, invocation);

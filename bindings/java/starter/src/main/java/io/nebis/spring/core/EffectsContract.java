@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.spring.effects.DatabaseRules;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.ExternalRules;
@@ -37,7 +37,7 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
 
     private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
         // These settings say that the method has effects which Nebis cannot see.
-        boolean onlyRows = policy.defaults().includes(Defaults.V0_3)
+        boolean onlyRows = policy.has(Behaviour.RETRIES_UNCOMMITTED_FAILURES)
                 && !"execute".equalsIgnoreCase(policy.requested("mode")) && policy.requested("unlisted") == null
                 && !"ask".equals(method.operation().setting("on-unknown"));
         return new EffectsContract(DeclaredEffects.UNDECLARED, new GuessedRules(method.operation(), onlyRows),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.effects.DeclaredEffects;
 import java.lang.reflect.Method;
@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.springframework.util.DigestUtils;
@@ -33,7 +34,7 @@ final class OperationPolicy {
     private final OperationPolicy parent;
     private final List<String> steps;
     private final boolean hasWindow;
-    private final Defaults defaults;
+    private final Set<Behaviour> behaviours;
     private final DeclaredEffects effects;
     private final Map<String, String> annotated = new LinkedHashMap<>();
 
@@ -77,7 +78,7 @@ final class OperationPolicy {
             }
             put(BusinessFields.PREFIX + parts[0].strip(), parts[1].strip());
         }
-        defaults = Defaults.parse(requested("defaults"));
+        behaviours = Behaviour.of(requested("defaults"));
         hasWindow = !annotation.window().isEmpty();
         effects = steps.isEmpty() ? chooseEffects() : effectsOfSteps();
         if (hasWindow) {
@@ -142,18 +143,22 @@ final class OperationPolicy {
         return hasWindow;
     }
 
-    /** Some settings depend on it, so it is needed before the operation is registered. */
-    Defaults defaults() {
-        return defaults;
+    /** Some settings depend on them, so they are needed before the operation is registered. */
+    Set<Behaviour> behaviours() {
+        return behaviours;
+    }
+
+    boolean has(Behaviour behaviour) {
+        return behaviours.contains(behaviour);
     }
 
     DeclaredEffects effects() {
         return effects;
     }
 
-    /** A method that declares its effects has the newest rules for repeats and refusals with any defaults. */
-    boolean hasRulesOf04() {
-        return effects.isDeclared() || defaults.includes(Defaults.V0_4);
+    /** A method that declares its effects has these rules for repeats and refusals with any defaults. */
+    boolean usesDeclaredRepeatRules() {
+        return effects.isDeclared() || has(Behaviour.USES_DECLARED_REPEAT_RULES);
     }
 
     /** Returns whether nothing but guessing would tell what the method's failures mean. */

@@ -2,8 +2,8 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.AsyncCall;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.BrokerMessage;
-import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
@@ -106,8 +106,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         if (resolver != null) {
             resolver.serve(this);
         }
-        listener = kind != MethodKind.LISTENER ? null : new ListenerMethod(method, targetClass, operation, defaults(),
-                requests.usesMessageIds(), requests.hasOwnKey(), annotation.shared(), policy.hasWindow());
+        listener = kind != MethodKind.LISTENER ? null : new ListenerMethod(method, targetClass, operation,
+                policy.behaviours(), requests.usesMessageIds(), requests.hasOwnKey(), annotation.shared(),
+                policy.hasWindow());
         if (listener != null) {
             shared.beans().getBeanProvider(Subscriptions.class).ifAvailable(all -> all.add(listener));
         }
@@ -224,8 +225,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         return advice;
     }
 
-    Defaults defaults() {
-        return policy.defaults();
+    boolean has(Behaviour behaviour) {
+        return policy.has(behaviour);
     }
 
     boolean hasWindow() {
@@ -270,8 +271,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     }
 
     @Override
-    public boolean hasRulesOf04() {
-        return policy.hasRulesOf04();
+    public boolean usesDeclaredRepeatRules() {
+        return policy.usesDeclaredRepeatRules();
     }
 
     @Override

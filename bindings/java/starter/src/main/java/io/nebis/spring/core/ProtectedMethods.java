@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentStep;
@@ -138,10 +138,12 @@ final class ProtectedMethods {
         String remedy = "Set effects = \"database\" on a method that changes only rows, through the application's data "
                 + "sources and on its own thread. Set effects = \"external\" on any other; it then runs at most once. "
                 + "nebis.idempotent.effects sets one of them for all methods.";
-        if (undeclared.stream().anyMatch(method -> method.defaults().includes(Defaults.V0_4))) {
+        if (undeclared.stream().anyMatch(method -> method.has(Behaviour.REQUIRES_EFFECTS))) {
             throw new NebisStartupException(problem, remedy);
         }
-        LOG.warn(problem + " Nebis has to guess, and may repeat an effect or replay a failure. " + remedy);
+        LOG.warn(problem + " Nebis has to guess, and may repeat an effect or replay a failure. " + remedy + " "
+                + Behaviour.REQUIRES_EFFECTS.howToEnforce());
+        undeclared.forEach(method -> method.operation().countUnenforced(Behaviour.REQUIRES_EFFECTS));
     }
 
     private static void checkSharing(ProtectedMethod method, ProtectedMethod other) {
@@ -161,9 +163,10 @@ final class ProtectedMethods {
         String problem = other.targetClass().getName() + "." + other.method().getName() + "() also has the bizType '"
                 + method.name() + "', so one would get the other's value and not run; give each its own bizType, or "
                 + "set shared = true on both";
-        if (method.defaults().includes(Defaults.V0_3)) {
+        if (method.has(Behaviour.REFUSES_SHARED_OPERATION)) {
             throw new IllegalArgumentException(problem);
         }
-        LOG.warn(StartupChecks.describe(method.method()) + ": " + problem);
+        method.operation().reportUnenforced(Behaviour.REFUSES_SHARED_OPERATION,
+                StartupChecks.describe(method.method()) + ": " + problem);
     }
 }

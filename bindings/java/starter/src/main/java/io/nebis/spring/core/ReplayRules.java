@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
@@ -56,10 +56,12 @@ final class ReplayRules {
         this.operation = operation;
         boolean checksRepeats = hasWaitingCaller && policy.requested("on-finished") == null;
         reportsLateRepeats = checksRepeats && !policy.hasWindow()
-                && (policy.defaults().includes(Defaults.V0_3) || policy.hasRulesOf04());
+                && (policy.has(Behaviour.REFUSES_LATE_REPEATS) || policy.usesDeclaredRepeatRules());
         // Without a window, a service's arguments are its business key, and a job may repeat them in any order.
-        followsSeries = checksRepeats && policy.hasRulesOf04() && (policy.hasWindow() || kind == MethodKind.CONTROLLER)
-                && !"mark".equals(operation.setting("mode")) && "enforce".equals(operation.setting("enforcement"));
+        boolean orderMatters = policy.hasWindow() || kind == MethodKind.CONTROLLER;
+        boolean replays =
+                !"mark".equals(operation.setting("mode")) && "enforce".equals(operation.setting("enforcement"));
+        followsSeries = checksRepeats && policy.usesDeclaredRepeatRules() && orderMatters && replays;
         duplicateMessage = Objects.requireNonNullElse(policy.inGeneral("messages.overrides.duplicate"),
                 "zh".equals(policy.inGeneral("messages.language")) ? "该请求已经提交过，请勿再次提交。"
                         : "This request was already submitted.");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeException;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Request;
@@ -22,13 +22,13 @@ import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.expression.EvaluationException;
 
 /** Turns the calls of one method into the engine's requests: key, arguments, headers and caller. */
@@ -49,7 +49,6 @@ final class RequestBuilder {
     /** A call as the engine gets it. */
     record Built(Request request, boolean keyIsContent) { }
 
-    private static final Log LOG = LogFactory.getLog(RequestBuilder.class);
     private static final byte[] NO_ARGUMENTS = {'{', '}'};
 
     private final Collaborators shared;
@@ -66,6 +65,8 @@ final class RequestBuilder {
     private final boolean isStep;
     /** Null unless the method is a step in a loop. */
     private final KeySource item;
+    /** Problems that later defaults refuse. They are reported once the operation is registered. */
+    private final Map<Behaviour, String> unenforced = new EnumMap<>(Behaviour.class);
     private NativeOperation operation;
     private KeyParts keyParts;
     private CallerScope scope;
@@ -105,7 +106,7 @@ final class RequestBuilder {
         if (policy.requested("max-request-bytes") == null) {
             settings.add("max-request-bytes=64MiB"); // the application has accepted the arguments already
         }
-        if (policy.defaults().includes(Defaults.V0_3) && !policy.writesOldFormats()) {
+        if (usesNewFormat(Behaviour.HASHES_SENT_CONTENT)) {
             settings.add("request-forms=true");
         }
         if (ownKey != null) {
@@ -129,7 +130,28 @@ final class RequestBuilder {
 
     /** Returns whether a listener's key is the id of its message. A window is meant for equal content. */
     boolean usesMessageIds() {
-        return bare && policy.defaults().includes(Defaults.V0_3) && !policy.writesOldFormats() && !policy.hasWindow();
+        return bare && usesNewFormat(Behaviour.KEYS_LISTENERS_BY_MESSAGE_ID) && !policy.hasWindow();
+    }
+
+    /** A behaviour that changes keys or hashes stays off while records are written in the old formats. */
+    private boolean usesNewFormat(Behaviour behaviour) {
+        return policy.has(behaviour) && !policy.writesOldFormats();
+    }
+
+    /** Returns whether what the client sent is hashed, in place of a controller's arguments. */
+    private boolean hashesSentContent() {
+        if (input == null || !seesHttp()) {
+            return false;
+        }
+        // Release 0.2.0 refused Mono methods, so they have no records to stay compatible with.
+        if (returnsMono || usesNewFormat(Behaviour.HASHES_SENT_CONTENT)) {
+            return true;
+        }
+        return !policy.writesOldFormats() && argumentsMissContent();
+    }
+
+    private boolean argumentsMissContent() {
+        return input.loadsArguments() || bare && parameters.readsRequest();
     }
 
     BodyUse bodyUse() {
@@ -139,6 +161,7 @@ final class RequestBuilder {
     /** Reads the effective settings, and refuses those that this method cannot serve. */
     void registered(NativeOperation registered) {
         operation = registered;
+        unenforced.forEach(operation::reportUnenforced);
         List<String> noise = new ArrayList<>(List.of("clientRequestTime"));
         for (String pointer : ProtectedMethod.list(operation, "noise")) {
             String[] levels = pointer.split("/");
@@ -163,15 +186,12 @@ final class RequestBuilder {
                 && !(operation.setting("key-expression") + operation.setting("key-generator")).isEmpty();
         bare = ownKey == null && !keyInHeader && !engineComputes && operation.setting("key-fields").isEmpty();
         keyIsToken = !operation.setting("key-from-token").isEmpty();
-        // Release 0.2.0 refused Mono methods, so they have no records to stay compatible with.
-        boolean readsRequest = parameters.readsRequest();
-        if (input != null && seesHttp() && (returnsMono || !policy.writesOldFormats()
-                && (policy.defaults().includes(Defaults.V0_3) || input.loadsArguments() || bare && readsRequest))) {
-            bodyUse = readsRequest ? BodyUse.STREAM : BodyUse.ARGUMENTS;
+        if (hashesSentContent()) {
+            bodyUse = parameters.readsRequest() ? BodyUse.STREAM : BodyUse.ARGUMENTS;
         }
         // Release 0.2.0 ran a business key once for all the users that it did not recognize.
         boolean businessKey = !bare && !keyInHeader;
-        boolean keepsOldKeys = policy.writesOldFormats() || businessKey && !policy.defaults().includes(Defaults.V0_3);
+        boolean keepsOldKeys = policy.writesOldFormats() || businessKey && !policy.has(Behaviour.SCOPES_BUSINESS_KEYS);
         scope = new CallerScope(shared.callers(), operation, keepsOldKeys && !returnsMono,
                 businessKey && returnsNothing && kind != MethodKind.CONTROLLER);
         if (bare) {
@@ -322,21 +342,22 @@ final class RequestBuilder {
         }
         String problem = "its key comes from its arguments, and a user and a job could each run it once; set scope = "
                 + "\"public\" to run it once for all, \"tenant\" for each tenant, or \"caller\" for each user";
-        refuseOrWarn(problem);
+        refuseOrWarn(Behaviour.SCOPES_BUSINESS_KEYS, problem);
     }
 
     private void checkCallerIsVisible() {
         if (webFlux && !returnsMono && policy.requested("scope") == null) {
-            refuseOrWarn("it cannot see the caller in the Reactor context, so users could share its keys; return a "
+            refuseOrWarn(Behaviour.REQUIRES_VISIBLE_CALLER,
+                    "it cannot see the caller in the Reactor context, so users could share its keys; return a "
                     + "Mono, or put the user into the key and set scope = \"public\"");
         }
     }
 
-    private void refuseOrWarn(String problem) {
-        if (policy.defaults().includes(Defaults.V0_3)) {
+    private void refuseOrWarn(Behaviour rule, String problem) {
+        if (policy.has(rule)) {
             throw new IllegalArgumentException(problem);
         }
-        LOG.warn("Operation '" + policy.name() + "': " + problem);
+        unenforced.put(rule, problem);
     }
 
     private static IdempotentException misconfigured(IdempotentInvocation invocation, String what, Exception cause) {

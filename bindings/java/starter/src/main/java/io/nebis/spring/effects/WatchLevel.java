@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeLibrary;
 import io.nebis.spring.Idempotent;
@@ -9,6 +9,7 @@ import io.nebis.spring.boot.DeclaredOperations;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -35,13 +36,13 @@ enum WatchLevel {
                 || annotations.stream().anyMatch(annotation -> !annotation.effects().isEmpty())) {
             return ALL;
         }
-        List<Defaults> defaults = Stream.concat(properties(environment, "defaults"),
+        List<Behaviour> behaviours = Stream.concat(properties(environment, "defaults"),
                 Stream.ofNullable(Binder.get(environment).bind("nebis.defaults", String.class).orElse(null)))
-                .map(text -> parse(text, environment)).toList();
-        if (defaults.stream().anyMatch(value -> value.includes(Defaults.V0_4))) {
+                .flatMap(text -> resolve(text, environment).stream()).toList();
+        if (behaviours.contains(Behaviour.REQUIRES_EFFECTS)) {
             return ALL;
         }
-        return defaults.stream().anyMatch(value -> value.includes(Defaults.V0_3)) || hasSetting(annotations, "defaults")
+        return behaviours.contains(Behaviour.RETRIES_UNCOMMITTED_FAILURES) || hasSetting(annotations, "defaults")
                 ? ATTEMPTS : NONE;
     }
 
@@ -59,9 +60,9 @@ enum WatchLevel {
                 .anyMatch(setting -> setting.strip().startsWith(key));
     }
 
-    private static Defaults parse(String text, Environment environment) {
+    private static Set<Behaviour> resolve(String text, Environment environment) {
         NativeLibrary.load(environment.getProperty(NativeLibrary.PATH_PROPERTY),
                 environment.getProperty(NativeLibrary.EXTRACT_TO_PROPERTY));
-        return Defaults.parse(text);
+        return Behaviour.of(text);
     }
 }

@@ -2,7 +2,6 @@
 package io.nebis.spring.listener;
 
 import io.nebis.jni.BrokerMessage;
-import io.nebis.jni.Defaults;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeDelivery;
 import io.nebis.jni.NativeDelivery.Action;
@@ -184,7 +183,7 @@ public abstract class Delivery {
             }
             subscription.reportBrokerError("park a message in", e);
             // With the old defaults, the application was never asked to provide for a dead-letter queue.
-            throw failure != null && !subscription.defaults().includes(Defaults.V0_3) ? failure
+            throw failure != null && !subscription.handlesFailures() ? failure
                     : keep(Action.RETRY, Redelivery.PAUSE_MILLIS);
         }
         decisions.confirmParked();

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
-import io.nebis.jni.Defaults;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import java.lang.reflect.Method;
+import java.util.Set;
 
 /**
  * An {@code @Idempotent} method that a container calls.
@@ -13,5 +14,5 @@ import java.lang.reflect.Method;
  * @param shared other methods use the same records
  * @param windowed its records are meant to expire soon
  */
-public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, Defaults defaults,
+public record ListenerMethod(Method method, Class<?> targetClass, NativeOperation operation, Set<Behaviour> behaviours,
                              boolean keyedById, boolean ownKey, boolean shared, boolean windowed) { }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.listener;
 
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.BrokerMessage;
-import io.nebis.jni.Defaults;
 import io.nebis.jni.NativeConsumer;
 import io.nebis.jni.NativeOperation;
 import java.time.Duration;
@@ -35,7 +35,7 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
     private final ReadWriteLock turns = new ReentrantReadWriteLock();
     private final Object reviewing = new Object();
     private final ClassLoader loader = ClassUtils.getDefaultClassLoader();
-    private volatile Defaults defaults = Defaults.V0_2;
+    private volatile boolean handlesFailures;
     private volatile long nextErrorMillis;
 
     Subscription(BrokerMessage.Broker broker, String group, String deadLetter) {
@@ -67,7 +67,9 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         Map<String, NativeConsumer> byName = new HashMap<>();
         int own = hasOwnErrorHandling() ? NativeConsumer.OWN_ERROR_HANDLING : 0;
         for (ListenerMethod method : methods) {
-            defaults = defaults.includes(method.defaults()) ? defaults : method.defaults();
+            if (method.behaviours().contains(Behaviour.HANDLES_LISTENER_FAILURES)) {
+                handlesFailures = true;
+            }
             if (method.keyedById() && origin() != null) {
                 method.operation().registerOrigin(origin());
             }
@@ -95,8 +97,9 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
         return resent ? turns.writeLock() : turns.readLock();
     }
 
-    final Defaults defaults() {
-        return defaults;
+    /** Returns whether the defaults of any of its methods leave failed messages to Nebis. */
+    final boolean handlesFailures() {
+        return handlesFailures;
     }
 
     final String deadLetter() {

@@ -72,7 +72,7 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
                     use == BodyUse.NONE ? null : new ReceivedRequest(original, use == BodyUse.STREAM);
             request = received == null ? original : received.request();
             exchange = new ServletExchange(method, adapter, request, received,
-                    protection.hasRulesOf04() ? advice.obtain() : ServletExchange.ApplicationAdvice.NONE);
+                    protection.usesDeclaredRepeatRules() ? advice.obtain() : ServletExchange.ApplicationAdvice.NONE);
             request.setAttribute(ServletExchange.ATTRIBUTE, exchange);
         }
         CapturedResponse response = exchange.dispatch(real);
@@ -85,7 +85,7 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
             if (!exchange.isReplaced()) {
                 exchange.abandon();
                 response.release();
-                if (protection.hasRulesOf04() && exchange.wasCalled() && looksLikeLostClient(failure)) {
+                if (protection.usesDeclaredRepeatRules() && exchange.wasCalled() && looksLikeLostClient(failure)) {
                     real.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
                 }
                 throw failure;
@@ -110,7 +110,8 @@ public final class ControllerAdapter implements HandlerAdapter, Ordered {
         try {
             return adapter.handle(request, exchange.response(), method);
         } catch (Exception invalid) {
-            if (!Handlers.isValidationFailure(invalid) || !protection.hasRulesOf04() || !exchange.restartForReplay()) {
+            if (!Handlers.isValidationFailure(invalid) || !protection.usesDeclaredRepeatRules()
+                    || !exchange.restartForReplay()) {
                 throw invalid;
             }
             try {

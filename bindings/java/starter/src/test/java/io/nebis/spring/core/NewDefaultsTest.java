@@ -3,11 +3,17 @@ package io.nebis.spring.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.nebis.jni.NativeEngine;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.boot.Applications;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.security.authentication.TestingAuthenticationToken;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.util.ClassUtils;
@@ -60,6 +66,20 @@ class NewDefaultsTest {
     }
 
     @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void oldDefaultsLogAndCountWhatNewOnesRefuse(CapturedOutput log) {
+        try (var context = Contexts.inMemory(OneName.class).sources(NoScope.class)
+                .properties(Applications.OLDEST_DEFAULTS).run()) {
+            for (String rule : List.of("refuses_shared_operation", "scopes_business_keys")) {
+                assertThat(context.getBean(NativeEngine.class).metrics()).contains("rule=\"" + rule + "\"} 1\n");
+                await().atMost(Duration.ofSeconds(60)).until(() -> log.getOut().contains("rule=" + rule));
+            }
+        }
+        assertThat(log.getOut()).containsOnlyOnce("also has the bizType").containsOnlyOnce("could each run it once")
+                .contains("defaults: 0.3");
+    }
+
+    @Test
     void aUserAndAJobCanShareARecord() {
         try (var context = Contexts.inMemory(Shared.class).run()) {
             SecurityContextHolder.getContext().setAuthentication(new TestingAuthenticationToken("user", "", "USER"));
@@ -85,7 +105,7 @@ class NewDefaultsTest {
 
     private static void assertOnlyNewDefaultsRefuse(Class<?> bean, String remedy) {
         Contexts.inMemory(bean).properties(Applications.OLDEST_DEFAULTS).run().close();
-        for (String version : List.of("0.3", "0.3.0", "v0.3", "\"0.3\"", "0.4", "v0.4.0")) {
+        for (String version : List.of("0.3", "0.3.0", "v0.3", "\"0.3\"", "0.4", "v0.4.0", "0.5")) {
             assertThatThrownBy(() -> Contexts.inMemory(bean).properties("nebis.idempotent.defaults=" + version).run())
                     .as(version).hasMessageContaining(remedy);
         }

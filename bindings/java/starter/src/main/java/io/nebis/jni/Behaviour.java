@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.Locale;
+import java.util.Set;
+
+/**
+ * What the setting {@code defaults} switches on in the starter. Each constant is described by the row of the same name
+ * in src/config/default_changes.cpp, and tools/lint/defaults checks that the two agree.
+ */
+public enum Behaviour {
+    HASHES_SENT_CONTENT(Defaults.V0_3),
+    RETRIES_UNCOMMITTED_FAILURES(Defaults.V0_3),
+    REFUSES_LATE_REPEATS(Defaults.V0_3),
+    REPORTS_UNFINISHED_WORK(Defaults.V0_3),
+    KEYS_LISTENERS_BY_MESSAGE_ID(Defaults.V0_3),
+    HANDLES_LISTENER_FAILURES(Defaults.V0_3),
+    SCOPES_BUSINESS_KEYS(Defaults.V0_3),
+    REQUIRES_VISIBLE_CALLER(Defaults.V0_3),
+    REQUIRES_NAMED_USER(Defaults.V0_3),
+    REFUSES_SHARED_OPERATION(Defaults.V0_3),
+    RUNS_ASPECTS_BEFORE_REPLAY(Defaults.V0_3),
+    REQUIRES_EFFECTS(Defaults.V0_4),
+    USES_DECLARED_REPEAT_RULES(Defaults.V0_4),
+    REQUIRES_STORE_CHOICE(Defaults.V0_4);
+
+    private final Defaults since;
+
+    Behaviour(Defaults since) {
+        this.since = since;
+    }
+
+    /** Resolves a value of {@code defaults}, in any spelling. Null and an invalid value switch nothing on. */
+    public static Set<Behaviour> of(String defaults) {
+        Defaults version = Defaults.parse(defaults);
+        Set<Behaviour> enabled = EnumSet.allOf(Behaviour.class);
+        enabled.removeIf(behaviour -> !version.includes(behaviour.since));
+        return Collections.unmodifiableSet(enabled);
+    }
+
+    /** Returns a sentence with the rule and the property that enforces it, for a warning of the starter's own. */
+    public String howToEnforce() {
+        return "To enforce the rule " + rule() + ", set nebis.idempotent.defaults=" + since.text() + ".";
+    }
+
+    String rule() {
+        return name().toLowerCase(Locale.ROOT);
+    }
+}
