@@ -48,7 +48,7 @@ def wait_for(condition, explain, seconds=120):
 
 def connection_properties():
     if not OPTIONS.database:
-        return ["--spring.datasource.url=jdbc:h2:./wallet;WRITE_DELAY=0"]
+        return ["--spring.datasource.url=jdbc:h2:./wallet;DB_CLOSE_ON_EXIT=FALSE"]
     url = {"postgres": "postgresql://{}/postgres", "mariadb": "mariadb://{}/app"}[OPTIONS.database]
     return ["--spring.datasource.url=jdbc:" + url.format(os.environ[f"NEBIS_TEST_{OPTIONS.database.upper()}"]),
             "--spring.datasource.username=app", "--spring.datasource.password=app-secret",

@@ -175,7 +175,7 @@ class Installed(unittest.TestCase):
                 self.assertIn("'createOrder' commits its record after", (self.folder / "log").read_text())
         self.assertEqual(subprocess.check_output([*psql, "SELECT item FROM orders_0"], text=True), "book\n")
 
-    def test_the_tutorial_and_its_test_work_as_written(self):
+    def test_the_tutorial_and_its_test_work_as_written_and_a_kill_does_not_pay_twice(self):
         pages = ["spring-tutorial", "guide/spring-testing"]
         english, chinese = ("".join((ROOT / f"docs/{page}{suffix}").read_text() for page in pages)
                             for suffix in (".md", ".zh.md"))
@@ -188,13 +188,34 @@ class Installed(unittest.TestCase):
 
         steps = re.findall(r"(?m)^\$ (.*)\n((?:[^$`].*\n)*)", english)
         retry = next(step for step in steps if "Idempotency-Replayed" in step[0])
-        for commands in steps, [retry]:
-            with self.started([*JAVA, "-jar", "target/wallet-1.jar", "--server.port=0"]) as (_, url):
-                for command, expected in commands:
-                    result = subprocess.run(["sh", "-c", command.replace("localhost:8080", url)], cwd=self.folder,
-                                            env=os.environ | {"no_proxy": "*"}, capture_output=True, text=True,
-                                            timeout=PATIENCE, check=True)
-                    self.assertEqual(result.stdout, expected, command)
+        wallet = [*JAVA, f"-Djava.io.tmpdir={self.folder}", "-jar", "target/wallet-1.jar", "--server.port=0"]
+        with self.started(wallet) as (_, url):
+            self.follow(steps, url)
+
+        # With a pipe as the bank, the kill follows the transfer at once.
+        bank = self.folder / "bank.txt"
+        bank.unlink()
+        os.mkfifo(bank)
+        payout = "curl -s localhost:8080/payout -d cents=200 -H 'Idempotency-Key: killed'"
+        with self.started(wallet) as (process, url):
+            self.follow([retry], url)
+            transfer = self.shell(f"{payout} >/dev/null 2>&1 & exec cat bank.txt", url)
+            process.kill()
+        self.assertEqual(transfer, "200\n")
+        bank.unlink()
+        with self.started(wallet) as (_, url):
+            wait_for(lambda: "problem:outcome-unknown" in self.shell(payout, url), lambda: self.shell(payout, url))
+            self.assertFalse(bank.exists(), "the bank got a second transfer")
+            self.follow([retry], url)
+
+    def shell(self, command, url):
+        return subprocess.run(["sh", "-c", command.replace("localhost:8080", url)], cwd=self.folder,
+                              env=os.environ | {"no_proxy": "*"}, capture_output=True, text=True, timeout=PATIENCE,
+                              check=True).stdout
+
+    def follow(self, steps, url):
+        for command, expected in steps:
+            self.assertEqual(self.shell(command, url), expected, command)
 
     def test_the_starter_uses_only_what_the_oldest_and_the_newest_boot_have(self):
         starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")

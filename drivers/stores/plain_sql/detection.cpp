@@ -71,12 +71,17 @@ private:
     }
 
     Dialect h2() {
+        // A user without admin rights sees no other user.
         const Row facts =
-            ask("SELECT H2VERSION(), UPPER(SETTING_VALUE) FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'MODE'")
+            ask("SELECT H2VERSION(), UPPER(SETTING_VALUE), DATABASE_PATH() IS NOT NULL, EXISTS (SELECT 1 FROM "
+                "INFORMATION_SCHEMA.USERS WHERE IS_ADMIN) FROM INFORMATION_SCHEMA.SETTINGS WHERE SETTING_NAME = 'MODE'")
                 .at(0);
         require_version(facts.at(0).bytes, {2, 2});
+        const bool has_file = number_of(facts.at(2)) != 0, is_admin = number_of(facts.at(3)) != 0;
+        Dialect dialect{.product = Product::h2, .persistence = Persistence::none};
+        if (has_file) dialect.persistence = is_admin ? Persistence::by_store : Persistence::delayed;
         for (const char* mode : {"REGULAR", "LEGACY", "MYSQL", "MARIADB", "POSTGRESQL"})
-            if (facts.at(1).bytes == mode) return {Product::h2};
+            if (facts.at(1).bytes == mode) return dialect;
         refuse_server("it is H2 in the mode " + facts.at(1).bytes);
     }
 

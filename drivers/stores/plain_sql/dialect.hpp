@@ -11,6 +11,13 @@ namespace nebis::plain_sql {
 
 enum class Product : std::uint8_t { mysql, mariadb, tidb, postgres, h2 };
 
+enum class Persistence : std::uint8_t {
+    by_server,  ///< the server's settings decide whether a commit is on disk
+    by_store,   ///< H2 in a file: the store syncs the file after each commit
+    delayed,    ///< H2 in a file, with a user who may not sync it
+    none,       ///< H2 in memory
+};
+
 /// The kind of server, and the SQL fragments that depend only on it.
 struct Dialect {
     Product product = Product::mysql;
@@ -18,6 +25,7 @@ struct Dialect {
     std::size_t max_packet = 0;  ///< the longest statement; 0 if there is no limit
     /// For InnoDB: the unique index on trace_id. An adopted table may have another name for it.
     std::string key_index = "uk_trace_id";
+    Persistence persistence = Persistence::by_server;
 
     bool is(Product other) const noexcept { return product == other; }
     bool innodb() const noexcept { return is(Product::mysql) || is(Product::mariadb); }

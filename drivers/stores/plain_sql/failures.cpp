@@ -109,6 +109,12 @@ Error unproven_commit(const Dialect& dialect) {
         .with_code(dialect.code("lost"));
 }
 
+Error unsynced_commit(const Dialect& dialect, const Failure& failure) {
+    return Error(ErrorKind::maybe_applied, dialect.title() + " did not confirm that a commit is on disk",
+                 "SQLSTATE " + failure.sqlstate, "check the disk, and that the user still has admin rights")
+        .with_code(dialect.code("lost"));
+}
+
 Error too_big(const Dialect& dialect) { return refusal(dialect, rule_with("toobig"), "it exceeds max_allowed_packet"); }
 Error read_only_server(const Dialect& dialect) { return refusal(dialect, rule_with("readonly")); }
 Error locked_row(const Dialect& dialect) { return refusal(dialect, rule_with("lock-timeout")); }

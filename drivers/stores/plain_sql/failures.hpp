@@ -32,6 +32,7 @@ Error error_of(const Dialect& dialect, const Failure& failure);
 Error too_big(const Dialect& dialect);
 Error locked_row(const Dialect& dialect);
 Error unproven_commit(const Dialect& dialect);
+Error unsynced_commit(const Dialect& dialect, const Failure& failure);
 Error read_only_server(const Dialect& dialect);
 
 /// Another transaction holds a lock.

@@ -22,6 +22,8 @@ Result<void> PlainStore::verify(Deadline deadline) {
     return transact(*database_, Purpose::maintenance, deadline, [&](Transaction& transaction) {
         std::vector<std::string> warnings = check_server(transaction);
         check_tables(transaction);
+        // The commit turns off H2's write delay before a transaction of the application writes the first record.
+        if (transaction.dialect().persistence == Persistence::by_store) transaction.commit();
         verified_ = true;
         const std::lock_guard lock(mutex_);
         cautions_ = std::move(warnings);

@@ -81,6 +81,10 @@ bool should_open_again(const Dialect& dialect, const Replies& opening) {
            opening.failure->vendor_code == h2_general_error;
 }
 
+// CHECKPOINT does not wait for changes that H2's background writer has already taken. SET stops that writer and waits
+// for it. It is repeated because H2 resets the delay when it opens the file, and for each connection whose URL has one.
+Statements sync_statements() { return {"CHECKPOINT", "SET WRITE_DELAY 0", "CHECKPOINT SYNC"}; }
+
 std::string same_session_check(const Dialect& dialect) {
     if (dialect.is(Product::mariadb) && !dialect.galera)
         return "IF @nebis_sql_mode IS NULL THEN SIGNAL SQLSTATE '25000' SET MYSQL_ERRNO = 30903; END IF";

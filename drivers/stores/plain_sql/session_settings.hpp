@@ -23,6 +23,9 @@ bool should_open_again(const Dialect& dialect, const Replies& opening);
 /// Starts with `end`, which is COMMIT or ROLLBACK. Also releases the named locks.
 Statements closing_statements(const Dialect& dialect, const std::string& end, std::span<const std::string> lock_names);
 
+/// For H2, outside a transaction: puts all earlier commits on disk, and makes H2 write later ones to its file at once.
+Statements sync_statements();
+
 /// For the MySQL family: fails unless the opening statements ran in this session.
 std::string same_session_check(const Dialect& dialect);
 

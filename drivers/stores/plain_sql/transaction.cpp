@@ -83,6 +83,15 @@ Rows Transaction::query(std::string sql) {
 
 void Transaction::commit() { send(true); }
 
+// A read syncs too, because it may have seen a commit whose own sync has failed or is still running.
+void Transaction::sync_file() {
+    const Replies result = run(encode(sync_statements()), true, deadline_);
+    if (!result.failure) return;
+    state_ = State::broken;
+    Error error = unsynced_commit(dialect_, *result.failure);
+    fail(wrote_ ? std::move(error) : driver::surely_not_applied(std::move(error)));
+}
+
 Rows Transaction::query_and_commit(std::string sql) {
     prepare(std::move(sql));
     return send(true).rows;
@@ -170,6 +179,7 @@ Reply Transaction::send(bool then_commit) {
         fail(unproven_commit(dialect_));
     }
     state_ = result.failure ? State::broken : committed ? State::closed : State::open;
+    if (committed && dialect_.persistence == Persistence::by_store) sync_file();
     return queued == 0 ? Reply{} : std::move(result.replies.at(joins() ? 0 : queued - 1));
 }
 

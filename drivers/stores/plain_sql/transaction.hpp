@@ -53,6 +53,7 @@ private:
     Replies run(std::span<const SqlStatement> statements, bool ends, Deadline deadline);
     /// Sends the queue, and returns the reply to its last statement.
     Reply send(bool then_commit);
+    void sync_file();
     [[noreturn]] void fail_with(const Failure& failure, bool may_have_committed);
 
     Database& database_;

@@ -369,7 +369,8 @@ struct RacingH2 final : plain_sql::Connection {
         const auto text = [](const char* bytes) { return plain_sql::Value{plain_sql::Value::Kind::text, 0, bytes}; };
         const std::string& sql = statements.front().text;
         if (contains(sql, "version()")) return {{{.rows = {{text("PostgreSQL 8.2.23 H2 2.3")}}}}, {}};
-        if (contains(sql, "H2VERSION()")) return {{{.rows = {{text("2.3.232"), text("REGULAR")}}}}, {}};
+        if (contains(sql, "H2VERSION()"))
+            return {{{.rows = {{text("2.3.232"), text("REGULAR"), text("0"), text("1")}}}}, {}};
         if (contains(sql, "SESSIONS") && races_-- > 0) return {{}, plain_sql::Failure{"HY000", 50000, "General error"}};
         return {{}, plain_sql::Failure{"90096", 90096, "Not enough rights"}};
     }

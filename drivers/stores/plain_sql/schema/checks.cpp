@@ -102,6 +102,17 @@ Warnings check_postgres(Transaction& transaction) {
     return warnings;
 }
 
+Warnings check_h2(const Dialect& dialect) {
+    if (dialect.persistence == Persistence::by_store) return {};
+    if (dialect.persistence == Persistence::none)
+        return {
+            "the H2 database is in memory: a restart loses all records, and their requests then run again; outside "
+            "tests, use a file, such as `jdbc:h2:./data`"};
+    return {
+        "H2 acknowledges commits before they are on disk, and this user may not sync them: a crash can lose records, "
+        "and their requests then run again; run `ALTER USER <name> ADMIN TRUE` and restart the application"};
+}
+
 /// Runs statements that need each privilege and change no row.
 void check_privileges(Transaction& transaction) {
     const Dialect& dialect = transaction.dialect();
@@ -134,10 +145,7 @@ std::vector<std::string> check_server(Transaction& transaction) {
         fail(driver::clock_not_set("the " + dialect.title() + " server's", dialect.code("clock").c_str()));
     if (dialect.innodb()) return check_innodb(transaction);
     if (dialect.is(Product::postgres)) return check_postgres(transaction);
-    if (dialect.is(Product::tidb)) return {};
-    return {
-        "H2 acknowledges commits before they are on disk: a crash can lose records, and their requests then run again; "
-        "use it only for development and tests"};
+    return dialect.is(Product::h2) ? check_h2(dialect) : Warnings{};
 }
 
 void check_tables(Transaction& transaction) {

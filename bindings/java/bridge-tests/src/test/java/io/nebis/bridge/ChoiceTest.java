@@ -148,7 +148,7 @@ class ChoiceTest {
     /** An interrupt during I/O would close H2's file. */
     @Test
     void anH2FileSurvivesAnInterruptAndARestart(@TempDir Path folder) {
-        String url = "jdbc:h2:" + folder.resolve("shop");
+        String url = "jdbc:h2:" + folder.resolve("shop") + ";DB_CLOSE_ON_EXIT=FALSE";
         String receipt;
         try (Shop shop = Shop.start(Databases.hikari(url, 1), Shop.AUTO, "name=records")) {
             Thread.currentThread().interrupt();
