@@ -11,6 +11,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <linux/filter.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -46,6 +47,12 @@ Result<tcp::endpoint> endpoint_of(const std::string& listen) {
 /// The time that handshakes in progress get to complete after new ones are blocked.
 constexpr std::chrono::milliseconds handshake_time{50};
 
+/// Makes a socket drop the packets whose time to live is below `hops`. An IPv6 socket also takes IPv4 clients.
+void set_min_ttl(int socket, int hops) noexcept {
+    (void)setsockopt(socket, IPPROTO_IP, IP_MINTTL, &hops, sizeof hops);
+    (void)setsockopt(socket, IPPROTO_IPV6, IPV6_MINHOPCOUNT, &hops, sizeof hops);
+}
+
 /// Blocks new TCP handshakes. Otherwise a client could connect between the last accept and the closing of the socket,
 /// and would never get a response.
 void let_nobody_begin(int listening) noexcept {
@@ -54,7 +61,9 @@ void let_nobody_begin(int listening) noexcept {
                                       BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 2, 0, 1), BPF_STMT(BPF_RET | BPF_K, 0),
                                       BPF_STMT(BPF_RET | BPF_K, 0xFFFFFFFF)}};
     const sock_fprog program{steps.size(), steps.data()};
-    (void)setsockopt(listening, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+    if (setsockopt(listening, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0) return;
+    // Newer kernels allow the filter only with CAP_NET_ADMIN. Hardly any client's SYN arrives with the highest TTL.
+    set_min_ttl(listening, 255);
 }
 
 /// Notifies the worker however a duty's coroutine ends. Asio silently destroys a coroutine that it cannot suspend.
@@ -146,6 +155,7 @@ Task<> Listener::State::accept() {
 }
 
 void Listener::State::welcome(const std::shared_ptr<Worker>& worker, Socket socket) {
+    if (common->stopping) set_min_ttl(socket.native_handle(), 0);  // it may have inherited the listener's
     const auto count = common->open.fetch_add(1) + 1;
     if (count > options.max_connections + turned_away_at_once) {
         common->open.fetch_sub(1);

@@ -14,5 +14,5 @@ foreach(test IN ITEMS http_test http_wire_test)
     endif()
 endforeach()
 if(TARGET http_wire_test)
-    target_link_options(http_wire_test PRIVATE "LINKER:--wrap=close")  # wire_stop_test.cpp
+    target_link_options(http_wire_test PRIVATE "LINKER:--wrap=close,--wrap=setsockopt")  # wire_stop_test.cpp
 endif()

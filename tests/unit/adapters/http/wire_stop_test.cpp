@@ -10,7 +10,8 @@
 
 namespace {
 std::atomic<int> ports_ended = 0;
-}
+std::atomic<bool> refuses_filters = false;  ///< as newer kernels do for an ordinary user
+}  // namespace
 
 extern "C" int __real_close(int file);
 
@@ -26,6 +27,16 @@ extern "C" int __wrap_close(int file) {
     }
     errno = error;
     return __real_close(file);
+}
+
+extern "C" int __real_setsockopt(int file, int level, int name, const void* value, socklen_t size);
+
+extern "C" int __wrap_setsockopt(int file, int level, int name, const void* value, socklen_t size) {
+    if (refuses_filters && level == SOL_SOCKET && name == SO_ATTACH_FILTER) {
+        errno = EPERM;
+        return -1;
+    }
+    return __real_setsockopt(file, level, name, value, size);
 }
 
 namespace nebis::http {
@@ -58,9 +69,10 @@ protected:
 };
 
 TEST_F(WireStop, fault_8_whoever_could_connect_is_answered) {
-    constexpr int rounds = 15;
+    constexpr int rounds = 30;
     const int ended_before = ports_ended;
     for (int round = 0; round < rounds; ++round) {
+        refuses_filters = round % 2 == 0;
         start();
         gone = false;
         const int before = connected;
