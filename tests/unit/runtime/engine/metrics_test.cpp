@@ -8,6 +8,7 @@
 #include "nebis/testing.hpp"
 #include "support/eventually.hpp"
 #include "support/planted.hpp"
+#include "telemetry/unenforced_rules.hpp"
 #include "unit/runtime/faulty_store.hpp"
 #include "unit/runtime/scrape.hpp"
 #include "unit/runtime/support.hpp"
@@ -651,12 +652,20 @@ Scrapes paused_consumer() {
     return seen;
 }
 
+Scrapes unenforced() {
+    const Engine engine = engine_on(memory::store());
+    const Operation order = engine.operation({.operation = "order", .defaults = DefaultsVersion::v0_2}).value();
+    telemetry::report_unenforced_rule(engine, order, &base::Behaviours::parks_expired_messages, {});
+    EXPECT_EQ(scrape(engine)[R"(nebis_unenforced_total{operation="order",rule="parks_expired_messages"})"], 1);
+    return {scrape(engine)};
+}
+
 /// A metric, or a word of a label, that no engine ever writes tells an operator that all is well.
 TEST(EngineMetrics, every_metric_and_every_word_of_its_labels_is_written_by_an_engine) {
     std::set<std::string> moved;
-    for (const auto drive :
-         {lock_service_away, store_away, overload, lost_replies, renewals, backlog, every_day, taken_over, caches,
-          observed_and_limited, deaf_log, used_again, failing_reports, consumed, paused_consumer, unfinished})
+    for (const auto drive : {lock_service_away, store_away, overload, lost_replies, renewals, backlog, every_day,
+                             taken_over, caches, observed_and_limited, deaf_log, used_again, failing_reports, consumed,
+                             paused_consumer, unfinished, unenforced})
         for (const Scrape& seen : drive()) moved.merge(seen.words(true));
 
     telemetry::Metrics all;
