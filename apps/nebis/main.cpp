@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <exception>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,17 @@ ExitCode report(const Error& error) {
 }
 
 namespace {
+
+/// Writes a default as `TYPE=value`, as the reference does. Newer versions of CLI11 write `TYPE [value] `.
+struct HelpFormatter : CLI::Formatter {
+    std::string make_option_opts(const CLI::Option* option) const override {
+        std::string text = CLI::Formatter::make_option_opts(option);
+        const std::string bracketed = " [" + option->get_default_str() + "] ";
+        if (const auto at = text.find(bracketed); at != std::string::npos)
+            text.replace(at, bracketed.size(), "=" + option->get_default_str());
+        return text;
+    }
+};
 
 /// The help of the program itself, without options or a footer, so that it fits 24 lines.
 std::string command_overview(const CLI::App* app, const std::string& /*name*/, CLI::AppFormatMode mode) {
@@ -62,6 +74,7 @@ int main(int argc, char** argv) {
         CLI::App app("The Nebis gateway, and operator tools for services that use Nebis.", "nebis");
         app.set_version_flag("--version", std::string(nebis::version()));
         app.require_subcommand(1);
+        app.formatter(std::make_shared<nebis::app::HelpFormatter>());
         app.get_formatter()->column_width(24);
         nebis::app::add_init(app, code);
 #ifdef NEBIS_BUILD_GATEWAY

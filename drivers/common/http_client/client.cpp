@@ -125,6 +125,9 @@ std::string_view failure_of(CURLcode code, std::string_view reason) {
     if (says("certificate required") || says("bad certificate")) return failure::client_certificate;
     switch (code) {
         case CURLE_OPERATION_TIMEDOUT: return failure::timeout;
+#if CURL_AT_LEAST_VERSION(8, 6, 0)
+        case CURLE_TOO_LARGE: return failure::too_large;  // libcurl's own limits, such as the number of headers
+#endif
         case CURLE_PEER_FAILED_VERIFICATION: return failure::server_certificate;
         case CURLE_SSL_CACERT_BADFILE:
         case CURLE_SSL_CERTPROBLEM: return failure::tls_file;
