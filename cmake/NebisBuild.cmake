@@ -87,8 +87,8 @@ if(NEBIS_WERROR)
     target_compile_options(nebis_flags INTERFACE -Werror -Werror=invalid-pch)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # g++ 12 reports std::string's own operator+ (GCC PR 105651).
-    target_compile_options(nebis_flags INTERFACE -Wno-restrict)
+    # g++ 12 reports std::string's own operator+ (GCC PR 105651), at -O3 also as an overflow.
+    target_compile_options(nebis_flags INTERFACE -Wno-restrict $<$<CONFIG:Release>:-Wno-stringop-overflow>)
     # At -O3 it reports its own clean-up of nested aggregates; the preset dev keeps this warning.
     target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-maybe-uninitialized>)
     if(NEBIS_BATCHES)

@@ -9,6 +9,13 @@ set(common_headers <algorithm> <array> <atomic> <charconv> <chrono> <condition_v
 file(CONFIGURE OUTPUT empty.cpp CONTENT "")
 get_property(googletest_programs GLOBAL PROPERTY NEBIS_GOOGLETEST_TESTS)
 
+# gRPC brings -pthread along. For the compiler it only defines _REENTRANT, which would make g++ reject the headers.
+if(TARGET re2::re2)
+    get_property(re2_options TARGET re2::re2 PROPERTY INTERFACE_COMPILE_OPTIONS)
+    list(REMOVE_ITEM re2_options -pthread)
+    set_property(TARGET re2::re2 PROPERTY INTERFACE_COMPILE_OPTIONS ${re2_options})
+endif()
+
 function(nebis_use_precompiled_headers_ target)
     get_property(options TARGET ${target} PROPERTY COMPILE_OPTIONS)
     get_property(position_independent TARGET ${target} PROPERTY POSITION_INDEPENDENT_CODE)
