@@ -115,7 +115,8 @@ private:
         for (const char* embedded : {"jdbc:h2:", "jdbc:hsqldb:", "jdbc:derby:", "jdbc:sqlite::memory:"})
             if (url.starts_with(embedded))
                 return faults_.push_back(
-                    {written.at, "with an embedded database, the records are in the service's memory", remedy});
+                    {written.at, "only the service can read the records in an embedded database or in its memory",
+                     "settle them with a resolver in the service, or " + remedy});
         if (url.starts_with("jdbc:sqlite:")) return offer(section + ".url", url, written.at);
         add_pool_options(pool, url);
         offer(section + ".url", url, written.at);
