@@ -3,7 +3,11 @@
 
 #include "nebis/messaging_settings.hpp"
 
+#if __has_include(<rabbitmq-c/amqp.h>)
+#include <rabbitmq-c/amqp.h>
+#else
 #include <amqp.h>
+#endif
 
 namespace nebis::rabbitmq {
 
