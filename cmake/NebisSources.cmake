@@ -8,7 +8,7 @@ set(NEBIS_REQUEST_PATH
     "src/runtime/(context/(operation_state|shard_map)|engine/(engine|run_))"
     "drivers/(common/toolkit|locks/local|stores/memory)/"
     "adapters/http/"
-    "bindings/c/(async_|atomic_steps|calls|errors|inputs|outputs|ready_queue|steps)"
+    "bindings/c/(async_calls|(atomic|blocking|queued)_call|calls|errors|inputs|outputs|ready_queue)"
     "gateway/(net|proxy|upstream)/"
     "gateway/setup/(engine_request|paths|router)")
 

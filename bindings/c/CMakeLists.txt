@@ -2,9 +2,9 @@ if(TARGET Nebis::redis)
     set(redis_host host/redis_host.cpp)
 endif()
 nebis_library(nebis_c_objects OBJECT
-    async_calls.cpp async_steps.cpp calls.cpp engine.cpp errors.cpp inputs.cpp locations.cpp lock_check.cpp outputs.cpp
-    atomic_steps.cpp claim_statements.cpp
-    logins.cpp own_transaction.cpp policy.cpp ready_queue.cpp records.cpp repeats.cpp resolver.cpp rules.cpp steps.cpp
+    async_calls.cpp queued_call.cpp calls.cpp engine.cpp errors.cpp inputs.cpp locations.cpp lock_check.cpp outputs.cpp
+    atomic_call.cpp claim_statements.cpp
+    logins.cpp own_transaction.cpp policy.cpp ready_queue.cpp records.cpp repeats.cpp resolver.cpp rules.cpp blocking_call.cpp
     host/hosts.cpp host/sql_host.cpp ${redis_host}
     consumers/consumer.cpp consumers/delivery.cpp consumers/failures.cpp consumers/functions.cpp consumers/messages.cpp)
 get_target_property(objects nebis_c_objects NEBIS_OBJECTS)

@@ -40,15 +40,15 @@ int nebis_queue_descriptor(const nebis_queue* queue) {
 
 nebis_call* nebis_next_ready(nebis_queue* queue) {
     if (!queue || queue->calls->inherited()) return nullptr;
-    while (const auto steps = queue->calls->take()) {
-        const api::AsyncSteps::Step step = steps->take();
+    while (const auto queued = queue->calls->take()) {
+        const api::QueuedCall::Step step = queued->take();
         if (!step.call) continue;
         const nebis_status shown = api::guarded([&] {
             step.execution ? api::show_attempt(*step.call, *step.execution) : api::show_answer(*step.call);
             return NEBIS_OK;
         });
         if (shown == NEBIS_OK) return step.call;
-        steps->give_back();  // out of memory; the call becomes ready again
+        queued->give_back();  // out of memory; the call becomes ready again
         break;
     }
     return nullptr;
@@ -85,12 +85,12 @@ nebis_status nebis_begin_async(nebis_operation* operation, const nebis_request* 
         std::unique_ptr<nebis_call, void (*)(nebis_call*)> owned(new nebis_call, nebis_free_call);
         owned->open = operation->open;
         owned->context = context;
-        const auto steps = std::make_shared<api::AsyncSteps>(owned.get(), queue->calls);
-        owned->async = steps;
+        const auto queued = std::make_shared<api::QueuedCall>(owned.get(), queue->calls);
+        owned->async = queued;
         // Once the call has started, the event loop's thread may take it, and free it with its context.
         *call = owned.get();
-        steps->start(operation->open->engine, operation->operation, api::request_of(*operation, known),
-                     operation->open->extension_pool, operation->open->closing.get_token());
+        queued->start(operation->open->engine, operation->operation, api::request_of(*operation, known),
+                      operation->open->extension_pool, operation->open->closing.get_token());
         std::ignore = owned.release();
         return NEBIS_OK;
     });
@@ -112,9 +112,9 @@ nebis_status nebis_finish_async(nebis_call* call, const nebis_result* result) {
         api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
         // The event loop's thread may free the call before `finish` returns.
         const auto open = call->open;
-        const auto steps = call->async;
-        if (known.certainty == NEBIS_NOT_EXECUTED && steps->give_back_if_cancelled()) return NEBIS_OK;
-        steps->finish(std::move(ended.response), ended.failure);
+        const auto queued = call->async;
+        if (known.certainty == NEBIS_NOT_EXECUTED && queued->give_back_if_cancelled()) return NEBIS_OK;
+        queued->finish(std::move(ended.response), ended.failure);
         return NEBIS_OK;
     });
 }
@@ -126,8 +126,8 @@ nebis_status nebis_cancel(nebis_call* call) {
     return api::guarded([&] {
         // The event loop's thread may free the call before `cancel` returns.
         const auto open = call->open;
-        const auto steps = call->async;
-        if (steps->cancel()) return NEBIS_OK;
+        const auto queued = call->async;
+        if (queued->cancel()) return NEBIS_OK;
         return api::fail(NEBIS_MISUSE,
                          "nebis_cancel: your handler has been asked to run; end the call with nebis_finish_async, and "
                          "with NEBIS_NOT_EXECUTED if the handler has not started",

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "async_steps.hpp"
-#include "atomic_steps.hpp"
+#include "atomic_call.hpp"
+#include "blocking_call.hpp"
 #include "errors.hpp"
 #include "handles.hpp"
 #include "inputs.hpp"
 #include "outputs.hpp"
+#include "queued_call.hpp"
 #include "remote_call.hpp"
 #include "runtime/engine/core.hpp"
-#include "steps.hpp"
 
 struct nebis_call {
-    using Stage = nebis::c::Steps::Stage;
+    using Stage = nebis::c::BlockingCall::Stage;
 
-    nebis::Answer& engine_answer() const noexcept { return async ? async->answer() : steps->answer(); }
-    std::optional<nebis::Execution> execution() const { return async ? async->execution() : steps->execution(); }
+    nebis::Answer& engine_answer() const noexcept { return async ? async->answer() : blocking->answer(); }
+    std::optional<nebis::Execution> execution() const { return async ? async->execution() : blocking->execution(); }
     bool was_forked() const noexcept { return open->engine.core()->inherited(); }
 
     std::shared_ptr<nebis::c::OpenEngine> open;
-    std::shared_ptr<nebis::c::Steps> steps;       ///< for a blocking call
-    std::shared_ptr<nebis::c::AsyncSteps> async;  ///< for a non-blocking call
-    std::optional<nebis::c::AtomicSteps> atomic;
+    std::shared_ptr<nebis::c::BlockingCall> blocking;  ///< for a blocking call
+    std::shared_ptr<nebis::c::QueuedCall> async;       ///< for a non-blocking call
+    std::optional<nebis::c::AtomicCall> atomic;
     void* context = nullptr;
     bool own_transaction = false;
     bool held = false;  ///< after `nebis_leave_transaction`

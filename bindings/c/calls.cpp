@@ -6,7 +6,7 @@
 namespace nebis::c {
 namespace {
 
-using CallStage = Steps::Stage;
+using CallStage = BlockingCall::Stage;
 
 constexpr std::size_t longest_transaction_id = 512;  // the column outcome_ref
 
@@ -17,8 +17,8 @@ nebis_status advance(nebis_call& call, CallStage stage) {
     return fail(NEBIS_ROLL_BACK, "the record could not be prepared for the commit; roll the transaction back");
 }
 
-CallStage end_transaction(nebis_call& call, const Steps::End& end) {
-    return call.atomic ? call.atomic->end(end) : call.steps->end(end);
+CallStage end_transaction(nebis_call& call, const BlockingCall::End& end) {
+    return call.atomic ? call.atomic->end(end) : call.blocking->end(end);
 }
 
 std::exception_ptr unknown_outcome(const char* why) { return std::make_exception_ptr(OutcomeUnknown(why)); }
@@ -38,11 +38,11 @@ nebis_status nebis_begin(nebis_operation* operation, const nebis_request* reques
         made->open = operation->open;
         made->own_coordinator = operation->own_coordinator;
         made->own_transaction = operation->own_coordinator || operation->runner;
-        made->steps = std::make_shared<api::Steps>(made->own_coordinator ? &made->open->pool : nullptr);
-        if (operation->runner) made->atomic.emplace(*made->steps, operation->claims);
-        api::advance(*made, made->steps->start(made->open->engine, operation->operation,
-                                               api::request_of(*operation, known), made->atomic.has_value()));
-        if (const auto execution = made->steps->execution()) api::show_attempt(*made, *execution);
+        made->blocking = std::make_shared<api::BlockingCall>(made->own_coordinator ? &made->open->pool : nullptr);
+        if (operation->runner) made->atomic.emplace(*made->blocking, operation->claims);
+        api::advance(*made, made->blocking->start(made->open->engine, operation->operation,
+                                                  api::request_of(*operation, known), made->atomic.has_value()));
+        if (const auto execution = made->blocking->execution()) api::show_attempt(*made, *execution);
         *call = made.release();
         return NEBIS_OK;
     });
@@ -72,7 +72,7 @@ nebis_status nebis_finish(nebis_call* call, const nebis_result* result) {
         if (const nebis_status status = api::read_input("nebis_finish", result, known)) return status;
         api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
         return api::advance(*call, call->atomic ? call->atomic->finish(std::move(ended.response), ended.failure)
-                                                : call->steps->finish(std::move(ended.response), ended.failure));
+                                                : call->blocking->finish(std::move(ended.response), ended.failure));
     });
 }
 
@@ -117,7 +117,7 @@ void nebis_free_call(nebis_call* call) {
         if (call->stage == api::CallStage::done || call->stage == api::CallStage::claiming) return NEBIS_OK;
         const auto failure = api::unknown_outcome("the program freed the call without ending it");
         call->own_transaction ? api::end_transaction(*call, {NEBIS_UNDECIDED, failure})
-                              : call->steps->finish({}, failure);
+                              : call->blocking->finish({}, failure);
         return NEBIS_OK;
     });
 }
@@ -132,7 +132,7 @@ nebis_status nebis_join_transaction(nebis_call* call, nebis_bytes transaction_id
     if (call->stage == api::CallStage::running && call->attempt && call->attempt->fencing_token == 0) return NEBIS_OK;
     if (call->stage != api::CallStage::wants_transaction)
         return api::misuse("nebis_join_transaction: the call has joined a transaction already, or has ended");
-    return api::guarded([&] { return api::advance(*call, call->steps->join(std::string(id))); });
+    return api::guarded([&] { return api::advance(*call, call->blocking->join(std::string(id))); });
 }
 
 nebis_status nebis_claim(nebis_call* call, const nebis_claim_result* result, const nebis_statement** statement) {
@@ -150,7 +150,7 @@ nebis_status nebis_claim(nebis_call* call, const nebis_claim_result* result, con
             if (const nebis_status status = api::read_input("nebis_claim", result, known)) return status;
         api::advance(*call, result ? call->atomic->continue_claim(known) : call->atomic->start_claim());
         if (call->stage == api::CallStage::running)
-            if (const auto execution = call->steps->execution()) api::show_attempt(*call, *execution);
+            if (const auto execution = call->blocking->execution()) api::show_attempt(*call, *execution);
         if (call->atomic->aborted()) return api::fail(NEBIS_ROLL_BACK, "the claim failed; roll the transaction back");
         *statement = api::show_statement(*call);
         return NEBIS_OK;
@@ -186,8 +186,9 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
         api::HandlerResult ended = api::result_of(known, call->open->presentation, call->first_caller);
         call->http_failure = ended.failure;
         if (ended.failure) return api::fail(NEBIS_ROLL_BACK, "the HTTP status is not final; roll the transaction back");
-        const nebis_status status = api::advance(*call, call->atomic ? call->atomic->prepare(std::move(ended.response))
-                                                                     : call->steps->prepare(std::move(ended.response)));
+        const nebis_status status =
+            api::advance(*call, call->atomic ? call->atomic->prepare(std::move(ended.response))
+                                             : call->blocking->prepare(std::move(ended.response)));
         if (status == NEBIS_OK && statement) *statement = api::show_statement(*call);
         return status;
     });

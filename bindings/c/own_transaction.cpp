@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "own_transaction.hpp"
 
-#include "steps.hpp"
+#include "blocking_call.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -9,7 +9,7 @@
 namespace nebis::c {
 namespace {
 
-using Stage = Steps::Stage;
+using Stage = BlockingCall::Stage;
 
 constexpr std::chrono::seconds reply_timeout(5);
 constexpr std::size_t max_recorded = 16'384;
@@ -25,11 +25,11 @@ bool is_rollback(nebis_ending ending) { return ending == NEBIS_ROLLED_BACK || en
 // ---- atomic
 
 void OwnRunner::adopt(std::shared_ptr<runtime::HostTransaction> transaction) noexcept {
-    steps_->begin_atomic(std::move(transaction));
+    blocking_->begin_atomic(std::move(transaction));
 }
 
 bool OwnRunner::serves(const Store& store) const noexcept {
-    if (steps_) return true;  // checked at registration
+    if (blocking_) return true;  // checked at registration
     try {
         return store.finish_statement({}).has_value();
     } catch (const std::bad_alloc&) {
@@ -40,20 +40,20 @@ bool OwnRunner::serves(const Store& store) const noexcept {
 // ---- hooked
 
 Result<std::string> OwnCoordinator::before_transaction(const Execution& execution) {
-    Steps& steps = Steps::current();
-    if (std::string transaction = steps.await_transaction(execution); !transaction.empty()) return transaction;
-    if (is_rollback(steps.await_end(Stage::must_roll_back).ending)) return rolled_back();
+    BlockingCall& blocking = BlockingCall::current();
+    if (std::string transaction = blocking.await_transaction(execution); !transaction.empty()) return transaction;
+    if (is_rollback(blocking.await_end(Stage::must_roll_back).ending)) return rolled_back();
     return std::string(never_joined);
 }
 
 Result<void> OwnCoordinator::commit(const std::string& /*transaction*/) {
-    const nebis_ending ending = Steps::current().await_end(Stage::may_commit).ending;
+    const nebis_ending ending = BlockingCall::current().await_end(Stage::may_commit).ending;
     if (ending == NEBIS_COMMITTED) return {};
     return is_rollback(ending) ? rolled_back() : undecided();
 }
 
 Result<void> OwnCoordinator::rollback(const std::string& /*transaction*/) {
-    if (is_rollback(Steps::current().await_end(Stage::must_roll_back).ending)) return {};
+    if (is_rollback(BlockingCall::current().await_end(Stage::must_roll_back).ending)) return {};
     return undecided();
 }
 

@@ -15,19 +15,19 @@
 /// The engine's two interfaces for transactions, for those that the program begins and ends itself.
 namespace nebis::c {
 
-class Steps;
+class BlockingCall;
 
 /// `atomic`: passes the engine's attempts to the steps of one call.
 class OwnRunner final : public runtime::HostRunner {
 public:
     /// `steps` is null while an operation is registered.
-    explicit OwnRunner(std::shared_ptr<Steps> steps) : steps_(std::move(steps)) {}
+    explicit OwnRunner(std::shared_ptr<BlockingCall> blocking) : blocking_(std::move(blocking)) {}
 
     void adopt(std::shared_ptr<runtime::HostTransaction> transaction) noexcept override;
     bool serves(const Store& store) const noexcept override;
 
 private:
-    std::shared_ptr<Steps> steps_;
+    std::shared_ptr<BlockingCall> blocking_;
 };
 
 /// `hooked`: each hook waits for the program's next step. Recovery's questions wait until the program replies.

@@ -25,9 +25,9 @@ int ReadyQueue::descriptor() const noexcept {
 
 bool ReadyQueue::inherited() const noexcept { return generation_ != base::process_generation(); }
 
-ReadyQueue::Place ReadyQueue::add(std::weak_ptr<AsyncSteps> steps) {
+ReadyQueue::Place ReadyQueue::add(std::weak_ptr<QueuedCall> queued) {
     const std::lock_guard lock(mutex_);
-    return idle_.insert(idle_.end(), {std::move(steps)});
+    return idle_.insert(idle_.end(), {std::move(queued)});
 }
 
 void ReadyQueue::remove(Place place) noexcept {
@@ -49,12 +49,12 @@ void ReadyQueue::set_idle(Place place) noexcept {
     if (ready_.empty() && signal_) signal_->clear();
 }
 
-std::shared_ptr<AsyncSteps> ReadyQueue::take() noexcept {
+std::shared_ptr<QueuedCall> ReadyQueue::take() noexcept {
     const std::lock_guard lock(mutex_);
     if (ready_.empty()) return nullptr;
     const auto first = ready_.begin();
     set_idle(first);
-    return first->steps.lock();
+    return first->queued.lock();
 }
 
 void ReadyQueue::close() noexcept {

@@ -11,14 +11,14 @@
 
 namespace nebis::c {
 
-class AsyncSteps;
+class QueuedCall;
 
 /// The non-blocking calls of one event loop, and a descriptor that is readable exactly while one of them is ready.
 /// Each call has one entry for its whole life, so the engine's threads allocate nothing here. **Threads**: safe.
 class ReadyQueue {
 public:
     struct Entry {
-        std::weak_ptr<AsyncSteps> steps;
+        std::weak_ptr<QueuedCall> queued;
         bool ready = false;
     };
     using Place = std::list<Entry>::iterator;
@@ -34,11 +34,11 @@ public:
     /// Requests a stop when the queue is closed.
     std::stop_token closed() const noexcept { return closed_.get_token(); }
 
-    Place add(std::weak_ptr<AsyncSteps> steps);
+    Place add(std::weak_ptr<QueuedCall> queued);
     void remove(Place place) noexcept;
     void set_ready(Place place) noexcept;
     /// The call that has been ready for the longest time, or null.
-    std::shared_ptr<AsyncSteps> take() noexcept;
+    std::shared_ptr<QueuedCall> take() noexcept;
     void close() noexcept;
 
 private:

@@ -98,9 +98,9 @@ proctype instance(byte me) {
         if :: held[0] == me -> serve(0); held[0] = NOBODY :: else -> skip fi;
         if :: held[1] == me -> serve(1); held[1] = NOBODY :: else -> skip fi;
         place[me]++ }
-    // code: src/runtime/call/handler_steps.cpp Call::call_handler
+    // code: src/runtime/call/handler_actions.cpp Call::call_handler
     :: d_step { at[all_of(me)] == QUEUED -> run_handler(0) }
-    // code: src/runtime/call/handler_steps.cpp Call::call_handler
+    // code: src/runtime/call/handler_actions.cpp Call::call_handler
     :: d_step { at[all_of(me) + 1] == QUEUED -> run_handler(1) }
     // fault: the instance is killed, in the middle of its transaction perhaps; its clients ask again
     :: d_step { faults -> faults--; leave_behind(0); leave_behind(1); place[me] = KEYS + 1 }

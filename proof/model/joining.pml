@@ -57,7 +57,7 @@ proctype request(byte me) {
 #endif
         :: else -> joined[me] = true; at[me] = JOINED
         fi }
-    // code: src/runtime/call/backend_steps.cpp Call::begin
+    // code: src/runtime/call/backend_actions.cpp Call::begin
     :: d_step { at[me] == ALONE ->
         if
         :: recorded -> answer()
@@ -71,20 +71,20 @@ proctype request(byte me) {
     // fault: it is fenced off, never starts, or its caller leaves
     // code: src/runtime/call/parts/flight_member.cpp FlightMember::kind_of
     :: d_step { (at[me] == LEADING || at[me] == RUNNING) && faults -> faults--; outcome = AGAIN; at[me] = LANDING }
-    // code: src/runtime/call/handler_steps.cpp Call::call_handler
+    // code: src/runtime/call/handler_actions.cpp Call::call_handler
     :: d_step { at[me] == RUNNING ->
         effects++;
         assert(effects == 1);  // I1: no double effect
         ending = true;
         at[me] = ENDING }
-    // code: src/runtime/call/backend_steps.cpp Call::finish
+    // code: src/runtime/call/backend_actions.cpp Call::finish
     :: d_step { at[me] == ENDING -> recorded = true; at[me] = WRITTEN }
     // fault: the store refuses; it is asked again
     // code: src/runtime/call/call.cpp Call::failed
     :: d_step { at[me] == ENDING && faults -> faults--; ending = false; tell(BUSY, false); at[me] = REFUSED }
-    // code: src/runtime/call/backend_steps.cpp Call::finish
+    // code: src/runtime/call/backend_actions.cpp Call::finish
     :: d_step { at[me] == REFUSED -> ending = true; at[me] = ENDING }
-    // code: src/runtime/call/backend_steps.cpp Call::finished
+    // code: src/runtime/call/backend_actions.cpp Call::finished
     :: d_step { at[me] == WRITTEN -> outcome = ANSWER; at[me] = LANDING }
     // code: src/runtime/call/parts/flight_member.cpp FlightMember::complete
     // code: src/runtime/duplicates/single_flight.cpp SingleFlight::complete
@@ -103,7 +103,7 @@ proctype request(byte me) {
         :: else -> at[me] = WAITING
         fi;
         told[me] = NOTHING }
-    // code: src/runtime/call/wait_steps.cpp Call::apply_flight_result
+    // code: src/runtime/call/wait_actions.cpp Call::apply_flight_result
     :: d_step { at[me] == JOINED && told[me] != NOTHING ->
         if
         :: told[me] == ANSWER -> answer()

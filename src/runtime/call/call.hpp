@@ -109,7 +109,7 @@ private:
         if (next) drive(*next);
     }
 
-    // ---- backend_steps.cpp, begin_handoff.cpp: requests to the gate and the store, and their replies
+    // ---- backend_actions.cpp, begin_handoff.cpp: requests to the gate and the store, and their replies
     Next enter(const Action& action);
     Next enter_blocking(const std::shared_ptr<GateJob>& job);
     Event entered(Result<EnterOutcome> outcome);
@@ -138,7 +138,7 @@ private:
     Event reserved(Result<RenewOutcome> outcome);
     void count_ambiguous_write(telemetry::Resolved how);
 
-    // ---- handler_steps.cpp: the application's code
+    // ---- handler_actions.cpp: the application's code
     Next dispatch(Event::Kind ends_with, std::function<Next()> work);
     Event task_dropped(Event::Kind ends_with);
     Event not_started(Event::Kind kind, const char* reason);
@@ -171,7 +171,7 @@ private:
     HostRunner* host_runner() const noexcept;
     Next run_hosted(HostRunner& host);
 
-    // ---- wait_steps.cpp
+    // ---- wait_actions.cpp
     Next wait(const Action& action);
     void end_wait(Waiter::Ticket ticket);
     void disarm_wait() { waiter_.disarm(ctx_.engine->timers, *ctx_.shard->changes); }

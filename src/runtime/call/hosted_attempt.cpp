@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a Call whose `atomic` transaction belongs to a host.
+// The actions of a Call whose `atomic` transaction belongs to a host.
 //
 // With `claim: inside`, the record is read through the store and not in the host's transaction. So a repeat opens no
 // transaction, sees only durable rows, and neither depends on a REPEATABLE READ snapshot nor starts one. The read

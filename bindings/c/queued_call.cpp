@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "async_steps.hpp"
+#include "queued_call.hpp"
 
 #include "runtime/call/call.hpp"
 #include "runtime/call/completion_state.hpp"
@@ -16,7 +16,7 @@ std::exception_ptr never_started() noexcept { return std::make_exception_ptr(run
 
 // ---- the program's side
 
-void AsyncSteps::start(const Engine& engine, const Operation& operation, Request request, Executor& extensions,
+void QueuedCall::start(const Engine& engine, const Operation& operation, Request request, Executor& extensions,
                        const std::stop_token& engine_closed) {
     const auto self = shared_from_this();
     place_ = queue_->add(self);
@@ -37,7 +37,7 @@ void AsyncSteps::start(const Engine& engine, const Operation& operation, Request
                          std::move(options));
 }
 
-AsyncSteps::Step AsyncSteps::take() {
+QueuedCall::Step QueuedCall::take() {
     std::unique_lock lock(mutex_);
     if (!place_) return {};
     if (stage_ == Stage::answered) {
@@ -53,7 +53,7 @@ AsyncSteps::Step AsyncSteps::take() {
     return {call_, execution_};
 }
 
-void AsyncSteps::give_back() {
+void QueuedCall::give_back() {
     std::unique_lock lock(mutex_);
     if (stage_ == Stage::running) return complete(lock, {}, never_started());
     if (stage_ != Stage::done || !place_) return;
@@ -61,17 +61,17 @@ void AsyncSteps::give_back() {
     queue_->set_ready(*place_);
 }
 
-bool AsyncSteps::running() const {
+bool QueuedCall::running() const {
     const std::lock_guard lock(mutex_);
     return stage_ == Stage::running;
 }
 
-void AsyncSteps::finish(Response response, const std::exception_ptr& failure) {
+void QueuedCall::finish(Response response, const std::exception_ptr& failure) {
     std::unique_lock lock(mutex_);
     complete(lock, std::move(response), failure);
 }
 
-bool AsyncSteps::cancel() {
+bool QueuedCall::cancel() {
     std::unique_lock lock(mutex_);
     cancelled_ = true;
     if (stage_ != Stage::claiming && stage_ != Stage::claimed) return stage_ != Stage::running;
@@ -82,7 +82,7 @@ bool AsyncSteps::cancel() {
     return true;
 }
 
-bool AsyncSteps::give_back_if_cancelled() {
+bool QueuedCall::give_back_if_cancelled() {
     std::unique_lock lock(mutex_);
     if (!cancelled_) return false;
     lock.unlock();
@@ -91,7 +91,7 @@ bool AsyncSteps::give_back_if_cancelled() {
     return true;
 }
 
-void AsyncSteps::detach() {
+void QueuedCall::detach() {
     std::unique_lock lock(mutex_);
     if (const auto place = std::exchange(place_, std::nullopt)) queue_->remove(*place);
     if (stage_ == Stage::running) {
@@ -105,12 +105,12 @@ void AsyncSteps::detach() {
     cancel();
 }
 
-std::optional<Execution> AsyncSteps::execution() const {
+std::optional<Execution> QueuedCall::execution() const {
     const std::lock_guard lock(mutex_);
     return execution_;
 }
 
-void AsyncSteps::complete(std::unique_lock<std::mutex>& lock, Response response, const std::exception_ptr& failure) {
+void QueuedCall::complete(std::unique_lock<std::mutex>& lock, Response response, const std::exception_ptr& failure) {
     const auto completion = std::exchange(completion_, std::nullopt);
     if (completion) stage_ = Stage::ending;
     lock.unlock();
@@ -119,7 +119,7 @@ void AsyncSteps::complete(std::unique_lock<std::mutex>& lock, Response response,
 
 // ---- the engine's side
 
-void AsyncSteps::claimed(Execution execution, Completion completion) {
+void QueuedCall::claimed(Execution execution, Completion completion) {
     std::unique_lock lock(mutex_);
     completion_ = std::move(completion);
     if (cancelled_ || !place_) return complete(lock, {}, never_started());
@@ -128,7 +128,7 @@ void AsyncSteps::claimed(Execution execution, Completion completion) {
     queue_->set_ready(*place_);
 }
 
-void AsyncSteps::answered(Answer answer) {
+void QueuedCall::answered(Answer answer) {
     std::optional<Execution> execution;  // destroyed after the lock is released
     const std::lock_guard lock(mutex_);
     execution.swap(execution_);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a Call that wait: for a leader in this process, for an attempt in another process, or between retries.
+// The actions of a Call that wait: for a leader in this process, for an attempt in another process, or between retries.
 #include "base/coverage_point.hpp"
 #include "base/this_thread.hpp"
 #include "runtime/call/call.hpp"

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "blocking_call.hpp"
 #include "claim_statements.hpp"
-#include "steps.hpp"
 
 namespace nebis::c {
 
 /// The program's side of a call in `atomic` mode. It makes the statements for the program's transaction, and tells the
 /// engine what became of them. Functions return the call's next stage.
-class AtomicSteps {
+class AtomicCall {
 public:
-    using Stage = Steps::Stage;
+    using Stage = BlockingCall::Stage;
 
     /// `claims` is null for `claim: before`.
-    AtomicSteps(Steps& steps, std::shared_ptr<const ClaimStatements> claims)
-        : steps_(steps), claims_(std::move(claims)) {}
+    AtomicCall(BlockingCall& blocking, std::shared_ptr<const ClaimStatements> claims)
+        : blocking_(blocking), claims_(std::move(claims)) {}
 
     /// Starts to claim the key in a new transaction.
     Stage start_claim();
@@ -22,10 +22,10 @@ public:
     /// For a transaction that commits without a result.
     Stage release_claim();
     Stage prepare(Response response);
-    Stage end(const Steps::End& end);
+    Stage end(const BlockingCall::End& end);
     /// Ends a call whose transaction has not written the record.
     Stage finish(Response response, const std::exception_ptr& failure);
-    Result<void> hold() { return steps_.transaction().hold(); }
+    Result<void> hold() { return blocking_.transaction().hold(); }
     bool claims_inside() const noexcept { return claims_ != nullptr; }
 
     /// What the program must run after the last function.
@@ -40,10 +40,10 @@ private:
     Stage retry_claim(Retry retry);
     Stage next_claim_statement();
     void set_finish(const FinishRequest& request);
-    AtomicReport report_of(const Steps::End& end);
+    AtomicReport report_of(const BlockingCall::End& end);
     Stage end_with(AtomicReport report);
 
-    Steps& steps_;
+    BlockingCall& blocking_;
     std::shared_ptr<const ClaimStatements> claims_;
     std::optional<SqlStatement> statement_;
     std::vector<SqlStatement> pending_;  ///< the rest of the claim; the next statement is the last

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a Call that send a request to the gate or the store, and turn the reply into an event.
+// The actions of a Call that send a request to the gate or the store, and turn the reply into an event.
 #include "base/coverage_point.hpp"
 #include "base/failpoint.hpp"
 #include "base/process_pause.hpp"

@@ -16,7 +16,7 @@ namespace nebis::c {
 ///
 /// A plain or `atomic` handler needs no thread: the engine's tasks run on the program's thread while it waits here.
 /// Transaction hooks block, so those calls run on a pool thread that waits here for the program.
-class Steps final : public Executor, public std::enable_shared_from_this<Steps> {
+class BlockingCall final : public Executor, public std::enable_shared_from_this<BlockingCall> {
 public:
     enum class Stage : std::uint8_t {
         claiming,
@@ -36,7 +36,7 @@ public:
     };
 
     /// `pool` is null unless the program is the coordinator.
-    explicit Steps(Executor* pool) : pool_(pool) {}
+    explicit BlockingCall(Executor* pool) : pool_(pool) {}
 
     // ---- the program's side. Each function waits for the next stage and returns it.
 
@@ -56,7 +56,7 @@ public:
     // ---- the engine's side
 
     /// The call whose task runs on this pool thread.
-    static Steps& current() noexcept;
+    static BlockingCall& current() noexcept;
     void post(std::function<void()> task) override;
     /// Waits for the id of the program's transaction; empty if that ended first.
     std::string await_transaction(const Execution& execution);
@@ -65,7 +65,7 @@ public:
     void begin_atomic(std::shared_ptr<runtime::HostTransaction> attempt);
 
 private:
-    static Handler handler_for(std::shared_ptr<Steps> steps, bool atomic);
+    static Handler handler_for(std::shared_ptr<BlockingCall> blocking, bool atomic);
     Response await_response(const Execution& execution);
     void begin_plain(Execution execution, Completion completion);
     void answered(Answer answer);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "steps.hpp"
+#include "blocking_call.hpp"
 
 #include "own_transaction.hpp"
 
@@ -10,15 +10,17 @@ namespace {
 
 constexpr std::chrono::seconds release_timeout(2);
 
-thread_local Steps* current_steps = nullptr;
+thread_local BlockingCall* current_call = nullptr;
 
 }  // namespace
 
 // ---- the program's side
 
-Steps::Stage Steps::start(const Engine& engine, const Operation& operation, Request request, bool atomic) {
+BlockingCall::Stage BlockingCall::start(const Engine& engine, const Operation& operation, Request request,
+                                        bool atomic) {
     // Only the handler holds this pointer, so its deleter runs when the engine is through with the call.
-    std::shared_ptr<Steps> held(this, [self = shared_from_this()](Steps* steps) { steps->released(); });
+    std::shared_ptr<BlockingCall> held(this,
+                                       [self = shared_from_this()](BlockingCall* blocking) { blocking->released(); });
     engine.run_async(operation, std::move(request), handler_for(std::move(held), atomic), *this,
                      {.answers = &inline_executor()},
                      [self = shared_from_this()](Answer answer) { self->answered(std::move(answer)); });
@@ -26,7 +28,7 @@ Steps::Stage Steps::start(const Engine& engine, const Operation& operation, Requ
     return leave(Stage::claiming, lock);
 }
 
-Steps::Stage Steps::finish(Response response, const std::exception_ptr& failure) {
+BlockingCall::Stage BlockingCall::finish(Response response, const std::exception_ptr& failure) {
     std::unique_lock lock(mutex_);
     if (const auto completion = std::exchange(completion_, std::nullopt)) {
         lock.unlock();
@@ -37,21 +39,21 @@ Steps::Stage Steps::finish(Response response, const std::exception_ptr& failure)
     return await_release(lock);
 }
 
-Steps::Stage Steps::join(std::string transaction) {
+BlockingCall::Stage BlockingCall::join(std::string transaction) {
     std::unique_lock lock(mutex_);
     transaction_ = std::move(transaction);
     wake_engine(lock);
     return leave(Stage::wants_transaction, lock);
 }
 
-Steps::Stage Steps::prepare(Response response) {
+BlockingCall::Stage BlockingCall::prepare(Response response) {
     std::unique_lock lock(mutex_);
     response_ = std::move(response);
     wake_engine(lock);
     return leave(Stage::running, lock);
 }
 
-Steps::Stage Steps::end(End end) {
+BlockingCall::Stage BlockingCall::end(End end) {
     std::unique_lock lock(mutex_);
     end_ = std::move(end);
     wake_engine(lock);
@@ -59,7 +61,7 @@ Steps::Stage Steps::end(End end) {
     return await_release(lock);
 }
 
-Steps::Stage Steps::hand_back(const std::function<void(runtime::HostTransaction&)>& last_step) {
+BlockingCall::Stage BlockingCall::hand_back(const std::function<void(runtime::HostTransaction&)>& last_step) {
     std::unique_lock lock(mutex_);
     stage_ = Stage::claiming;
     lock.unlock();
@@ -69,24 +71,24 @@ Steps::Stage Steps::hand_back(const std::function<void(runtime::HostTransaction&
 }
 
 /// A thread that is woken while the mutex is held would only go back to sleep on it.
-void Steps::wake_engine(std::unique_lock<std::mutex>& lock) {
+void BlockingCall::wake_engine(std::unique_lock<std::mutex>& lock) {
     enter(stage_, lock);
     lock.lock();
 }
 
 /// The engine frees the lock after it has answered. A program that retries a failure at once must not find it held.
-Steps::Stage Steps::await_release(std::unique_lock<std::mutex>& lock) {
+BlockingCall::Stage BlockingCall::await_release(std::unique_lock<std::mutex>& lock) {
     if (answer_.failure || answer_.outcome != Outcome::fresh)
         changed_.wait_for(lock, release_timeout, [this] { return released_; });
     return stage_;
 }
 
-std::optional<Execution> Steps::execution() const {
+std::optional<Execution> BlockingCall::execution() const {
     const std::lock_guard lock(mutex_);
     return execution_;
 }
 
-Steps::Stage Steps::leave(Stage from, std::unique_lock<std::mutex>& lock) {
+BlockingCall::Stage BlockingCall::leave(Stage from, std::unique_lock<std::mutex>& lock) {
     for (;;) {
         changed_.wait(lock, [&] { return stage_ != from || !tasks_.empty(); });
         if (tasks_.empty()) return stage_;
@@ -100,34 +102,34 @@ Steps::Stage Steps::leave(Stage from, std::unique_lock<std::mutex>& lock) {
 
 // ---- the engine's side
 
-Steps& Steps::current() noexcept { return *current_steps; }
+BlockingCall& BlockingCall::current() noexcept { return *current_call; }
 
-Handler Steps::handler_for(std::shared_ptr<Steps> steps, bool atomic) {
+Handler BlockingCall::handler_for(std::shared_ptr<BlockingCall> blocking, bool atomic) {
     if (atomic)
-        return Handler::atomic(std::make_shared<OwnRunner>(std::move(steps)),
+        return Handler::atomic(std::make_shared<OwnRunner>(std::move(blocking)),
                                [](const Request&, void*, Execution&) { return Response(); });
-    if (steps->pool_ != nullptr)
-        return Handler([steps = std::move(steps)](const Request&, Execution& execution) {
-            return steps->await_response(execution);
+    if (blocking->pool_ != nullptr)
+        return Handler([blocking = std::move(blocking)](const Request&, Execution& execution) {
+            return blocking->await_response(execution);
         });
-    return Handler::later([steps = std::move(steps)](const Request&, Execution execution, Completion completion) {
-        steps->begin_plain(std::move(execution), std::move(completion));
+    return Handler::later([blocking = std::move(blocking)](const Request&, Execution execution, Completion completion) {
+        blocking->begin_plain(std::move(execution), std::move(completion));
     });
 }
 
-void Steps::released() {
+void BlockingCall::released() {
     std::unique_lock lock(mutex_);
     released_ = true;
     enter(stage_, lock);
 }
 
-void Steps::post(std::function<void()> task) {
+void BlockingCall::post(std::function<void()> task) {
     const auto self = shared_from_this();  // the call may end before this function returns
     if (pool_ != nullptr) {
         pool_->post([self, task = std::move(task)] {
-            current_steps = self.get();
+            current_call = self.get();
             task();
-            current_steps = nullptr;
+            current_call = nullptr;
         });
         return;
     }
@@ -137,27 +139,27 @@ void Steps::post(std::function<void()> task) {
     enter(stage_, lock);
 }
 
-void Steps::enter(Stage stage, std::unique_lock<std::mutex>& lock) {
+void BlockingCall::enter(Stage stage, std::unique_lock<std::mutex>& lock) {
     stage_ = stage;
     lock.unlock();
     changed_.notify_all();
 }
 
-void Steps::begin_plain(Execution execution, Completion completion) {
+void BlockingCall::begin_plain(Execution execution, Completion completion) {
     const std::lock_guard lock(mutex_);  // this is the program's thread, so nobody needs waking
     execution_ = std::move(execution);
     completion_ = std::move(completion);
     stage_ = Stage::running;
 }
 
-void Steps::begin_atomic(std::shared_ptr<runtime::HostTransaction> attempt) {
+void BlockingCall::begin_atomic(std::shared_ptr<runtime::HostTransaction> attempt) {
     const std::lock_guard lock(mutex_);  // this is the program's thread too
     execution_ = attempt->execution();
     stage_ = attempt->claim().inside ? Stage::wants_claim : Stage::running;
     attempt_ = std::move(attempt);
 }
 
-std::string Steps::await_transaction(const Execution& execution) {
+std::string BlockingCall::await_transaction(const Execution& execution) {
     std::unique_lock lock(mutex_);
     execution_ = execution;
     enter(Stage::wants_transaction, lock);
@@ -166,7 +168,7 @@ std::string Steps::await_transaction(const Execution& execution) {
     return transaction_;
 }
 
-Response Steps::await_response(const Execution& execution) {
+Response BlockingCall::await_response(const Execution& execution) {
     std::unique_lock lock(mutex_);
     execution_ = execution;
     enter(Stage::running, lock);
@@ -177,7 +179,7 @@ Response Steps::await_response(const Execution& execution) {
     }
 }
 
-Steps::End Steps::await_end(Stage stage) {
+BlockingCall::End BlockingCall::await_end(Stage stage) {
     std::unique_lock lock(mutex_);
     enter(stage, lock);
     lock.lock();
@@ -185,7 +187,7 @@ Steps::End Steps::await_end(Stage stage) {
         if (end_) return *end_;
 }
 
-void Steps::answered(Answer answer) {
+void BlockingCall::answered(Answer answer) {
     std::optional<Execution> execution;  // destroyed after the lock is released
     std::unique_lock lock(mutex_);
     execution.swap(execution_);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of a Call that run the application's code: which thread runs it, and which event its result becomes.
+// The actions of a Call that run the application's code: which thread runs it, and which event its result becomes.
 #include "base/coverage_point.hpp"
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"

@@ -16,7 +16,7 @@ namespace nebis::c {
 ///
 /// A claim belongs to the program only once `take` has handed it over. Until then the handler has certainly not
 /// started, so cancelling gives the claim back. **Threads**: safe. The engine is never called with the mutex held.
-class AsyncSteps final : public std::enable_shared_from_this<AsyncSteps> {
+class QueuedCall final : public std::enable_shared_from_this<QueuedCall> {
 public:
     /// What `take` hands to the program.
     struct Step {
@@ -24,7 +24,7 @@ public:
         std::optional<Execution> execution;  ///< set if the handler must run; otherwise the call has its answer
     };
 
-    AsyncSteps(nebis_call* call, std::shared_ptr<ReadyQueue> queue) : call_(call), queue_(std::move(queue)) {}
+    QueuedCall(nebis_call* call, std::shared_ptr<ReadyQueue> queue) : call_(call), queue_(std::move(queue)) {}
 
     /// The engine's own threads drive the call. Only the operation's resolver and coordinator, which block, run on
     /// `extensions`. `engine_closed` cancels the call.

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "atomic_steps.hpp"
+#include "atomic_call.hpp"
 
 #include "base/failpoint.hpp"
 #include "payload/credentials.hpp"
@@ -9,9 +9,9 @@
 
 namespace nebis::c {
 
-AtomicSteps::Stage AtomicSteps::start_claim() {
+AtomicCall::Stage AtomicCall::start_claim() {
     if (std::exchange(aborted_, false) && retry_claim(Retry::yes) == Stage::done) return Stage::done;
-    runtime::HostTransaction& transaction = steps_.transaction();
+    runtime::HostTransaction& transaction = blocking_.transaction();
     statement_.reset();
     if (!transaction.claim().inside) return Stage::running;
     const auto& write = transaction.next_write();
@@ -22,14 +22,14 @@ AtomicSteps::Stage AtomicSteps::start_claim() {
     return next_claim_statement();
 }
 
-AtomicSteps::Stage AtomicSteps::next_claim_statement() {
+AtomicCall::Stage AtomicCall::next_claim_statement() {
     statement_ = std::move(pending_.back());
     pending_.pop_back();
     if (pending_.empty()) ClaimStatements::add_row_id(*statement_, row_id_);
     return Stage::runs_claim;
 }
 
-AtomicSteps::Stage AtomicSteps::continue_claim(const nebis_claim_result& result) {
+AtomicCall::Stage AtomicCall::continue_claim(const nebis_claim_result& result) {
     using Failure = ClaimStatements::Failure;
     statement_.reset();
     if (row_id_ == 0) row_id_ = result.generated_id;
@@ -37,7 +37,7 @@ AtomicSteps::Stage AtomicSteps::continue_claim(const nebis_claim_result& result)
     if (!pending_.empty() && (result.sqlstate == nullptr || result.sqlstate == no_such_column))
         return next_claim_statement();
     if (result.sqlstate == nullptr && result.changed_rows > 0) {
-        steps_.transaction().claimed();
+        blocking_.transaction().claimed();
         return Stage::running;
     }
     const Failure failure = claims_->classify(result.sqlstate, result.vendor_code);
@@ -55,12 +55,12 @@ AtomicSteps::Stage AtomicSteps::continue_claim(const nebis_claim_result& result)
     return retry_claim(holds_lock_ ? Retry::without_waiting : Retry::yes) == Stage::done ? Stage::done : start_claim();
 }
 
-AtomicSteps::Stage AtomicSteps::retry_claim(Retry retry) {
-    return steps_.hand_back([retry](auto& transaction) { transaction.claim_failed(retry); });
+AtomicCall::Stage AtomicCall::retry_claim(Retry retry) {
+    return blocking_.hand_back([retry](auto& transaction) { transaction.claim_failed(retry); });
 }
 
-AtomicSteps::Stage AtomicSteps::release_claim() {
-    const AtomicClaim& claim = steps_.transaction().claim();
+AtomicCall::Stage AtomicCall::release_claim() {
+    const AtomicClaim& claim = blocking_.transaction().claim();
     statement_.reset();
     if (!claim.inside) return Stage::running;
     const Response none;
@@ -70,8 +70,8 @@ AtomicSteps::Stage AtomicSteps::release_claim() {
     return Stage::wants_claim;
 }
 
-AtomicSteps::Stage AtomicSteps::prepare(Response response) {
-    runtime::HostTransaction& transaction = steps_.transaction();
+AtomicCall::Stage AtomicCall::prepare(Response response) {
+    runtime::HostTransaction& transaction = blocking_.transaction();
     const AtomicClaim& claim = transaction.claim();
     statement_.reset();
     base::failpoint("before-finish");
@@ -92,23 +92,23 @@ AtomicSteps::Stage AtomicSteps::prepare(Response response) {
     return Stage::may_commit;
 }
 
-void AtomicSteps::set_finish(const FinishRequest& request) {
-    statement_ = steps_.transaction().claim().store->finish_statement(request);
+void AtomicCall::set_finish(const FinishRequest& request) {
+    statement_ = blocking_.transaction().claim().store->finish_statement(request);
     if (statement_) ClaimStatements::add_row_id(*statement_, row_id_);
 }
 
-AtomicSteps::Stage AtomicSteps::end(const Steps::End& end) {
-    if (!prepared_) steps_.transaction().handler_ended();
+AtomicCall::Stage AtomicCall::end(const BlockingCall::End& end) {
+    if (!prepared_) blocking_.transaction().handler_ended();
     return end_with(report_of(end));
 }
 
-AtomicSteps::Stage AtomicSteps::finish(Response response, const std::exception_ptr& failure) {
+AtomicCall::Stage AtomicCall::finish(Response response, const std::exception_ptr& failure) {
     if (failure) return end({NEBIS_ROLLED_BACK, failure});
-    steps_.transaction().handler_ended();
-    return steps_.hand_back([&](auto& transaction) { transaction.finish(std::move(response)); });
+    blocking_.transaction().handler_ended();
+    return blocking_.hand_back([&](auto& transaction) { transaction.finish(std::move(response)); });
 }
 
-AtomicReport AtomicSteps::report_of(const Steps::End& end) {
+AtomicReport AtomicCall::report_of(const BlockingCall::End& end) {
     using Kind = AtomicReport::Kind;
     if (prepared_ && !prepared_->has_value()) return driver::ended(Kind::rolled_back, prepared_->error());
     AtomicReport report;
@@ -126,8 +126,8 @@ AtomicReport AtomicSteps::report_of(const Steps::End& end) {
     return report;
 }
 
-AtomicSteps::Stage AtomicSteps::end_with(AtomicReport report) {
-    return steps_.hand_back([&](auto& transaction) { transaction.end(std::move(report)); });
+AtomicCall::Stage AtomicCall::end_with(AtomicReport report) {
+    return blocking_.hand_back([&](auto& transaction) { transaction.end(std::move(report)); });
 }
 
 }  // namespace nebis::c
