@@ -26,6 +26,7 @@ struct nebis_call {
     bool own_transaction = false;
     bool held = false;  ///< after `nebis_leave_transaction`
     bool own_coordinator = false;
+    bool is_abandoned = false;
     Stage stage = Stage::claiming;  ///< of a blocking call
     nebis::c::FirstCaller first_caller;
     std::exception_ptr http_failure;  ///< why `nebis_prepare` did not accept an HTTP status
@@ -44,6 +45,10 @@ struct nebis_call {
 };
 
 namespace nebis::c {
+
+using OwnedCall = std::unique_ptr<nebis_call, void (*)(nebis_call*)>;
+/// What `nebis_begin` does with a request.
+OwnedCall begin_call(const nebis_operation& operation, Request request);
 
 inline nebis_status forked() { return misuse("this call began before a fork(); only the parent process can end it"); }
 

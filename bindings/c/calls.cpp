@@ -2,6 +2,7 @@
 // The C functions for blocking calls, and those that serve both kinds of call.
 #include "call_handle.hpp"
 #include "inputs.hpp"
+#include "runtime/attempt/step_run.hpp"
 
 namespace nebis::c {
 namespace {
@@ -24,6 +25,20 @@ CallStage end_transaction(nebis_call& call, const BlockingCall::End& end) {
 std::exception_ptr unknown_outcome(const char* why) { return std::make_exception_ptr(OutcomeUnknown(why)); }
 
 }  // namespace
+
+OwnedCall begin_call(const nebis_operation& operation, Request request) {
+    OwnedCall made(new nebis_call, nebis_free_call);
+    made->open = operation.open;
+    made->own_coordinator = operation.own_coordinator;
+    made->own_transaction = operation.own_coordinator || operation.runner;
+    made->blocking = std::make_shared<BlockingCall>(made->own_coordinator ? &made->open->pool : nullptr);
+    if (operation.runner) made->atomic.emplace(*made->blocking, operation.claims);
+    advance(*made, made->blocking->start(made->open->engine, operation.operation, std::move(request),
+                                         made->atomic.has_value()));
+    if (const auto execution = made->blocking->execution()) show_attempt(*made, *execution);
+    return made;
+}
+
 }  // namespace nebis::c
 
 namespace api = nebis::c;
@@ -34,16 +49,7 @@ nebis_status nebis_begin(nebis_operation* operation, const nebis_request* reques
     return api::guarded([&] {
         nebis_request known{};
         if (const nebis_status status = api::read_input("nebis_begin", request, known)) return status;
-        std::unique_ptr<nebis_call, void (*)(nebis_call*)> made(new nebis_call, nebis_free_call);
-        made->open = operation->open;
-        made->own_coordinator = operation->own_coordinator;
-        made->own_transaction = operation->own_coordinator || operation->runner;
-        made->blocking = std::make_shared<api::BlockingCall>(made->own_coordinator ? &made->open->pool : nullptr);
-        if (operation->runner) made->atomic.emplace(*made->blocking, operation->claims);
-        api::advance(*made, made->blocking->start(made->open->engine, operation->operation,
-                                                  api::request_of(*operation, known), made->atomic.has_value()));
-        if (const auto execution = made->blocking->execution()) api::show_attempt(*made, *execution);
-        *call = made.release();
+        *call = api::begin_call(*operation, api::request_of(*operation, known)).release();
         return NEBIS_OK;
     });
 }
@@ -115,7 +121,9 @@ void nebis_free_call(nebis_call* call) {
             return NEBIS_OK;
         }
         if (call->stage == api::CallStage::done || call->stage == api::CallStage::claiming) return NEBIS_OK;
-        const auto failure = api::unknown_outcome("the program freed the call without ending it");
+        if (call->is_abandoned) nebis_begin_undo(call);  // so that no rule takes this for the end of the request
+        const auto failure = call->is_abandoned ? std::make_exception_ptr(nebis::runtime::CallbackWaits())
+                                                : api::unknown_outcome("the program freed the call without ending it");
         call->own_transaction ? api::end_transaction(*call, {NEBIS_UNDECIDED, failure})
                               : call->blocking->finish({}, failure);
         return NEBIS_OK;

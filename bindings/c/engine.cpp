@@ -218,6 +218,7 @@ void nebis_close(nebis_engine* engine) {
         handle->open->engine.drain(std::chrono::milliseconds(0));
         handle->open->closing.request_stop();
         handle->open->engine.drain(handle->open->configuration.settings().limits.drain_timeout);
+        for (auto& [name, operation] : handle->operations) operation.abandoned.reset();
         for (const auto& [name, operation] : handle->operations)
             if (operation.resolver) operation.resolver->close();
         return NEBIS_OK;

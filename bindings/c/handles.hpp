@@ -6,6 +6,7 @@
 #include "host/hosts.hpp"
 #include "identify/request_forms.hpp"
 #include "logins.hpp"
+#include "nebis/abandoned.hpp"
 #include "nebis/configuration.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/http.hpp"
@@ -75,6 +76,7 @@ struct nebis_operation {
     std::shared_ptr<const nebis::c::ClaimStatements> claims;  ///< set for `claim: inside`
     bool own_coordinator = false;
     std::shared_ptr<nebis::c::CallbackResolver> resolver;  ///< null unless the program gave one
+    std::optional<nebis::AbandonedWatch> abandoned;
 };
 
 struct nebis_engine {

@@ -15,6 +15,7 @@
 #include "payload/record_details.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/foreign_exception.hpp"
+#include "runtime/attempt/step_run.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -229,8 +230,12 @@ Request request_of(const nebis_operation& operation, const nebis_request& from) 
             known.flags &= ~std::uint64_t{NEBIS_CALLER_CHANGED};
     }
     request.forms = forms_of(known, request.headers);
-    if (const auto parent = from.parent != nullptr ? from.parent->execution() : std::nullopt)
-        request.step = step_request(*parent, std::string(view(from.item))).step;
+    if (const auto parent = from.parent != nullptr ? from.parent->execution() : std::nullopt) {
+        runtime::StepCall call{parent->state(), std::string(view(from.item))};
+        if (from.step_arguments.data != nullptr) call.arguments = view(from.step_arguments);
+        request.step = std::make_shared<const runtime::StepCall>(std::move(call));
+    }
+    if (!view(from.saved_arguments).empty()) detail::save_arguments(request, std::string(view(from.saved_arguments)));
     if (from.message != nullptr) add_message_forms(request, *from.message, operation);
     return request;
 }
@@ -241,6 +246,7 @@ std::exception_ptr failure_of(const nebis_result& result, const http::Presentati
     if (result.response.status != 0) facts.refusal_status = result.response.status;
     facts.refusal_headers = headers_of(result.response.headers, result.response.header_count);
     http::remove_unlisted_credentials(facts.refusal_headers, presentation.replay_headers);
+    facts.failed_step = result.failed_step;
     const char* const* const types = result.exception_types;
     for (std::size_t i = 0; types != nullptr && i < most_exception_types && types[i] != nullptr; ++i) {
         facts.types.emplace_back(types[i]);

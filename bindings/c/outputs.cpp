@@ -4,7 +4,6 @@
 #include "call_handle.hpp"
 #include "errors.hpp"
 #include "headers.hpp"
-#include "nebis/refusals.hpp"
 #include "public/refusals.hpp"
 
 namespace nebis::c {
@@ -14,15 +13,6 @@ static_assert(static_cast<int>(Outcome::refused) == NEBIS_OUTCOME_REFUSED &&
               static_cast<int>(Outcome::outcome_unknown) == NEBIS_OUTCOME_UNKNOWN &&
               static_cast<int>(SqlStatement::Parameter::Kind::bytes) == NEBIS_BYTES);
 
-std::string stored_refusal_type(const Response& refusal) {
-    try {
-        std::rethrow_exception(runtime::replayed_refusal(refusal));
-    } catch (const Rejected& stored) {
-        std::string type = refusal_type(stored);
-        return type == "nebis::Rejected" ? std::string() : type;
-    }
-}
-
 }  // namespace
 
 std::vector<nebis_header> header_views(const std::vector<Header>& headers) {
@@ -30,6 +20,29 @@ std::vector<nebis_header> header_views(const std::vector<Header>& headers) {
     views.reserve(headers.size());
     for (const Header& header : headers) views.push_back({bytes_of(header.name), bytes_of(header.value)});
     return views;
+}
+
+RequestView::RequestView(const Request& request)
+    : headers(header_views(request.headers)), parameters(header_views(request.parameters)) {
+    shown.size = sizeof shown;
+    shown.key = {"", 0};
+    if (!headers.empty() && view(headers.back().name) == own_key_header) {
+        shown.key = headers.back().value;
+        headers.pop_back();
+    }
+    shown.method = bytes_of(request.method);
+    shown.path = bytes_of(request.path);
+    shown.query = bytes_of(request.query);
+    shown.content_type = bytes_of(request.content_type);
+    shown.body = bytes_of(request.body);
+    shown.principal = bytes_of(request.principal);
+    shown.tenant = bytes_of(request.tenant);
+    shown.request_id = bytes_of(request.request_id);
+    shown.arguments = static_cast<int>(request.arguments);
+    shown.headers = headers.data();
+    shown.header_count = headers.size();
+    shown.parameters = parameters.data();
+    shown.parameter_count = parameters.size();
 }
 
 void ResponseView::show(const Response& response) {
@@ -69,7 +82,7 @@ void show_answer(nebis_call& call) {
     else if (answer.outcome == Outcome::fresh && !answer.failure && !call.first_caller.headers.empty())
         answer.response.headers = std::exchange(call.first_caller.headers, {});
     if (answer.rejected) {
-        call.refusal_type = stored_refusal_type(answer.response);
+        call.refusal_type = runtime::stored_type_of(answer.response);
         remove_refusal_type(answer.response);
     }
     if (!remote::has_response(answer)) call.problem = remote::problem_of(answer);
@@ -83,7 +96,9 @@ void show_answer(nebis_call& call) {
                                .produced = static_cast<int>(answer.produced),
                                .retry_after_millis = answer.retry_after.count(),
                                .message = bytes_of(call.problem.text),
-                               .problem = bytes_of(call.problem.word)};
+                               .problem = bytes_of(call.problem.word),
+                               .step_id = answer.step_id,
+                               .not_executed = static_cast<int>(answer.outcome == Outcome::replayed && answer.failure)};
 }
 
 }  // namespace nebis::c

@@ -12,6 +12,16 @@ namespace nebis::c {
 /// The result points into `headers`.
 std::vector<nebis_header> header_views(const std::vector<Header>& headers);
 
+/// The C struct that points into a request.
+struct RequestView {
+    explicit RequestView(const Request& request);
+    RequestView(const RequestView&) = delete;
+    RequestView& operator=(const RequestView&) = delete;
+
+    std::vector<nebis_header> headers, parameters;
+    nebis_request shown{};
+};
+
 /// The C struct that points into a response.
 struct ResponseView {
     void show(const Response& response);

@@ -17,6 +17,9 @@ namespace {
 
 using Parsed = config::OperationSettings;
 
+/// In the order of `StepKind`.
+constexpr std::array<std::string_view, 4> step_kinds{"ordered", "independent", "optional", "lookup"};
+
 class OwnKey final : public KeyGenerator {
 public:
     Result<std::string> generate(const Request& request) const override {
@@ -106,8 +109,8 @@ config::Value value_from(const config::Row& row, std::string_view text) {
 std::string hint_for_unknown_key(std::string_view key, const std::string& operation) {
     if (const config::Row* row = config::find_row(key))
         return "set it in the configuration" + (row->operation ? ", under operations." + operation : std::string());
-    std::vector<std::string_view> names{"own-key", "own-transaction", "request-forms",
-                                        "steps",   "step-of",         "business-fields.NAME"};
+    std::vector<std::string_view> names{"own-key", "own-transaction", "request-forms",       "steps",
+                                        "step-of", "step-kind",       "business-fields.NAME"};
     for (const PolicyKey& known : policy_keys) names.push_back(known.name);
     const auto near = config::nearest(key, names);
     return near ? "did you mean '" + std::string(*near) + "'?" : "see docs/reference/configuration.md";
@@ -151,6 +154,12 @@ Result<Policy> policy_from(const std::string& operation, std::span<const std::st
             while (!text.empty()) policy.steps.emplace_back(base::trim(base::next_piece(text, ',')));
         } else if (key == "step-of") {
             policy.step_of = std::make_shared<const Policy>(Policy{.operation = std::string(base::trim(text))});
+        } else if (key == "step-kind") {
+            const auto kind = std::ranges::find(step_kinds, base::trim(text));
+            if (kind == step_kinds.end())
+                faults.push_back({at, "step-kind must be ordered, independent, optional or lookup", {}});
+            else
+                policy.step_kind = static_cast<StepKind>(kind - step_kinds.begin());
         } else if (key == "request-forms") {
             policy.has_request_forms = text == "true";
             if (text != "true" && text != "false") faults.push_back({at, "request-forms must be true or false", {}});

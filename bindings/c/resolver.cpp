@@ -30,41 +30,10 @@ Resolution CallbackResolver::resolve(const Record& /*record*/, Deadline /*deadli
 
 Resolution CallbackResolver::resolve_for(const Record& record, const Request& duplicate, std::string_view key,
                                          Deadline deadline) {
-    std::vector<nebis_header> headers = header_views(duplicate.headers);
-    const std::vector<nebis_header> parameters = header_views(duplicate.parameters);
-    nebis_bytes own_key{"", 0};
-    if (!headers.empty() && view(headers.back().name) == own_key_header) {
-        own_key = headers.back().value;
-        headers.pop_back();
-    }
-    const nebis_request request{.size = sizeof(nebis_request),
-                                .key = own_key,
-                                .method = bytes_of(duplicate.method),
-                                .path = bytes_of(duplicate.path),
-                                .query = bytes_of(duplicate.query),
-                                .content_type = bytes_of(duplicate.content_type),
-                                .body = bytes_of(duplicate.body),
-                                .headers = headers.data(),
-                                .header_count = headers.size(),
-                                .principal = bytes_of(duplicate.principal),
-                                .tenant = bytes_of(duplicate.tenant),
-                                .request_id = bytes_of(duplicate.request_id),
-                                .arguments = static_cast<int>(duplicate.arguments),
-                                .parameters = parameters.data(),
-                                .parameter_count = parameters.size(),
-                                .received = nullptr,
-                                .previous_principal = {},
-                                .previous_tenant = {},
-                                .flags = 0,
-                                .fields = nullptr,
-                                .field_count = 0,
-                                .message = nullptr,
-                                .sender = nullptr,
-                                .parent = nullptr,
-                                .item = {}};
+    const RequestView request(duplicate);
     const std::string terminated_key(key);
     nebis_question question = question_about(terminated_key, duplicate.principal, duplicate.tenant);
-    question.request = &request;
+    question.request = &request.shown;
     return ask(record, question, deadline);
 }
 

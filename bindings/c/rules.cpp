@@ -77,6 +77,7 @@ nebis_redelivery nebis_redelivery_for(nebis_bytes problem) {
     };
     if (is_one_of({"in-progress", "fenced-off", "unavailable", "overloaded", "too-many-new-keys"}))
         return NEBIS_REDELIVERY_WAIT;
-    if (is_one_of({"outcome-unknown", "handler-failed", "corrupt", "misconfigured"})) return NEBIS_REDELIVERY_HOLD;
+    if (is_one_of({"outcome-unknown", "handler-failed", "unfinished", "stopped", "corrupt", "misconfigured"}))
+        return NEBIS_REDELIVERY_HOLD;
     return NEBIS_REDELIVERY_FAIL;
 }

@@ -74,7 +74,9 @@ Host::Host(const Settings& settings, const Request* request)
              .message = nullptr,
              .sender = nullptr,
              .parent = nullptr,
-             .item = {}};
+             .item = {},
+             .step_arguments = {},
+             .saved_arguments = {}};
 }
 
 nebis_bytes Host::missing(std::string message) {

@@ -45,7 +45,7 @@ std::string_view to_string(Outcome outcome) noexcept;
 struct Answer {
     Outcome outcome = Outcome::refused;
     Response response;           ///< set for `replayed`, and for `fresh` if the handler returned
-    std::exception_ptr failure;  ///< for `fresh`: the exception that the handler threw
+    std::exception_ptr failure;  ///< the exception that the handler threw; replayed only for a step
     bool rejected = false;       ///< the record is REJECTED, and `response` is the refusal
     bool recorded = true;        ///< for `fresh`: false if the result is valid but not yet durably stored
     bool handler_ran = false;    ///< this call started the handler
@@ -60,6 +60,7 @@ struct Answer {
     std::optional<Error> error;                ///< for `unavailable` and `refused`: the reason
     /// In observe mode: what enforcement would have done, as in the label `would` of `nebis_observed_total`.
     std::string_view would = {};
+    std::uint32_t step_id = 0;  ///< for a step: identifies this step within the attempt of its request
 };
 
 }  // namespace nebis

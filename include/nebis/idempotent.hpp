@@ -3,10 +3,12 @@
 
 #include "nebis/codec.hpp"
 #include "nebis/detail/outputs.hpp"
+#include "nebis/detail/step_arguments.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/standard.hpp"
 
 #include <array>
+#include <atomic>
 #include <coroutine>
 #include <cstddef>
 #include <exception>
@@ -182,6 +184,8 @@ struct Returned {
 template <>
 struct Returned<void> {};
 
+struct AbandonedAccess;
+
 }  // namespace detail
 
 /// Throws the exception for an answer that has no value: the handler's own for a fresh failure, `Rejected` for a
@@ -307,16 +311,24 @@ public:
     /// Returns the request for these arguments, for `Engine::settle`, `inspect` and `purge`.
     Request request([[maybe_unused]] const std::decay_t<A>&... args) const {
         if constexpr (IsStep)
-            return Request{.step = step_};
+            return detail::step_request_with(*step_, compared_arguments(args...));
         else
             return request_of(args...);
     }
 
 private:
     friend class Step<Fn, R, detail::Pack<A...>>;
+    friend struct detail::AbandonedAccess;
     using Wrapped = detail::Wrapped<Fn>;
     using Own = detail::Returned<R>;
     static constexpr bool has_outputs = (detail::OutputParameter<A> || ...);
+
+    detail::StepArguments compared_arguments(const std::decay_t<A>&... args) const {
+        if (compared_) return {(*compared_)(args...)};
+        detail::StepArguments all;
+        (all.add<A>(args), ...);
+        return all;
+    }
 
     Request request_of(const std::decay_t<A>&... args) const {
         Request made;
@@ -332,6 +344,7 @@ private:
             state.previous_form = true;
             made.previous_body = json_of(args...);
         }
+        if (const auto save = save_->load(std::memory_order_relaxed)) detail::save_arguments(made, save(args...));
         return made;
     }
 
@@ -358,6 +371,7 @@ private:
     template <class... Given>
     Called<R> called(Answer answer, Own& own, Given&... args) const {
         Called<R> result;
+        [[maybe_unused]] const Outcome received = answer.outcome;
         const auto unreadable = [&answer](Outcome outcome, ErrorKind kind, const char* why) {
             answer.outcome = outcome;
             answer.error = Error(kind, why);
@@ -370,6 +384,8 @@ private:
         } catch (const std::exception&) {
             unreadable(Outcome::refused, ErrorKind::corrupt, "the codec threw");
         }
+        if constexpr (IsStep)
+            if (answer.outcome != received) detail::report_unreadable_value(*step_, answer);
         result.answer = std::move(answer);
         return result;
     }
@@ -396,7 +412,9 @@ private:
     }
 
     void read(Answer& answer, [[maybe_unused]] Own& own, Called<R>& result) const {
-        const bool give = refused_duplicate(answer) && operation_.on_duplicate() == OnDuplicate::give;
+        // A request whose steps have kept it from ending is no duplicate.
+        const bool overruled = answer.handler_ran && answer.error;
+        const bool give = refused_duplicate(answer) && !overruled && operation_.on_duplicate() == OnDuplicate::give;
         if constexpr (std::is_void_v<R>) {
             result.done = has_value(answer) || give;
         } else if (has_value(answer) || (give && answer.produced)) {
@@ -509,6 +527,11 @@ private:
     std::shared_ptr<const ArgNames> names_;
     std::shared_ptr<Fn> fn_;
     std::shared_ptr<const runtime::StepCall> step_;  ///< null unless `IsStep`
+
+    using Encoder = std::string(const std::decay_t<A>&...);
+    std::shared_ptr<const std::function<Encoder>> compared_;  ///< set by `Step::comparing`
+    /// Set by `on_abandoned`, for all copies of this object.
+    std::shared_ptr<std::atomic<Encoder*>> save_ = std::make_shared<std::atomic<Encoder*>>();
 };
 
 /// If `fn` is bound to a database, as by `nebis::sqlite::atomic(db, body)`, the mode is `atomic`.

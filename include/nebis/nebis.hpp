@@ -2,6 +2,7 @@
 #pragma once
 
 /// The main header. Include `nebis/describe.hpp` for described structs, and the headers of the drivers that you use.
+#include "nebis/abandoned.hpp"  // IWYU pragma: export
 #include "nebis/answer.hpp"     // IWYU pragma: export
 #include "nebis/codec.hpp"      // IWYU pragma: export
 #include "nebis/engine.hpp"     // IWYU pragma: export

@@ -77,6 +77,14 @@ enum class CorrectedRequests : std::uint8_t {
     refuse,     ///< the corrected request is a mismatch
 };
 
+/// What the rest of a request may do before a step's outcome is certain. The numbers are stored.
+enum class StepKind : std::uint8_t {
+    ordered,      ///< later steps may depend on its outcome, so they wait for it
+    independent,  ///< such steps run in any order or in parallel; ordered steps and the request's end wait for them
+    optional,     ///< nothing depends on its outcome, so nothing waits for it
+    lookup,       ///< it only computes or reads a value, so it runs again after a crash
+};
+
 /// The release whose default behaviour applies (`defaults`). Each value includes the earlier ones, so compare with
 /// `>=`. docs/operate/upgrade.md lists the differences.
 enum class DefaultsVersion : std::uint8_t {
@@ -233,6 +241,7 @@ struct Policy {
     std::vector<std::string> steps = {};
     /// For a step: the policy that lists it. `operation` is then "<parent>.<step>". `Engine::step` sets both.
     std::shared_ptr<const Policy> step_of = {};
+    StepKind step_kind = StepKind::ordered;
 };
 
 }  // namespace nebis

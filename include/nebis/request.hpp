@@ -15,8 +15,9 @@ struct RequestForms;
 struct Sender;
 }  // namespace identify
 namespace runtime {
+struct SavedCall;
 struct StepCall;
-}
+}  // namespace runtime
 
 /// One header or form field, with its bytes as received. Lists of them keep their order and repeats.
 struct Header {
@@ -58,6 +59,8 @@ struct Request {
     std::shared_ptr<const identify::Sender> sender = {};
     /// Set by `step_request`: the attempt that calls this step.
     std::shared_ptr<const runtime::StepCall> step = {};
+    /// Set if the operation has a callback for abandoned requests; see abandoned.hpp.
+    std::shared_ptr<const runtime::SavedCall> saved = {};
 
     /// Returns the route parameter of that name; empty if the route has none.
     std::string_view parameter(std::string_view name) const noexcept {

@@ -14,10 +14,11 @@
 namespace nebis {
 
 /// Returns the request with which the handler that has `parent` calls a step through `Engine::run`. In a loop, `item`
-/// tells the calls apart; it must be the same in every attempt.
+/// tells the calls apart; it must be the same in every attempt. A body that you add counts as the step's arguments.
 Request step_request(const Execution& parent, std::string item = {});
 
-/// A wrapped step. Its arguments are neither hashed nor stored. **Threads** and **lifetime**: as for `Idempotent`.
+/// A wrapped step. A retry must call it with the same arguments, as far as they have a Codec. Only their digest is
+/// stored. **Threads** and **lifetime**: as for `Idempotent`.
 template <class Fn, class R, class... A>
 class Step<Fn, R, detail::Pack<A...>> {
 public:
@@ -34,6 +35,19 @@ public:
         Call bound = unbound_;
         bound.step_ = step_request(parent, std::move(item)).step;
         return bound;
+    }
+
+    /// Returns a step that compares only what `select(arguments…)` returns, such as a tuple of an id and an amount.
+    template <class Select>
+    [[nodiscard]] Step comparing(Select select) const {
+        using Selected = std::decay_t<std::invoke_result_t<const Select&, const std::decay_t<A>&...>>;
+        static_assert(Encodable<Selected>, "nebis: the function of `comparing` must return a value that has a Codec");
+        Step narrowed = *this;
+        narrowed.unbound_.compared_ = std::make_shared<const std::function<typename Call::Encoder>>(
+            [select = std::move(select)](const std::decay_t<A>&... args) {
+                return Codec<Selected>::encode(select(args...));
+            });
+        return narrowed;
     }
 
     const Operation& operation() const noexcept { return unbound_.operation(); }

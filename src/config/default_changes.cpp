@@ -318,7 +318,16 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
 
 // Add a row only for a safety rule that could stop a correct program. Where its flag is off, report each case with
 // `telemetry::report_unenforced_rule`.
-constexpr std::array<DefaultChange, 0> changes_of_0_5{};
+constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
+    {.flag = NEBIS_FLAG(enforces_step_rules),
+     .subject = "A request with steps",
+     .level = DefaultChange::Level::operation,
+     .before = "It may go on while a step is unknown, and a retry may take another path. A step's key depends only on "
+               "the request's key.",
+     .after = "Caught failures are replayed, an unknown step holds the request, and a retry that differs is stopped. "
+              "A new request has new step keys.",
+     .to_override = "a step's [kind and arguments](../guide/steps.md#kinds-of-steps)"},
+});
 static_assert(changes_of_0_5.size() <= 8, "each row is a behaviour that must be tested both ways for good");
 
 #undef NEBIS_FLAG

@@ -65,6 +65,7 @@ struct OperationSettings {
     Claim claim = Claim::before;
     std::vector<std::string> steps;  ///< see `Policy::steps`
     std::string parent, step;        ///< for a step: the two parts of `operation`
+    StepKind step_kind = StepKind::ordered;
 
     // lease
     std::chrono::milliseconds lease{10'000};

@@ -84,6 +84,7 @@ public:
         : settings_(settings), policy_(policy), parent_(parent), op_(settings.defaults) {
         op_.operation = policy.operation;
         op_.steps = policy.steps;
+        if (parent) op_.step_kind = policy.step_kind;
         if (parent) inherit_from_parent(op_, *parent);
         const auto own = settings.operations.find(policy.operation);
         if (own != settings.operations.end()) own_ = &own->second;

@@ -9,6 +9,8 @@ namespace nebis::config {
 namespace {
 
 constexpr std::size_t max_steps = 64, max_step_name = 32;
+/// A request cannot resume without the values of its steps, so their default limit is higher than that of a response.
+constexpr std::size_t default_max_value_bytes = std::size_t{1024} * 1024;
 
 bool is_step_name(std::string_view name) {
     return !name.empty() && name.size() <= max_step_name && std::ranges::all_of(name, [](char c) {
@@ -51,6 +53,9 @@ public:
         require(op_.claim, Claim::before, "claim", "a step is claimed before its transaction");
         require(op_.on_store_failure, OnStoreFailure::deny, "on-store-failure", "a step never runs without its record");
         require(op_.enforcement, parent.enforcement, "enforcement", "a step has the enforcement of its request");
+        if (op_.step_kind == StepKind::lookup)
+            require(op_.on_unknown, OnUnknown::retry, "on-unknown", "a lookup has no effect, so it runs again");
+        if (layer_("max-response-bytes") == Layer::built_in) op_.max_response_bytes = default_max_value_bytes;
         op_.enabled = parent.enforcement == Enforcement::enforce;
         take_key_from_request();
         return std::move(found_);

@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "base/number.hpp"
+#include "payload/step_journal.hpp"
 
 #include <algorithm>
 #include <array>
@@ -56,8 +57,15 @@ void read_step_detail(RecordDetails& details, std::string_view name, std::string
     if (name == "steps") {
         details.steps = {};
         while (!value.empty()) details.steps.names.emplace_back(base::next_piece(value, ','));
-    } else if (name == "resume") {
+    } else if (name == "resume" || name == "enforced") {
+        details.steps.enforced = name == "enforced";
         details.steps.resume_millis = base::parse_number<std::int64_t>(value).value_or(0);
+    } else if (name == "keys") {
+        details.steps.keys_from_run = value == "run";
+    } else if (name == "journal") {
+        details.steps.journal_bytes = base::parse_number<std::size_t>(value);
+    } else if (name == "saved") {
+        details.steps.saved_bytes = base::parse_number<std::size_t>(value).value_or(0);
     } else if (name == "sender") {
         const std::string header(base::next_piece(value, ':'));
         details.steps.binding.push_back({header, unescaped_detail(value)});
@@ -92,7 +100,10 @@ void append_steps(std::string& line, const StoredSteps& steps) {
     for (const std::string& name : steps.names) names.append(names.empty() ? "" : ",").append(name);
     append_detail(line, "steps", names);
     append_detail(line, "run", steps.run);
-    append_detail(line, "resume", std::to_string(steps.resume_millis));
+    append_detail(line, steps.enforced ? "enforced" : "resume", std::to_string(steps.resume_millis));
+    if (steps.keys_from_run) append_detail(line, "keys", "run");
+    if (steps.journal_bytes) append_detail(line, "journal", std::to_string(*steps.journal_bytes));
+    if (steps.saved_bytes > 0) append_detail(line, "saved", std::to_string(steps.saved_bytes));
     for (const Header& header : steps.binding) append_detail(line, "sender", header.name + ":" + header.value);
 }
 
@@ -152,9 +163,21 @@ RecordDetails read_details(const Record& record) {
     return details;
 }
 
+SnapshotParts split_snapshot(const Record& record, const StoredSteps& steps) noexcept {
+    std::string_view rest = record.request_body;
+    const auto take = [&](std::size_t size) {
+        const std::string_view part = rest.substr(0, size);
+        rest.remove_prefix(part.size());
+        return part;
+    };
+    return {take(details_size(rest, record.request_hash)), take(steps.journal_bytes.value_or(0)),
+            take(steps.saved_bytes), rest};
+}
+
 RecordDetails take_details(Record& record) {
     RecordDetails details = read_details(record);
-    record.request_body.erase(0, details_size(record.request_body, record.request_hash));
+    record.request_body.erase(0, record.request_body.size() - split_snapshot(record, details.steps).body.size());
+    if (record.response && !is_final(record.status) && is_journal(*record.response)) record.response.reset();
     return details;
 }
 

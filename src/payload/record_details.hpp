@@ -4,6 +4,7 @@
 #include "nebis/store.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,14 @@ struct StoredSteps {
     std::vector<std::string> names;
     std::int64_t resume_millis = 0;  ///< after its creation, all finished steps are certainly kept for this long
     std::vector<Header> binding;     ///< of the sender, who alone may resume it
+    /// The rules of `enforces_step_rules` hold until it ends. The line then has `enforced` in place of `resume`, so
+    /// release 0.4.0 finds no time to resume it.
+    bool enforced = false;
+    bool keys_from_run = false;  ///< the steps' keys depend on `run`, and not on the request's key
+    /// The sizes of the journal and of the saved request, which stand in this order between the line and the body. A
+    /// first attempt has a journal of size 0, and release 0.4.0 has none.
+    std::optional<std::size_t> journal_bytes = {};
+    std::size_t saved_bytes = 0;
 };
 
 /// What the record of a step says about its request.
@@ -63,7 +72,12 @@ std::size_t details_size(std::string_view stored, const RequestHash& hash) noexc
 
 /// Reads the line of an opened record.
 RecordDetails read_details(const Record& record);
-/// Removes the line from an opened record, which then has only the request's own body.
+/// The parts of the column `request_body`. A part is short or empty if the column was cut.
+struct SnapshotParts {
+    std::string_view line, journal, saved, body;
+};
+SnapshotParts split_snapshot(const Record& record, const StoredSteps& steps) noexcept;
+/// Removes the line, a journal and a saved request from an opened record, which then has only the request's own body.
 RecordDetails take_details(Record& record);
 
 }  // namespace nebis::payload

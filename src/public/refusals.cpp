@@ -39,6 +39,19 @@ std::shared_ptr<const RefusalFactory> refusal_factory(std::string_view type) {
     return found == factories.by_type.end() ? nullptr : found->second;
 }
 
+template <class... Types>
+std::exception_ptr make_one_of(std::string_view type, const std::string& text) {
+    std::exception_ptr made;
+    (void)((type == base::type_name(typeid(Types)) && (made = std::make_exception_ptr(Types(text)))) || ...);
+    return made;
+}
+
+std::exception_ptr standard_failure(std::string_view type, const std::string& text) {
+    return make_one_of<NotExecuted, RepeatSubmitException, OutcomeUnknown, std::runtime_error, std::range_error,
+                       std::overflow_error, std::underflow_error, std::logic_error, std::invalid_argument,
+                       std::domain_error, std::length_error, std::out_of_range>(type, text);
+}
+
 }  // namespace
 
 std::string refusal_type(const Rejected& refusal) {
@@ -72,5 +85,21 @@ std::exception_ptr runtime::replayed_refusal(const Response& refusal) {
     }
     return std::make_exception_ptr(stored);
 }
+
+std::string_view runtime::stored_type_of(const Response& refusal) noexcept {
+    const auto type = std::ranges::find(refusal.headers, refusal_type_header, &Header::name);
+    return type == refusal.headers.end() ? std::string_view() : type->value;
+}
+
+std::exception_ptr runtime::replayed_failure(const Response& failure, const std::vector<std::string>& types) {
+    for (const std::string& type : types) {
+        if (const auto factory = refusal_factory(type))
+            return (*factory)(StoredRefusal(Rejected(failure.body, failure.status), type));
+        if (auto standard = standard_failure(type, failure.body)) return standard;
+    }
+    return std::make_exception_ptr(NotExecuted(failure.body));
+}
+
+bool runtime::can_replay_failure(std::string_view type) { return refusal_factory(type) || standard_failure(type, {}); }
 
 }  // namespace nebis

@@ -16,4 +16,11 @@ void add_refusal_type(Response& refusal, std::string_view type);
 /// What the duplicate of a REJECTED call gets: the registered type, or a `Rejected`.
 std::exception_ptr replayed_refusal(const Response& refusal);
 
+/// The type name of a stored refusal; empty if it has none.
+std::string_view stored_type_of(const Response& refusal) noexcept;
+
+/// Makes a step's failure again, as the first of `types` that is registered or standard, or else as `NotExecuted`.
+std::exception_ptr replayed_failure(const Response& failure, const std::vector<std::string>& types);
+bool can_replay_failure(std::string_view type);
+
 }  // namespace nebis::runtime

@@ -61,6 +61,9 @@ struct Behaviours {
     bool requires_effects = false;
     bool uses_declared_repeat_rules = false;
     bool requires_store_choice = false;
+
+    // "0.5"
+    bool enforces_step_rules = false;
 };
 
 using BehaviourFlag = bool Behaviours::*;

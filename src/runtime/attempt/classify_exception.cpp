@@ -28,6 +28,7 @@ struct ExceptionFacts {
     const Rejected* rejected = nullptr;
     const RepeatSubmitException* repeat = nullptr;
     const OutcomeUnknown* unknown = nullptr;
+    const ForeignException* foreign = nullptr;
     bool connection_lost = false;
     int refusal_status = 422;
 };
@@ -54,6 +55,7 @@ ExceptionFacts inspect_exception(const std::exception_ptr& failure) {
         if (const auto* system = dynamic_cast<const std::system_error*>(&e))
             facts.connection_lost = leaves_open(system->code());
         if (const auto* foreign = dynamic_cast<const ForeignException*>(&e)) {
+            facts.foreign = foreign;
             facts.types = foreign->types;
             facts.refusal_status = foreign->refusal_status;
             facts.refusal_headers = foreign->refusal_headers;
@@ -71,6 +73,11 @@ bool listed(const std::vector<std::string>& list, const std::vector<std::string>
     return std::any_of(types.begin(), types.end(), [&](const std::string& type) {
         return std::find(list.begin(), list.end(), type) != list.end();
     });
+}
+
+bool is_timeout_or_lost_connection(const ExceptionFacts& facts) {
+    return facts.connection_lost ||
+           std::ranges::any_of(facts.types, [](const std::string& type) { return config::leaves_outcome_open(type); });
 }
 
 Classification refused(const ExceptionFacts& facts) {
@@ -114,14 +121,24 @@ Classification classify(const config::OperationSettings& settings, const std::ex
         if (listed(settings.final_exceptions, facts.types)) return refused(facts);
         if (listed(settings.retryable_exceptions, facts.types)) return {RecordStatus::fail, {}};
         if (settings.mode == Mode::atomic) return {RecordStatus::fail, {}};
-        const bool open = facts.connection_lost ||
-                          std::any_of(facts.types.begin(), facts.types.end(),
-                                      [](const std::string& type) { return config::leaves_outcome_open(type); });
-        if (open) return {RecordStatus::unknown, {}};
+        if (is_timeout_or_lost_connection(facts)) return {RecordStatus::unknown, {}};
         return {settings.unlisted == Unlisted::fail ? RecordStatus::fail : RecordStatus::unknown, {}};
     } catch (...) {
         return {RecordStatus::unknown, {}};  // out of memory; UNKNOWN is the safe result
     }
+}
+
+FailureDescription describe_failure(const config::OperationSettings& settings, const std::exception_ptr& failure) {
+    const ExceptionFacts facts = inspect_exception(failure);
+    const bool says_retry = facts.not_executed || facts.repeat || facts.unknown;
+    const bool is_listed =
+        listed(settings.retryable_exceptions, facts.types) || listed(settings.unknown_exceptions, facts.types);
+    return {.refusal = refused(facts).refusal,
+            .type = facts.types.empty() ? std::string() : facts.types.front(),
+            .own_types = facts.foreign ? std::vector<std::string>() : facts.types,
+            .step_id = facts.foreign ? facts.foreign->failed_step : 0,
+            .is_rejection = facts.rejected != nullptr,
+            .is_temporary = says_retry || is_listed || is_timeout_or_lost_connection(facts)};
 }
 
 }  // namespace nebis::runtime

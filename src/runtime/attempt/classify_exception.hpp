@@ -23,4 +23,16 @@ struct Classification {
 /// marked as rejected or unknown.
 Classification classify(const config::OperationSettings& settings, const std::exception_ptr& failure) noexcept;
 
+/// What the rules for steps need to know of an exception.
+struct FailureDescription {
+    Response refusal = {};  ///< its status, headers, text and type, as a REJECTED record would have them
+    std::string type = {};
+    std::vector<std::string> own_types = {};  ///< with its bases; empty if it is of another language
+    std::uint64_t step_id = 0;                ///< the step that a binding has named as its cause
+    bool is_rejection = false;
+    bool is_temporary = false;  ///< its type or a list says that a retry may succeed
+};
+
+FailureDescription describe_failure(const config::OperationSettings& settings, const std::exception_ptr& failure);
+
 }  // namespace nebis::runtime

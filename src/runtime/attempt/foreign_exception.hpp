@@ -3,6 +3,7 @@
 
 #include "nebis/request.hpp"
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@ struct ForeignException {
     std::vector<std::string> types;  ///< the thrown type first
     int refusal_status = 422;
     std::vector<Header> refusal_headers;
+    std::uint64_t failed_step = 0;  ///< see `Answer::step_id`
 };
 
 }  // namespace nebis::runtime

@@ -3,10 +3,14 @@
 
 #include "config/settings.hpp"
 #include "payload/record_details.hpp"
+#include "payload/saved_request.hpp"
+#include "payload/step_journal.hpp"
 #include "payload/step_marks.hpp"
+#include "runtime/attempt/classify_exception.hpp"
 
 #include <chrono>
 #include <exception>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -22,30 +26,83 @@ struct ExecutionState;
 struct StepCall {
     std::shared_ptr<ExecutionState> parent;
     std::string item;
+    std::optional<std::string> arguments = {};  ///< compared in place of the request's body
+    bool partial_arguments = false;
 };
 
-/// True if code that declares `declared` can continue the request of this record at the store's time `now`.
-bool can_resume(const Record& record, const payload::StoredSteps& stored, const std::vector<std::string>& declared,
-                StoreMillis now);
+/// What `Request::saved` points to.
+struct SavedCall {
+    payload::SavedRequest saved;           ///< a client's request has only `arguments`
+    std::optional<Record> abandoned = {};  ///< the record from which Nebis has made this request
+};
 
-/// The steps of one attempt of a request. **Threads**: resuming precedes the handler; the rest is safe.
+/// Ends the attempt of an abandoned request whose callback has decided to wait. It is not logged.
+struct CallbackWaits : OutcomeUnknown {
+    CallbackWaits() : OutcomeUnknown("the callback waits") {}
+};
+
+/// Null for a client's request.
+inline const Record* abandoned_record(const Request* request) noexcept {
+    return request && request->saved && request->saved->abandoned ? &*request->saved->abandoned : nullptr;
+}
+
+/// The steps of one attempt of a request, and the rules for them: what the request has seen of a step, it sees again.
+/// step_run.cpp decides when a step may start, and step_conclusion.cpp when the request may end.
+///
+/// **Threads**: the set-up precedes the handler; the rest is safe.
 class StepRun {
 public:
     using Clock = std::chrono::steady_clock;
+    using Entry = payload::JournalEntry;
+    using State = Entry::State;
+    using Id = std::uint32_t;  ///< starts at 1
 
     /// What the records of the steps repeat, as parts of a line of details.
     struct Inherited {
         std::string fields, details;
     };
 
+    /// What this attempt has seen of a step.
+    enum class Seen : std::uint8_t {
+        nothing,
+        running,
+        value,
+        refusal,
+        failure,
+        unknown,
+        not_started,  ///< Nebis did not let it start, which a retry would not see again
+    };
+
     /// How the call of a step ended.
     struct Ending {
-        bool has_result = false;  ///< a value or a refusal
-        bool may_have_effect = true;
-        bool blocked = false;  ///< its outcome is unknown, or the engine did not run it
+        Seen seen = Seen::nothing;
+        bool unrecorded = false;     ///< its value or refusal is not durable yet
+        bool value_missing = false;  ///< the replayed value was not stored
         payload::StepMark unknown = {};
-        std::exception_ptr refusal = {};  ///< the exception that the step's own rules made final
-        Response refusal_response = {};
+        std::exception_ptr thrown = {};
+        FailureDescription failure = {};  ///< for a refusal or a failure
+    };
+
+    /// What an attempt has found out about an entry before its handler.
+    struct Found {
+        bool removed = false;    ///< this code has no such step
+        bool lost = false;       ///< it has finished, but its record does not say how
+        Response response = {};  ///< read only for an abandoned request
+    };
+
+    /// Only a request with a record has a journal and rules.
+    struct Tracking {
+        payload::StepJournal journal;
+        std::vector<Found> found;  ///< one for each entry
+        bool may_resume = true;    ///< false: it may only be undone
+        /// Writes the journal to the request's record. It blocks, and never throws.
+        std::function<Result<void>(Response journal)> write;
+        std::function<void(const std::string& what)> report_unenforced;
+    };
+
+    struct Conclusion {
+        Classification result;
+        std::optional<Error> obstacle = {};  ///< set if the handler's value or refusal may not end the request
     };
 
     /// `settings` must outlive it.
@@ -56,42 +113,99 @@ public:
     const payload::StoredSteps& stored() const noexcept { return stored_; }
     const Inherited& inherited() const noexcept { return inherited_; }
 
-    /// Takes the place of the attempt that left `record`, which was read at the store's time `now`. Returns false if a
-    /// finished step could then run again.
-    bool resume(const Record& record, const payload::StoredSteps& stored, StoreMillis now);
-    /// True if steps of an earlier attempt may belong to this one.
-    void cancel_resume() noexcept { resume_end_.reset(); }
-    bool resumed() const noexcept { return resume_end_.has_value(); }
+    // ---- set-up
 
-    /// Notes that a step is called. `key` stands for its name and item.
-    Result<void> enter(const std::string& key, const std::string& step, bool has_item);
-    void leave(const std::string& key, Ending ending);
-    /// False once the handler has ended, or a finished step of an earlier attempt may have expired.
-    bool may_start_step() const;
+    /// Continues an earlier attempt, whose finished steps are certainly kept until `kept_until`.
+    void resume(payload::StoredSteps stored, Clock::time_point kept_until);
+    void cancel_resume() noexcept { kept_until_.reset(); }
+    bool resumed() const noexcept { return kept_until_.has_value(); }
+    void track(Tracking tracking);
 
-    /// Ends the attempt. No step starts afterwards.
-    void close();
-    /// True if the request must not start from its beginning again.
-    bool has_effects() const;
-    bool has_blocked_step() const;
-    /// The response of the step whose refusal is `failure`.
-    std::optional<Response> refusal_for(const std::exception_ptr& failure) const;
+    // ---- the call of a step
+
+    /// Notes the call, or says why it must not be made. `arguments` is their digest.
+    Result<Id> enter(const config::OperationSettings& step, const std::string& item, std::string arguments);
+    Entry entry(Id id) const;
+    /// Call it after the step's claim. The step's handler may run only if it succeeds. It blocks.
+    Result<void> start(Id id);
+    void leave(Id id, Ending ending);
+
+    /// These return false or nothing if there is no such step.
+    bool set_wrote_nothing(Id id);
+    std::optional<Error> stop_at_unreadable_value(Id id);
+    /// A step's result has not reached the handler.
+    void interrupt();
+
+    // ---- the callback for an abandoned request
+
+    std::vector<std::pair<Entry, Found>> earlier_steps() const;
+    bool may_resume() const;
+    void begin_undo();
+    /// False if the handler has neither called a step nor tried to end the request.
+    bool has_acted() const;
+
+    // ---- the end of the attempt
+
+    /// Takes the handler's exception, or null if it returned. No step starts afterwards.
+    Conclusion conclude(const std::exception_ptr& thrown, const Request* request);
+    /// For the caller of an attempt that leaves its request unfinished.
+    Error unfinished_error() const;
     payload::StepMark mark() const;
+    /// Nothing if the attempt has not got as far as `track`.
+    std::optional<Response> journal_response() const;
 
 private:
     struct Called {
-        bool running = false;
-        Ending ending = {.may_have_effect = false};
+        Found found = {};
+        Ending ending = {};
+        std::string arguments = {};
+        State state_before = State::not_started;
+        std::uint64_t changed_at = 0;  ///< the value of `events_` when it was last entered or left
     };
+
+    Result<void> write_journal();
+
+    // All of these need `mutex_`, and take an index of `called_` and of the journal's entries.
+    Error misuse(const std::string& step, const char* what, const char* hint, const char* code) const;
+    std::string name_of(std::size_t index) const;
+    std::optional<Error> check_repeat(std::size_t index, const std::string& arguments) const;
+    std::optional<Error> check_call(std::size_t index);
+    std::optional<Error> check_attempt();
+    /// Without `next`, these check the end of the request.
+    std::optional<Error> check_uncertain_steps(const Entry* next);
+    std::optional<Error> check_skipped_steps(const Entry* next);
+    bool must_be_replayed(std::size_t index, const Entry* next) const;
+    /// Under earlier defaults, these only report the case and return nothing.
+    std::optional<Error> postpone(const std::string& why, const char* hint = "");
+    std::optional<Error> stop(const std::string& why);
+    void note_action();
+    Result<void> note_start(std::size_t index);
+
+    std::optional<std::size_t> source_of(const std::exception_ptr& thrown, const FailureDescription& failure) const;
+    Classification classify_by_earlier_rules(const std::exception_ptr& thrown) const;
+    Conclusion classify_by_rules(const std::exception_ptr& thrown, const Request* request);
+    bool repeats_after_final_failure(const FailureDescription& failure);
+    bool has_effects() const;
+    bool has_open_step() const;
+    bool enforces() const noexcept { return stored_.enforced && tracking_.write; }
+    payload::StepMark worst_mark() const;
 
     const config::OperationSettings& settings_;
     payload::StoredSteps stored_;
     const Inherited inherited_;
-    std::optional<Clock::time_point> resume_end_;
+    std::optional<Clock::time_point> kept_until_;
 
+    std::mutex writing_;        ///< one write of the journal at a time; lock it before `mutex_`
     mutable std::mutex mutex_;  ///< guards the members below
-    std::map<std::string, Called> called_;
-    bool closed_ = false;
+    Tracking tracking_;
+    payload::StepJournal& journal_ = tracking_.journal;
+    std::vector<Called> called_;
+    std::map<std::pair<std::string, std::string>, std::size_t> index_;  ///< by name and item
+    std::uint64_t events_ = 0;
+    /// After a failed write there is no further one, which the failed one might overwrite if it arrives late.
+    std::optional<Error> write_error_;
+    bool must_write_ = false;
+    bool acted_ = false, interrupted_ = false, undoes_ = false, closed_ = false;
 };
 
 }  // namespace nebis::runtime

@@ -106,10 +106,18 @@ Admission admit(EngineContext& engine, OperationState& operation, const Request&
         return admission;
     }
     if (request.step || !operation.settings.parent.empty()) {
-        if (auto error = admit_step(operation, request, admission)) {
+        if (auto error = admit_step(engine, operation, request, admission)) {
             const Outcome outcome = error->kind() == ErrorKind::unavailable ? Outcome::unavailable : Outcome::refused;
             refuse(*std::move(error), outcome);
         }
+        return admission;
+    }
+    if (const Record* const record = abandoned_record(&request)) {
+        if (operation.settings.enforcement != Enforcement::enforce)
+            refuse(Error(ErrorKind::misconfigured, "an abandoned request never runs without its record"));
+        admission.identity = {request.saved->saved.key, record->trace_id, record->request_hash, true,
+                              KeyRule::Kind::header};
+        admission.trace_hash = base::HashedKey(record->trace_id).hash;
         return admission;
     }
     if (operation.settings.enforcement == Enforcement::off) {

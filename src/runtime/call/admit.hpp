@@ -17,6 +17,7 @@ struct Admission {
     std::vector<PreviousKey> previous_keys;
     std::string fields;          ///< see `read_business_fields`
     std::size_t trace_hash = 0;  ///< for the hash tables of this process
+    std::uint32_t step_id = 0;
     std::chrono::steady_clock::time_point at{};
     std::optional<telemetry::Would> would;  ///< in observe mode: the refusal that was not given
 };

@@ -141,8 +141,8 @@ protocol::Event Call::lost_job(Error error) {
 protocol::Event Call::not_begun(Error error, bool store_unavailable) {
     Event event = failed(Event::Kind::begin_failed, std::move(error));
     // After a mismatch the key is known to be taken.
-    event.answered =
-        !store_unavailable || correction_.tried() || base::process_was_paused(ctx_.now, to_deadline(action_.until));
+    event.answered = !store_unavailable || correction_.tried() || resume_.resumed() ||
+                     base::process_was_paused(ctx_.now, to_deadline(action_.until));
     return event;
 }
 
@@ -159,11 +159,13 @@ BeginRequest Call::begin_request(const Action& action) {
     request.retention_millis = settings.retention.count();
     request.unknown_retention_millis = settings.unknown_retention ? settings.unknown_retention->count() : 0;
     request.take_over_lease = action.take_over_lease && !grace;
-    request.take_over_unknown = steps_.take_over() || action.take_over_unknown;
+    request.take_over_unknown = action.take_over_unknown;
     request.lapse = action.lapse && !grace;
     request.not_after = ctx_.store().clock().at(to_deadline(action.until));
     request.instance = ctx_.engine->instance;
-    request.request_snapshot = snapshot_.for_claim(*ctx_.operation, ctx_.request, ctx_.execution, request.request_hash);
+    request.request_snapshot = snapshot_.for_claim(*ctx_.operation, ctx_.request, ctx_.execution, request.request_hash,
+                                                   resume_.carried_journal());
+    resume_.complete(request);
     return request;
 }
 
@@ -199,8 +201,10 @@ Call::Next Call::begun(Result<BeginOutcome> outcome) {
         if (auto error = hash_.reset()) return not_begun(*std::move(error), false);
         return to_store(correction_.start(hash_.value(), to_deadline(action_.until), false));
     }
-    if (retry_late_begin(*outcome) || hash_.try_other_noise(*outcome) || steps_.resumes(*outcome))
-        return begin(action_);
+    if (retry_late_begin(*outcome) || hash_.try_other_noise(*outcome)) return begin(action_);
+    if (outcome->kind == BeginOutcome::Kind::unknown && outcome->record &&
+        resume_.is_unfinished(*outcome->record, outcome->now))
+        return resume_request(*std::move(outcome));
     // With `claim: inside` a begin only finds out what became of an ambiguous commit.
     if (!ctx_.rules().claim_inside && correction_.applies_to(*outcome)) return correct();
     if (outcome->kind == BeginOutcome::Kind::acquired) ctx_.store().begin_worked();
@@ -250,7 +254,10 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
         if (event.version == 0) event.version = outcome.record->version;
         answers_.set_record(*std::move(outcome.record), outcome.now);
     }
-    if (outcome.kind == Kind::acquired || event.ours) steps_.claimed(outcome.attempts);
+    if (outcome.kind == Kind::acquired || event.ours) {
+        resume_.claimed(outcome.attempts);
+        step_.claimed(outcome.kind == Kind::acquired ? outcome.took_over : outcome.attempts != 1);
+    }
     if (outcome.kind == Kind::acquired)
         quota_.settle(outcome.attempts == 1);
     else if (outcome.kind != Kind::late)
@@ -260,7 +267,7 @@ void Call::apply_begin(Event& event, BeginOutcome& outcome) {
             ctx_.execution.attempt.store(outcome.attempts, std::memory_order_release);
             metrics.inserts.add();
             if (!snapshot_.empty()) metrics.stored_bytes[telemetry::Part::request].add(snapshot_.size());
-            if (outcome.took_over && steps_.resumed()) {
+            if (outcome.took_over && resume_.resumed()) {
                 metrics.resumes.add();
             } else if (outcome.took_over) {
                 NEBIS_COVER("took over an attempt that had not finished");
@@ -336,7 +343,7 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
     if (outcome->record && ctx_.request && !event.row.ours && hash_.differs_in_steps(*outcome->record))
         if (auto error = hash_.reset()) return failed(Event::Kind::find_failed, *std::move(error));
     // The holder of the lock is about to resume it.
-    if (outcome->record && steps_.is_unfinished(*outcome->record, outcome->now))
+    if (outcome->record && resume_.is_unfinished(*outcome->record, outcome->now))
         event.row.status = RecordStatus::processing;
     awaited_version_ = event.row.version;
     if (event.row.ours)
@@ -346,7 +353,8 @@ protocol::Event Call::found(Result<FindOutcome> outcome) {
     if (outcome->record) {
         if (event.row.ours) {
             quota_.settle(outcome->record->attempts == 1);
-            steps_.claimed(outcome->record->attempts);
+            resume_.claimed(outcome->record->attempts);
+            step_.claimed(outcome->record->attempts != 1);
         }
         answers_.set_record(*std::move(outcome->record), outcome->now);
     }
@@ -396,7 +404,8 @@ Call::Next Call::finish(const Action& action) {
     request.retention_millis = settings.retention.count();
     request.outcome_ref = runner_.transaction_id();
     if (request.status == RecordStatus::unknown && !hold_mark_.empty()) request.outcome_ref = hold_mark_;
-    steps_.complete(request);
+    resume_.complete(request, result_.handler_ran());
+    step_.complete(request);
     if (stores_response(action)) request.response = &result_.stored();
     if (note) {
         request.from_unknown = false;

@@ -47,7 +47,8 @@ Call::Next Call::enter_blocking(const std::shared_ptr<GateJob>& job) {
     BeginHandoff handoff(*this);
     // An engine thread must not wait for its own queue. A redactor is the application's code and may block.
     const bool queued = !ctx_.store().direct() && !ctx_.rules().claim_inside;
-    if (queued && !base::is_engine_thread && !ctx_.settings().store_request) job->relay = &handoff;
+    const bool may_redact = ctx_.settings().store_request || ctx_.operation->abandoned.is_open();
+    if (queued && !base::is_engine_thread && !may_redact) job->relay = &handoff;
     if (auto lost = ctx_.operation->gate->run(job)) return lost_job(*std::move(lost));
     if (!handoff.next) return entered(std::move(std::get<Result<EnterOutcome>>(job->out)));
     if (!handoff.begin) return perform(*handoff.next);

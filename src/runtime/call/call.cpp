@@ -21,6 +21,11 @@ Answer forked_answer() {
     return answer;
 }
 
+/// A request must not take the lack of memory for the result of its step.
+void interrupt_request_of(const StepCall* step) {
+    if (step && step->parent && step->parent->steps) step->parent->steps->interrupt();
+}
+
 bool is_backend_query(protocol::Action::Kind kind) {
     using Kind = protocol::Action::Kind;
     return kind == Kind::enter || kind == Kind::begin || kind == Kind::find || kind == Kind::run_atomic ||
@@ -83,6 +88,7 @@ Answer Call::run(const std::shared_ptr<EngineContext>& engine, const std::shared
         call->runner_.set_handler(&handler);
         call->adopt(std::move(admission));
     } catch (const std::exception& fault) {
+        interrupt_request_of(request.step.get());
         Answer answer = out_of_resources_answer(*engine, fault, false);
         operation->metrics.answered(answer);
         return answer;
@@ -96,6 +102,7 @@ void Call::start(const std::shared_ptr<EngineContext>& engine, const std::shared
     if (engine->inherited()) return options.done(forked_answer());  // the executor may have no threads in a child
     std::shared_ptr<Call> call;
     std::optional<Answer> answer;
+    const auto step = request.step;
     try {
         Admission admission = admit(*engine, *operation, request, handler);
         answer = std::move(admission.answer);
@@ -113,6 +120,7 @@ void Call::start(const std::shared_ptr<EngineContext>& engine, const std::shared
             }
         }
     } catch (const std::exception& fault) {
+        interrupt_request_of(step.get());
         if (call && call->options_.done) options = std::exchange(call->options_, {});
         answer = out_of_resources_answer(*engine, fault, false);
         operation->metrics.answered(*answer);
@@ -140,7 +148,9 @@ void Call::adopt(Admission admission) {
     ctx_.shard = &ctx_.operation->shards.of(ctx_.execution.trace_id);
     ctx_.execution.operation = ctx_.operation->name;
     ctx_.execution.owner = base::new_owner_id();
-    steps_.adopt(admission.fields);
+    resume_.adopt(admission.fields);
+    step_.adopt(admission.step_id);
+    must_prepare_steps_ = step_.is_step() || ctx_.execution.steps;
     snapshot_.set_fields(std::move(admission.fields));
 }
 
@@ -167,6 +177,7 @@ void Call::on_keys_reserved(std::optional<Answer> refusal) {
 
 void Call::begin_work() {
     if (!previous_keys_.empty() && !ctx_.store().store()->waits_for_this_thread()) return reserve_previous_keys();
+    if (step_.must_replay() && !ctx_.store().store()->waits_for_this_thread()) return replay_step();
     Next first;
     try {
         first = first_step();
@@ -382,7 +393,7 @@ void Call::end_with(Answer answer) {
 void Call::deliver(Answer answer) {
     log_answer(ctx_, result_, answers_, answer);
     report_answer(ctx_, result_, answers_, answer);
-    steps_.report(result_, answer);
+    step_.report(result_, answer);
     if (options_.executor) return post_answer(ctx_.engine, options_, std::move(answer));
     prepare_response(*ctx_.engine, answer);
     owned_.emplace<Answer>(std::move(answer));

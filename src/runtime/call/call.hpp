@@ -9,6 +9,7 @@
 #include "runtime/call/parts/correction.hpp"
 #include "runtime/call/parts/handler_runner.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
+#include "runtime/call/parts/resume_part.hpp"
 #include "runtime/call/parts/step_part.hpp"
 #include "runtime/call/parts/time_budget.hpp"
 #include "runtime/call/parts/unprotected.hpp"
@@ -142,6 +143,7 @@ private:
     Next dispatch(Event::Kind ends_with, std::function<Next()> work);
     Event task_dropped(Event::Kind ends_with);
     Event not_started(Event::Kind kind, const char* reason);
+    Event refuse_start(Event::Kind kind, Error reason);
     Next refuse_late_step(Event::Kind kind);
     void start_attempt(const Action& action);
     Next run_handler(const Action& action);
@@ -170,6 +172,12 @@ private:
     // ---- hosted_attempt.cpp: a transaction that a host runs in steps
     HostRunner* host_runner() const noexcept;
     Next run_hosted(HostRunner& host);
+
+    // ---- step_actions.cpp
+    Next with_store_thread(const std::function<Next()>& work);
+    Next resume_request(BeginOutcome outcome);
+    Next prepare_steps();
+    void replay_step();
 
     // ---- wait_actions.cpp
     Next wait(const Action& action);
@@ -209,7 +217,8 @@ private:
     HandlerRunner runner_{ctx_, result_, flight_};
     Observer observer_{ctx_, hash_, correction_, quota_, answers_};
     UnprotectedMachine unprotected_{ctx_, observer_};
-    StepPart steps_{ctx_};
+    ResumePart resume_{ctx_};
+    StepPart step_{ctx_, answers_};
     Waiter waiter_;
 
     std::vector<PreviousKey> previous_keys_;  ///< until they are reserved
@@ -217,6 +226,7 @@ private:
     std::string_view hold_mark_;                    ///< see `AtomicReport::hold_mark`
     std::uint64_t awaited_version_ = 0;             ///< of the other attempt that a duplicate waits for
     std::optional<telemetry::Resolved> ambiguous_;  ///< what is known so far about a write whose reply was lost
+    bool must_prepare_steps_ = false;
     bool retried_late_begin_ = false;
     bool left_before_answer_ = false;
     bool in_drain_latch_ = false;

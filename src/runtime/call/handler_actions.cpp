@@ -73,9 +73,12 @@ protocol::Event Call::not_started(Event::Kind kind, const char* reason) {
 }
 
 Call::Next Call::refuse_late_step(Event::Kind kind) {
-    auto reason = steps_.reason_not_to_start();
-    if (!reason) return std::nullopt;
-    Event event = failed(kind, *std::move(reason));
+    auto reason = step_.reason_not_to_start();
+    return reason ? Next(refuse_start(kind, *std::move(reason))) : std::nullopt;
+}
+
+protocol::Event Call::refuse_start(Event::Kind kind, Error reason) {
+    Event event = failed(kind, std::move(reason));
     event.not_started = true;
     event.report = AtomicReport::Kind::rolled_back;
     return event;
@@ -93,6 +96,7 @@ void Call::start_attempt(const Action& action) {
 
 Call::Next Call::run_handler(const Action& action) {
     start_attempt(action);
+    if (must_prepare_steps_) return prepare_steps();
     if (HostRunner* const host = host_runner()) return run_hosted(*host);
     const bool later = static_cast<bool>(runner_.handler().later());
     return dispatch(Event::Kind::handled, [this, later]() -> Next {
@@ -176,6 +180,7 @@ protocol::Event Call::handler_ended(HandlerExit&& exit) {
 
 Call::Next Call::run_atomic(const Action& action) {
     start_attempt(action);
+    if (must_prepare_steps_) return prepare_steps();
     if (HostRunner* const host = host_runner()) return run_hosted(*host);
     return dispatch(Event::Kind::atomic_ended, [this, action]() -> Next {
         if (Next refused = refuse_late_step(Event::Kind::atomic_ended)) return refused;

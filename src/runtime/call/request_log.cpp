@@ -6,6 +6,7 @@
 #include "base/digest.hpp"
 #include "base/exception_info.hpp"
 #include "runtime/attempt/foreign_exception.hpp"
+#include "runtime/attempt/step_run.hpp"
 
 #include <cctype>
 #include <unordered_map>
@@ -67,6 +68,16 @@ base::Thrown describe_any(const std::exception_ptr& failure) {
     }
 }
 
+bool is_callback_waiting(const std::exception_ptr& failure) {
+    try {
+        std::rethrow_exception(failure);
+    } catch (const CallbackWaits&) {
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
 /// Writes lines about one call, with the fields that identify its record and its request.
 class RequestLines {
 public:
@@ -75,12 +86,14 @@ public:
         : ctx_(context), record_(record), request_id_(request_id) {}
 
     void exception(const std::exception_ptr& failure, const AttemptResult& result) const {
+        if (abandoned_record(ctx_.request) && is_callback_waiting(failure)) return;
         const bool unknown = result.thrown_as() == RecordStatus::unknown && !ctx_.execution.steps;
         telemetry::Event event{.level = unknown ? telemetry::Level::error : telemetry::Level::warn,
                                .message = "the handler threw an exception",
                                .outcome = to_string(result.thrown_as())};
         if (result.thrown_as() == RecordStatus::unknown && !unknown) event.outcome = "UNFINISHED";
         if (result.thrown_as() == RecordStatus::rejected) event.level = telemetry::Level::info;
+        if (result.overruled()) event.message = "the result of a handler was withheld, and its request has not ended";
         if (!(unknown ? ctx_.operation->unknown_exception_lines : ctx_.operation->exception_lines).admit(event)) return;
         base::Thrown thrown = describe_any(failure);
         event.error_kind = thrown.type;
@@ -154,7 +167,8 @@ void log_answer(const CallContext& context, const AttemptResult& result, const A
         if (answer.request_id.empty()) answer.request_id = base::to_hex(context.execution.owner.bytes);
         const std::optional<Record>& record = answers.record();
         const RequestLines lines(context, record ? &*record : nullptr, answer.request_id);
-        if (failure) lines.exception(failure, result);
+        if (failure && (result.thrown() || answer.outcome != Outcome::replayed)) lines.exception(failure, result);
+        if (result.overruled() && !answers.store_failed()) return;
         const std::optional<Error>& cause = answer.error && unavailable ? answer.error : answers.error();
         const Error* const error = cause ? &*cause : nullptr;
         telemetry::Event event{.level = telemetry::Level::warn, .outcome = to_string(answer.outcome)};

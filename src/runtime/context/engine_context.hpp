@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/fork.hpp"
+#include "base/handler_pool.hpp"
 #include "base/timer_queue.hpp"
 #include "config/settings.hpp"
 #include "nebis/engine.hpp"
@@ -109,6 +110,10 @@ struct EngineContext {
     std::atomic<std::int64_t> attempts{0};  ///< handlers that are running
     DrainLatch drain;
     DefaultsNotice defaults_notice{settings};
+    /// Set at start-up. Returns the registered operation of that name, or null.
+    std::function<std::shared_ptr<OperationState>(std::string_view name)> find_operation;
+    /// Reads and writes journals for the calls that must not block.
+    base::HandlerPool journal_threads{128};
 };
 
 }  // namespace nebis::runtime

@@ -12,6 +12,7 @@
 #include "runtime/admission/dry_run_table.hpp"
 #include "runtime/admission/shared_observations.hpp"
 #include "runtime/backend/gate_client.hpp"
+#include "runtime/context/abandoned_runner.hpp"
 #include "runtime/context/arrival.hpp"
 #include "runtime/context/shard_map.hpp"
 #include "telemetry/log_limit.hpp"
@@ -59,6 +60,12 @@ public:
         return next_fault.load(std::memory_order_relaxed) == fault && next_fault.compare_exchange_strong(fault, {});
     }
 
+    /// True if it has a resolver, or a callback for abandoned requests.
+    bool answers_questions() const noexcept { return rules.resolver || abandoned.is_open(); }
+
+    mutable AbandonedRunner abandoned;
+    std::atomic<bool> note_is_outdated{false};  ///< a callback was added after the operation was announced
+    std::atomic<bool> warned_of_arguments{false}, warned_of_failure_type{false};  ///< for a step
     std::atomic<fakes::StepFault> next_fault{};
     identify::NoiseWatch noise_watch;
     std::atomic<std::uint64_t> first_origin{0};  ///< see admin/consumers/origins.hpp

@@ -71,6 +71,10 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
         return Error(ErrorKind::misconfigured, "not enough memory for the key filter", {},
                      "lower limits.flood-filter-keys");
     std::weak_ptr<Components> weak = components;
+    components->context->find_operation = [weak](std::string_view name) -> std::shared_ptr<OperationState> {
+        const auto alive = weak.lock();
+        return alive ? alive->operations.find(name) : nullptr;
+    };
     components->scheduler = std::make_unique<Scheduler>(
         components->context,
         [weak](std::string_view name) -> std::shared_ptr<OperationState> {
@@ -80,6 +84,10 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
         [weak](const StoreClient& store) {
             const auto alive = weak.lock();
             return alive ? alive->operations.longest_lease(store) : milliseconds(0);
+        },
+        [weak] {
+            const auto alive = weak.lock();
+            return alive ? alive->operations.list() : OperationRegistry::States();
         });
     core->components_ = std::move(components);
 

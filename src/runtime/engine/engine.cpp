@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "nebis/engine.hpp"
 
-#include "config/default_changes.hpp"
 #include "config/load.hpp"
 #include "nebis/adapter_setting.hpp"
 #include "nebis/configuration.hpp"
 #include "runtime/call/call.hpp"
+#include "runtime/context/unenforced_rules.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/engine/extension_lookup.hpp"
 #include "telemetry/consumer_metrics.hpp"
@@ -196,17 +196,7 @@ const base::Behaviours& base::behaviours_of(const Operation& operation) noexcept
 
 void telemetry::report_unenforced_rule(const Engine& engine, const Operation& operation, base::BehaviourFlag flag,
                                        Event event) {
-    const config::DefaultsRule rule = config::find_defaults_rule(flag).value();
-    UnenforcedRule& entry = unenforced_rule(metrics_of(operation), rule.name);
-    entry.cases.add();
-    if (event.message.empty() || !entry.lines.admit(event)) return;
-    const std::string hint = "to enforce this rule, set `defaults: " + std::string(rule.since) +
-                             "` for the operation or under nebis.idempotent; see docs/operate/upgrade.md";
-    event.level = Level::warn;
-    event.operation = operation.name();
-    event.rule = rule.name;
-    event.hint = hint;
-    log_of(engine).log.write(event);
+    runtime::report_unenforced_rule(*engine.core()->context(), *operation.state(), flag, event);
 }
 
 telemetry::EngineLog telemetry::log_of(const Engine& engine) noexcept {

@@ -10,6 +10,24 @@ Request step_request(const Execution& parent, std::string item) {
     return {.step = std::make_shared<const runtime::StepCall>(runtime::StepCall{parent.state(), std::move(item)})};
 }
 
+Request detail::step_request_with(const runtime::StepCall& call, StepArguments arguments) {
+    return {.step = std::make_shared<const runtime::StepCall>(
+                runtime::StepCall{call.parent, call.item, std::move(arguments.bytes), arguments.partial})};
+}
+
+void detail::report_unreadable_value(const runtime::StepCall& call, Answer& answer) noexcept {
+    runtime::StepRun& run = *call.parent->steps;
+    if (answer.outcome == Outcome::unavailable) return run.interrupt();  // memory ran out
+    try {
+        if (auto stopped = run.stop_at_unreadable_value(answer.step_id)) {
+            answer.message = stopped->message();
+            answer.error = std::move(stopped);
+        }
+    } catch (const std::bad_alloc&) {
+        run.interrupt();
+    }
+}
+
 Result<Operation> Engine::step_operation(const Policy& parent, Policy policy, const TransactionRunner* runner) const {
     policy.operation = parent.operation + "." + policy.operation;
     policy.step_of = std::make_shared<const Policy>(parent);

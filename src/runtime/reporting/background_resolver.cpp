@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/reporting/background_resolver.hpp"
 
+#include "runtime/reporting/abandoned_requests.hpp"
 #include "runtime/reporting/questions.hpp"
 
 #include <algorithm>
@@ -23,9 +24,8 @@ void BackgroundResolver::run(const std::vector<std::shared_ptr<OperationState>>&
         next_pass_ = Clock::now() + engine_.settings.scheduler.interval;
         for (const auto& operation : operations) {
             const auto is_same = [&](const Scan& scan) { return scan.operation.lock() == operation; };
-            if (operation->settings.on_unknown != OnUnknown::ask || !operation->rules.resolver ||
-                std::ranges::any_of(scans_, is_same))
-                continue;
+            const bool asks = operation->settings.on_unknown == OnUnknown::ask && operation->rules.resolver;
+            if (!(asks || operation->abandoned.is_open()) || std::ranges::any_of(scans_, is_same)) continue;
             for (const Shard& shard : operation->shards.all())
                 if (shard.admin && shard.admin->supported()) scans_.push_back({operation, shard.admin});
         }
@@ -48,11 +48,13 @@ void BackgroundResolver::run(const std::vector<std::shared_ptr<OperationState>>&
 Result<bool> BackgroundResolver::continue_scan(Scan& scan, Clock::time_point until) {
     const auto operation = scan.operation.lock();
     if (!operation) return false;
-    const RecordQuery query{.operation = operation->stored_name,
-                            .statuses = {RecordStatus::unknown},
-                            .oldest_first = true,
-                            .after = scan.after,
-                            .limit = 200};
+    const bool has_steps = !operation->settings.steps.empty();
+    RecordQuery query{.operation = operation->stored_name,
+                      .statuses = {RecordStatus::unknown},
+                      .oldest_first = true,
+                      .after = scan.after,
+                      .limit = 200};
+    if (has_steps) query.statuses.push_back(RecordStatus::processing);  // its owner may have died
     const auto page =
         scan.table->run([&](AdminSession& session, Deadline deadline) { return session.list(query, deadline); });
     if (!page) return page.error();
@@ -60,7 +62,7 @@ Result<bool> BackgroundResolver::continue_scan(Scan& scan, Clock::time_point unt
     const auto first_pause = std::max(operation->settings.lease, engine_.settings.scheduler.interval / 2);
     for (const Record& record : *page) {
         scan.after = {record.create_time, record.trace_id};
-        if (!is_due_for_question(record, first_pause)) continue;
+        if (!(has_steps ? is_abandoned(record, first_pause) : is_due_for_question(record, first_pause))) continue;
         const Question question{.id = {},
                                 .operation = record.operation,
                                 .trace_id = record.trace_id,

@@ -7,6 +7,7 @@
 #include "runtime/attempt/coordinator.hpp"
 #include "runtime/backend/parallel.hpp"
 #include "runtime/maintenance/record_actions.hpp"
+#include "runtime/reporting/abandoned_requests.hpp"
 #include "runtime/reporting/json_fields.hpp"
 #include "runtime/reporting/record_notes.hpp"
 
@@ -40,6 +41,8 @@ Resolution call_resolver(const config::OperationSettings& settings, const Record
 
 Result<std::string> answer_question(EngineContext& engine, const NoteStore& notes, const OperationState& operation,
                                     const Question& question) {
+    if (!operation.settings.steps.empty())
+        return ask_about_abandoned(engine, operation, question.trace_id, question.version);
     const auto target = RecordTarget::of(engine, operation, question.trace_id);
     auto found = find_record(*target.store, target.trace_id);
     if (!found) return std::move(found).error();
@@ -117,7 +120,7 @@ Result<void> answer_questions(EngineContext& engine, const NoteStore& notes,
                           note_json::count(json, "version"),
                           note_json::text(json, "reason")};
         const auto operation = find(question.operation);
-        if (operation && operation->rules.resolver &&
+        if (operation && operation->answers_questions() &&
             base::from_base64url(note_json::text(json, "trace_id"), question.trace_id))
             ours.emplace_back(std::move(question), operation);
     }

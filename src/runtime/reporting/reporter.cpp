@@ -72,8 +72,11 @@ Result<void> Reporter::write_notes(const Operations& operations, bool summaries,
     if (auto removed = remove_erased_callers(notes_, notes, deadline); !removed) return removed;
     Operations announcing;
     for (const auto& operation : operations) {
+        if (operation->note_is_outdated.exchange(false)) announced_.erase(*operation->name);
         if (announced_[*operation->name].lock() == operation || notes.size() == max_notes) continue;
-        notes.push_back(OperationNote::of(context_->settings, operation->settings, operation->warnings).write());
+        OperationNote note = OperationNote::of(context_->settings, operation->settings, operation->warnings);
+        note.info.has_resolver = operation->answers_questions();
+        notes.push_back(note.write());
         announcing.push_back(operation);
     }
     if (auto written = notes_.put(std::move(notes), deadline); !written) return written;
@@ -124,7 +127,7 @@ Result<void> Reporter::report(Clock::time_point now) {
     }
     if (auto written = write_notes(operations, summaries, admin_deadline()); !written) return written;
     if (auto maintained = maintain_index(now); !maintained) return maintained;
-    if (!round || std::ranges::none_of(operations, [](const auto& one) { return one->rules.resolver; })) return {};
+    if (!round || std::ranges::none_of(operations, [](const auto& one) { return one->answers_questions(); })) return {};
     return answer_questions(*context_, notes_, [&](std::string_view name) -> std::shared_ptr<OperationState> {
         const auto found = std::ranges::find_if(operations, [&](const auto& one) { return one->stored_name == name; });
         return found == operations.end() ? nullptr : *found;

@@ -4,7 +4,7 @@
 
 // The C API of libnebis.so. See docs/guide/c.md.
 //
-// Nebis calls back into the program only for a resolver and for parked messages, and lets no exception escape.
+// Nebis calls back into the program only through functions that you register, and lets no exception escape.
 // Arguments are copied before a function returns. Engines, operations and queues are thread-safe. A call may move
 // between threads, but only `nebis_holds_lease` and `nebis_cancel` may run at the same time as another function on it.
 // An engine does not survive fork(); open a new one in the child.
@@ -122,6 +122,7 @@ nebis_status nebis_verify_token(nebis_engine* engine, nebis_bytes token, const c
 ///   store does not know the operation yet, requests then never look for records under their earlier keys.
 /// - "steps=reserve,charge": the operation's effects are in these steps. See docs/guide/steps.md.
 /// - "step-of=<parent>": the operation "<parent>.<step>" is a step. Register the parent first.
+/// - "step-kind=ordered", "independent", "optional" or "lookup": what waits for that step's outcome.
 nebis_status nebis_register(nebis_engine* engine, const char* name, const char* const* settings,
                             nebis_operation** operation);
 /// The effective value of one of the operation's settings, such as "duplicate-handler".
@@ -208,9 +209,13 @@ typedef struct nebis_request {
     const struct nebis_message* message;  ///< the broker's message that causes the request, or null
     const nebis_sender* sender;           ///< set it for every HTTP request; otherwise null
     /// For a step: the call of its request, whose handler is running. Several threads may use it for this at once. The
-    /// other members are then optional, and only reach the step's resolver and business fields.
+    /// other members are then optional. They reach the step's resolver and business fields.
     const nebis_call* parent;
     nebis_bytes item;  ///< tells apart the calls of a step in a loop; at most 256 bytes
+    /// For a step: the bytes that must be the same in a retry. With null `data`, they are `body`. Since version 4.
+    nebis_bytes step_arguments;
+    /// With `nebis_on_abandoned`: whatever else your callback needs to run this request again. Since version 4.
+    nebis_bytes saved_arguments;
 } nebis_request;
 
 /// What is stored and replayed. Credentials, such as Set-Cookie and Authorization, reach only the first caller.
@@ -246,6 +251,8 @@ typedef struct nebis_result {
     /// The exception's type name, then those of its base types. The list ends with a null pointer and may be null.
     const char* const* exception_types;
     uint64_t flags;  ///< 0 or NEBIS_HTTP_RULES
+    /// For a request that fails because a step did: the `step_id` of that step's answer; otherwise 0. Since version 4.
+    uint64_t failed_step;
 } nebis_result;
 
 typedef struct nebis_attempt {
@@ -279,6 +286,10 @@ typedef struct nebis_answer {
     int64_t retry_after_millis;
     nebis_bytes message;  ///< why there is no response, for the caller
     nebis_bytes problem;  ///< the same as a type of docs/reference/problems.md, such as "in-progress"; or empty
+    uint32_t step_id;     ///< for a step: identifies it within the attempt of its request. Since version 4.
+    /// With `rejected`: this is the replay of a step's NEBIS_NOT_EXECUTED, after which the request went on. `response`
+    /// and `refusal_type` are those of that failure. Since version 4.
+    int not_executed;
 } nebis_answer;
 
 /// Claims the request's key, or answers from its record. It blocks while a duplicate waits. After NEBIS_OK, run your
@@ -528,6 +539,52 @@ nebis_status nebis_register_with_resolver(nebis_engine* engine, const char* name
                                           nebis_resolver resolver, void* context, nebis_operation** operation);
 /// Takes a resolver's finding, as `nebis_settle` does. Use NEBIS_NOT_EXECUTED only if the effect cannot happen later.
 nebis_status nebis_resolve(nebis_resolution* resolution, const nebis_result* result);
+
+// ---- steps, since version 4
+
+typedef enum nebis_step_report {
+    NEBIS_STEP_WROTE_NOTHING = 0,  ///< the step's value is stored, but it alone does not keep a failed request open
+    NEBIS_STEP_UNREADABLE = 1,     ///< you cannot use its replayed result; the request stops until that is corrected
+    NEBIS_STEP_INTERRUPTED = 2     ///< a step's result did not reach your handler; only a retry continues the request
+} nebis_step_report;
+
+/// Tells a running request about one of its steps. NEBIS_STEP_INTERRUPTED also takes a `step_id` of 0. Several threads
+/// may call it at once.
+nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebis_step_report report);
+
+typedef struct nebis_step_state {
+    nebis_bytes name;
+    nebis_bytes item;
+    nebis_certainty certainty;  ///< never NEBIS_UNLISTED
+    nebis_response response;    ///< the value or the refusal
+    int not_stored;
+} nebis_step_state;
+
+/// An unfinished request that its client has not retried.
+typedef struct nebis_abandoned {
+    const nebis_request* request;          ///< with its caller and `saved_arguments`, but without credentials
+    const nebis_step_state* const* steps;  ///< those that have started
+    size_t step_count;
+    int64_t age_millis;  ///< since its first attempt
+    /// Zero if a part of the request was redacted, its caller was a credential, or it is being undone.
+    int can_resume;
+} nebis_abandoned;
+
+/// `call` is a new attempt of the request, as from `nebis_begin`, and you must free it. Before that, do one of these:
+///
+/// - Run your handler with it, and call `nebis_finish`.
+/// - Call `nebis_begin_undo`, run the steps that undo the request, and finish it with NEBIS_REJECTED.
+/// - Nothing, to be asked again later.
+///
+/// It runs on threads of Nebis, and may block. It must not close the engine. `abandoned` is valid until it returns.
+typedef void (*nebis_abandoned_callback)(void* context, const nebis_abandoned* abandoned, nebis_call* call);
+
+/// From now on, the operation's requests are stored, and `callback` is asked about the unfinished ones. It needs steps
+/// and `defaults: "0.5"`. It is not called after `nebis_close` has returned.
+nebis_status nebis_on_abandoned(nebis_operation* operation, nebis_abandoned_callback callback, void* context);
+/// Lets steps start, and the request end, without a replay of its finished steps. Once such a step has started, the
+/// request never resumes.
+nebis_status nebis_begin_undo(nebis_call* call);
 
 // ---- your own transaction
 //

@@ -41,6 +41,18 @@ void set_replay(Answer& answer, RecordStatus status, Response response, std::uin
     answer.attempt = attempts;
 }
 
+/// The handler's value or refusal has not ended its request, so no entry point may pass it on.
+void withhold_result(Answer& answer) {
+    if (!answer.error) answer.error = Error(ErrorKind::unavailable, "a step of the request could not start; try again");
+    const bool needs_operator = answer.error->code() == "stopped" || answer.error->code() == "outcome-unknown";
+    answer.outcome = needs_operator ? Outcome::outcome_unknown : Outcome::unavailable;
+    if (!needs_operator) answer.retry_after = milliseconds(default_retry_millis);
+    answer.message = answer.error->message();
+    answer.failure = nullptr;
+    answer.rejected = false;
+    answer.response = {};
+}
+
 }  // namespace
 
 Answer out_of_resources_answer(const EngineContext& engine, const std::exception& fault, bool handler_ran) {
@@ -137,12 +149,12 @@ void AnswerBuilder::set_fresh(Answer& answer, const Action& action) {
     if (result_.from_inner_call() && action.status == RecordStatus::unknown)
         answer.error =
             Error(ErrorKind::maybe_applied, "a protected call inside the handler failed").with_code("outcome-unknown");
-    // The same goes for a step's: "not executed" would invite the client to send a new key.
-    if (const StepRun* const steps = ctx_.execution.steps.get(); steps && action.status == RecordStatus::unknown) {
-        const bool held = steps->mark().kind == payload::StepMark::Kind::held;
-        answer.error =
-            Error(ErrorKind::maybe_applied, "The request has stopped part-way. Retry with the same key to continue it.")
-                .with_code(held ? "outcome-unknown" : "unfinished");
+    if (const StepRun* const steps = ctx_.execution.steps.get()) {
+        // Until its end is durable, a retry or the callback may still take the request another way.
+        const bool may_still_change = steps->stored().enforced && !action.recorded && !action.unprotected;
+        // A step's "not executed" would invite the client to send a new key.
+        if (action.status == RecordStatus::unknown || may_still_change) answer.error = steps->unfinished_error();
+        if (result_.overruled() || may_still_change) withhold_result(answer);
     }
     if (!action.unprotected && action.version == 0)
         answer.fencing_token = ctx_.execution.version.load(std::memory_order_relaxed);
@@ -230,7 +242,7 @@ Answer AnswerBuilder::build(const Action& action) {
         answer.fencing_token = record_->version;
         answer.attempt = record_->attempts;
     }
-    produce_response(answer);
+    if (action.verdict != Verdict::fresh) produce_response(answer);
     return answer;
 }
 

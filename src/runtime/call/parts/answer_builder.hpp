@@ -46,6 +46,7 @@ public:
     Answer joiner_in_progress() const;
     /// For a joiner whose leader has no reply from the store, or only one that may be outdated.
     Answer joiner_unavailable() const;
+    Response missing_response(const Record& record) const;
     /// `duplicate-handler: return`: gives a refused duplicate the ResponseProducer's response.
     void produce_response(Answer& answer) const;
 
@@ -69,7 +70,6 @@ private:
     std::chrono::milliseconds retry_after(std::int64_t millis = 0) const;
     void set_fresh(Answer& answer, const protocol::Action& action);
     void set_unavailable(Answer& answer, const protocol::Action& action) const;
-    Response missing_response(const Record& record) const;
     void cache_or_throw(const protocol::Action& action, const RequestHash& hash);
 
     const CallContext& ctx_;

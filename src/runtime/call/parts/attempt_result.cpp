@@ -21,39 +21,30 @@ std::exception_ptr failure_of(const AtomicReport& report) {
     return std::make_exception_ptr(Rejected(report.response.body, report.response.status));
 }
 
-bool is_rejection(const std::exception_ptr& failure) {
-    try {
-        std::rethrow_exception(failure);
-    } catch (const Rejected&) {
-        return true;
-    } catch (...) {
-        return false;
-    }
-}
-
-/// The effects of a request are those of its steps, so they decide what its exception means.
-Classification classify_with_steps(const StepRun& run, const std::exception_ptr& failure) noexcept try {
-    Classification classified = classify(run.settings(), failure);
-    // A broad list of final exceptions also covers the error of a step that waits for its store or for an operator.
-    if (is_terminal(classified.status) && (!run.has_blocked_step() || is_rejection(failure))) return classified;
-    if (auto refusal = run.refusal_for(failure)) return {RecordStatus::rejected, *std::move(refusal)};
-    return {run.has_effects() ? RecordStatus::unknown : RecordStatus::fail, {}};
-} catch (const std::exception&) {
-    return {RecordStatus::unknown, {}};
-}
-
 }  // namespace
 
 RecordStatus AttemptResult::set_exception(std::exception_ptr failure, CallContext::Clock::time_point started) {
     const config::OperationSettings& settings = ctx_.settings();
-    const StepRun* const steps = ctx_.execution.steps.get();
-    from_inner_call_ = came_from_inner_call(failure, *ctx_.operation->name, started) && !steps;
+    from_inner_call_ = came_from_inner_call(failure, *ctx_.operation->name, started);
     // An inner call's exception says nothing about this handler's effect, but a transaction is rolled back in any case.
     const bool rolls_back = settings.mode == Mode::atomic || settings.mode == Mode::hooked;
     const RecordStatus unclassified = rolls_back ? RecordStatus::fail : RecordStatus::unknown;
-    Classification classified = steps              ? classify_with_steps(*steps, failure)
-                                : from_inner_call_ ? Classification{unclassified, {}}
-                                                   : classify(settings, failure);
+    Classification classified = from_inner_call_ ? Classification{unclassified, {}} : classify(settings, failure);
+    if (settings.step_kind == StepKind::lookup && classified.status == RecordStatus::unknown)
+        classified.status = RecordStatus::fail;
+    return set_classified(std::move(failure), std::move(classified));
+}
+
+RecordStatus AttemptResult::conclude_steps(std::exception_ptr failure) {
+    StepRun::Conclusion conclusion = ctx_.execution.steps->conclude(failure, ctx_.request);
+    if (conclusion.obstacle) {
+        failure = std::make_exception_ptr(IdempotentException(*std::move(conclusion.obstacle)));
+        overruled_ = true;
+    }
+    return failure ? set_classified(std::move(failure), std::move(conclusion.result)) : RecordStatus::success;
+}
+
+RecordStatus AttemptResult::set_classified(std::exception_ptr failure, Classification classified) noexcept {
     thrown_ = failure;
     thrown_as_ = classified.status;
     failure_ = std::move(failure);

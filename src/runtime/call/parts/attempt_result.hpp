@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/extend.hpp"
+#include "runtime/attempt/classify_exception.hpp"
 #include "runtime/call/parts/call_context.hpp"
 
 #include <exception>
@@ -22,6 +23,8 @@ public:
     void set_response(Response&& response) noexcept { response_ = std::move(response); }
     /// Classifies the exception of a handler that started at `started`, and returns the status for the record.
     RecordStatus set_exception(std::exception_ptr failure, CallContext::Clock::time_point started);
+    /// The same for a request with steps. `failure` is null if the handler's response has been set.
+    RecordStatus conclude_steps(std::exception_ptr failure);
     void set_committed(AtomicReport& report, CallContext::Clock::time_point started);
     /// Sets the exception for the caller when Nebis itself failed after the handler had started.
     void set_interrupted(std::exception_ptr failure) noexcept { failure_ = std::move(failure); }
@@ -44,8 +47,11 @@ public:
     RecordStatus thrown_as() const noexcept { return thrown_as_; }
     /// Whether the exception came from a protected call inside the handler.
     bool from_inner_call() const noexcept { return from_inner_call_; }
+    /// Whether its steps have kept the handler's value or refusal from ending the request.
+    bool overruled() const noexcept { return overruled_; }
 
 private:
+    RecordStatus set_classified(std::exception_ptr failure, Classification classified) noexcept;
     void leave_out_credentials() noexcept;
     bool bind(Response& response) const noexcept;
     Response spill();
@@ -60,6 +66,7 @@ private:
     bool handler_ran_ = false;
     bool too_large_ = false;
     bool replaced_ = false;  ///< the record holds `replacement_`
+    bool overruled_ = false;
     bool pinned_ = false;
     bool from_inner_call_ = false;
 };

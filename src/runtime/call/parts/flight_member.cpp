@@ -2,6 +2,7 @@
 #include "runtime/call/parts/flight_member.hpp"
 
 #include "base/coverage_point.hpp"
+#include "runtime/attempt/step_run.hpp"
 
 #include <vector>
 
@@ -90,6 +91,7 @@ FlightResult::Kind FlightMember::kind_of(const Answer& answer, protocol::Verdict
     using protocol::Verdict;
     using Kind = FlightResult::Kind;
     const bool held = ctx_.rules().on_unknown == OnUnknown::hold && ctx_.settings().mode != Mode::atomic;
+    if (abandoned_record(ctx_.request)) return Kind::begin_again;  // its answer was not made for a client
     switch (verdict) {
         case Verdict::fresh:
             if (answer.unprotected) return Kind::answer;

@@ -11,7 +11,6 @@
 #include "payload/sealed_store.hpp"
 #include "public/refusals.hpp"
 #include "runtime/attempt/coordinator.hpp"
-#include "runtime/attempt/step_run.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -74,14 +73,14 @@ HandlerExit HandlerRunner::run_blocking(Execution& execution) {
 }
 
 RecordStatus HandlerRunner::accept(HandlerExit&& exit) {
-    if (ctx_.execution.steps) ctx_.execution.steps->close();
     if (!exit.failure && ctx_.operation->take_fault(fakes::StepFault::in))
         exit.failure = std::make_exception_ptr(OutcomeUnknown(interrupted_in_step));
     RecordStatus status = RecordStatus::success;
-    if (exit.failure)
+    if (!exit.failure) result_.set_response(*std::move(exit.response));
+    if (ctx_.execution.steps)
+        status = result_.conclude_steps(std::move(exit.failure));
+    else if (exit.failure)
         status = result_.set_exception(std::move(exit.failure), started_);
-    else
-        result_.set_response(*std::move(exit.response));
     const bool has_record = ctx_.execution.version.load(std::memory_order_relaxed) != 0;
     const bool may_spill = has_record && ctx_.settings().mode != Mode::mark;
     result_.check_size(may_spill ? AttemptResult::Overflow::spill_file : AttemptResult::Overflow::tombstone);

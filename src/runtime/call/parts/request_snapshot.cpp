@@ -94,6 +94,30 @@ void add_details(std::string& line, const config::OperationSettings& settings, c
     if (by_caller) add("caller", request.principal);
 }
 
+/// What the callback for abandoned requests gets. It has no credential, and nothing that is to be redacted.
+std::string saved_request(const OperationState& operation, const Request& request, const ExecutionState& execution) {
+    const config::OperationSettings& settings = operation.settings;
+    const StepRun::Inherited& inherited = execution.steps->inherited();
+    payload::SavedRequest saved{true, execution.key, request, {}, inherited.fields, inherited.details};
+    if (!settings.redact.empty() || settings.redactor.object) {
+        std::string body = redacted_body(operation, request.body, request.content_type);
+        // Redacting also removes whitespace.
+        saved.complete =
+            body == request.body || body == payload::redacted_json(request.body, {}, settings.max_request_bytes);
+        if (!saved.complete) saved.request.body = std::move(body);
+    }
+    if (saved.complete && request.saved) saved.arguments = request.saved->saved.arguments;
+    if (caller_is_credential(settings, request)) {
+        saved.complete = false;
+        saved.request.principal.clear();
+    }
+    std::erase_if(saved.request.headers, [&](const Header& header) {
+        return base::holds_credentials(header) || base::is_credential_header(header.name) ||
+               base::equal_ignoring_case(header.name, settings.scope_header);
+    });
+    return payload::encode_saved_request(saved);
+}
+
 }  // namespace
 
 std::string read_business_fields(const OperationState& operation, const Request& request, identify::Body& body) {
@@ -122,28 +146,52 @@ std::string details_for_steps(const OperationState& operation, const Request& re
     return line.substr(start);
 }
 
+std::string_view RequestSnapshot::with_steps(const OperationState& operation, const Request* request,
+                                             const ExecutionState& execution, const RequestHash& hash,
+                                             std::string_view journal) {
+    if (!complete_) {
+        if (!request) return {};
+        std::string line = bytes_.empty() ? payload::start_details() : bytes_, saved, body;
+        if (const Record* const record = abandoned_record(request)) {
+            const auto parts = payload::split_snapshot(*record, payload::read_details(*record).steps);
+            line = parts.line.substr(0, parts.line.find("\tsteps="));
+            saved = parts.saved;
+            body = parts.body;
+        } else {
+            if (stores_details(operation, *request)) add_details(line, operation.settings, *request, execution);
+            if (operation.abandoned.is_open()) saved = saved_request(operation, *request, execution);
+            if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
+        }
+        bytes_ = line + saved + body;
+        line_size_ = line.size();
+        saved_size_ = saved.size();
+        complete_ = true;
+    }
+    payload::StoredSteps steps = execution.steps->stored();
+    steps.journal_bytes = journal.size();
+    steps.saved_bytes = saved_size_;
+    std::string snapshot = bytes_.substr(0, line_size_);
+    payload::bind_details(snapshot, hash);
+    payload::append_steps(snapshot, steps);
+    snapshot.append("\n").append(journal).append(bytes_, line_size_);
+    if (rebound_.empty() || rebound_.front() != snapshot) rebound_.push_front(std::move(snapshot));
+    return rebound_.front();
+}
+
 std::string_view RequestSnapshot::for_claim(const OperationState& operation, const Request* request,
-                                            const ExecutionState& execution, const RequestHash& hash) {
+                                            const ExecutionState& execution, const RequestHash& hash,
+                                            std::string_view journal) {
+    if (execution.steps) return with_steps(operation, request, execution, hash, journal);
     if (complete_) {
-        const bool resumed = execution.steps && execution.steps->resumed();
-        if (!resumed && (!has_details_ || payload::starts_with_details(bytes_, hash))) return bytes_;
+        if (!has_details_ || payload::starts_with_details(bytes_, hash)) return bytes_;
         std::string& copy = rebound_.emplace_front(bytes_);
         payload::bind_details(copy, hash);
-        std::string steps;
-        if (resumed) payload::append_steps(steps, execution.steps->stored());
-        if (resumed) copy.replace(steps_at_, steps_size_, steps);
         return copy;
     }
     if (!request) return {};
     // The step is repeated if memory runs out. Details that are then added twice read the same.
     if (!request->step && stores_details(operation, *request))
         add_details(bytes_, operation.settings, *request, execution);
-    if (execution.steps) {
-        if (bytes_.empty()) bytes_ = payload::start_details();
-        steps_at_ = bytes_.size();
-        payload::append_steps(bytes_, execution.steps->stored());
-        steps_size_ = bytes_.size() - steps_at_;
-    }
     std::string body;
     if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
     if (bytes_.empty() && body.starts_with(payload::details_mark)) bytes_ = payload::start_details();

@@ -28,19 +28,23 @@ class RequestSnapshot {
 public:
     void set_fields(std::string&& line) noexcept { bytes_ = std::move(line); }
 
-    /// The result is valid as long as this object. `request` may be null.
+    /// The result is valid as long as this object. `request` may be null. `journal` is that of a resumed request.
     std::string_view for_claim(const OperationState& operation, const Request* request, const ExecutionState& execution,
-                               const RequestHash& hash);
+                               const RequestHash& hash, std::string_view journal);
 
     bool empty() const noexcept { return bytes_.empty(); }
     std::size_t size() const noexcept { return bytes_.size(); }
 
 private:
+    std::string_view with_steps(const OperationState& operation, const Request* request,
+                                const ExecutionState& execution, const RequestHash& hash, std::string_view journal);
+
     std::string bytes_;
     /// Copies for claims that were repeated with another hash or run. A job that timed out may still be reading
     /// `bytes_`.
     std::forward_list<std::string> rebound_;
-    std::size_t steps_at_ = 0, steps_size_ = 0;  ///< the part of `bytes_` that is about the request's steps
+    /// With steps, `bytes_` has the start of the line, the saved request and the body.
+    std::size_t line_size_ = 0, saved_size_ = 0;
     bool complete_ = false, has_details_ = false;
 };
 

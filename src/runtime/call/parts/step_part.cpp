@@ -4,10 +4,12 @@
 #include "base/ascii.hpp"
 #include "base/coverage_point.hpp"
 #include "base/digest.hpp"
-#include "config/step_settings.hpp"
 #include "identify/trace_id.hpp"
+#include "payload/sealed_store.hpp"
+#include "public/refusals.hpp"
 #include "runtime/call/parts/request_snapshot.hpp"
-#include "runtime/call/senders.hpp"
+#include "runtime/maintenance/record_actions.hpp"
+#include "runtime/maintenance/step_lookup.hpp"
 
 #include <algorithm>
 
@@ -15,8 +17,7 @@ namespace nebis::runtime {
 namespace {
 
 constexpr std::size_t max_item_bytes = 256;
-/// Other retries may take the record and leave it unfinished again between this call's begins.
-constexpr std::uint8_t max_take_overs = 8;
+constexpr std::size_t argument_digest_digits = 16;
 
 Error step_error(const OperationState& step, const std::string& what, std::string hint, const char* code) {
     return Error(ErrorKind::misconfigured, "the step '" + *step.name + "' " + what, {}, std::move(hint))
@@ -67,17 +68,44 @@ std::string details_of_step(const OperationState& operation, const Request& requ
     return line;
 }
 
+/// The run makes it useless to look a digest up in a table of card numbers.
+std::string argument_digest(const StepRun& run, const Request& request) {
+    const std::string& arguments = request.step->arguments ? *request.step->arguments : request.body;
+    return base::to_hex(base::sha256(run.stored().run + arguments)).substr(0, argument_digest_digits);
+}
+
+void warn_of_step(const EngineContext& engine, const OperationState& step, telemetry::Event event) {
+    event.level = telemetry::Level::warn;
+    event.operation = *step.name;
+    engine.telemetry->log->write(event);
+}
+
+void interrupt_unless_optional(const OperationState& step, StepRun& run) {
+    if (step.settings.step_kind != StepKind::optional) run.interrupt();
+}
+
 }  // namespace
 
-std::optional<Error> admit_step(OperationState& operation, const Request& request, Admission& admission) {
+std::optional<Error> admit_step(const EngineContext& engine, OperationState& operation, const Request& request,
+                                Admission& admission) {
     if (auto error = check_step_call(operation, request.step.get())) return error;
-    if (operation.take_fault(fakes::StepFault::before)) return injected_fault("before");
-    const auto& [parent, item] = *request.step;
+    const auto& parent = request.step->parent;
+    const std::string& item = request.step->item;
     const std::string& step = operation.settings.step;
+    StepRun& run = *parent->steps;
+    if (operation.take_fault(fakes::StepFault::before)) {
+        interrupt_unless_optional(operation, run);
+        return injected_fault("before");
+    }
+    if (request.step->partial_arguments && run.stored().enforced && !operation.warned_of_arguments.exchange(true))
+        warn_of_step(engine, operation,
+                     {.message = "an argument of a step has no Codec, so a retry that changes it is not noticed",
+                      .hint = "give it a Codec, or name the arguments that count with Step::comparing"});
     // In observe mode the other system must not drop a repeat either.
-    const bool stable = parent->steps->settings().enforcement == Enforcement::enforce && !parent->trace_id.empty();
+    const bool stable = run.settings().enforcement == Enforcement::enforce && !parent->trace_id.empty();
+    const bool from_run = !stable || (run.stored().keys_from_run && has_record(*parent));
     identify::Identity& identity = admission.identity;
-    identity.key = identify::make_step_key(stable ? parent->trace_id : base::to_hex(parent->owner.bytes), step, item);
+    identity.key = identify::make_step_key(from_run ? run.stored().run : parent->trace_id, step, item);
     identity.keyed = has_record(*parent);
     if (identity.keyed) {
         auto hash = identify::Identification(operation.identifier, request).hash();
@@ -88,85 +116,119 @@ std::optional<Error> admit_step(OperationState& operation, const Request& reques
         admission.trace_hash = base::HashedKey(identity.trace_id).hash;
         admission.fields = details_of_step(operation, request, identity.key);
     }
-    if (auto entered = parent->steps->enter(identity.key, step, !item.empty()); !entered)
-        return std::move(entered).error();
+    auto entered = run.enter(operation.settings, item, argument_digest(run, request));
+    if (!entered) return std::move(entered).error();
+    admission.step_id = *entered;
     return std::nullopt;
 }
 
-void StepPart::adopt(std::string_view fields) {
-    ExecutionState& execution = ctx_.execution;
-    if (ctx_.request->step) {
-        parent_ = ctx_.request->step->parent;
-        execution.request_id = parent_->request_id;
-    }
+void StepPart::adopt(StepRun::Id id) {
+    if (!ctx_.request->step) return;
+    parent_ = ctx_.request->step->parent;
+    id_ = id;
+    ctx_.execution.request_id = parent_->request_id;
+    using State = StepRun::State;
+    const State state = parent_->steps->entry(id).state;
+    must_replay_ = state == State::finished || state == State::refused || state == State::failed_for_good;
+}
+
+// ---- replay
+
+Answer StepPart::replay_failure(const StepRun::Entry& entry) const {
+    Answer answer = answers_.basic(Outcome::replayed);
+    answer.rejected = true;
+    answer.response = entry.failure;
+    answer.failure = replayed_failure(entry.failure, entry.failure_types);
+    return answer;
+}
+
+/// Gives a finished step whose record is gone an UNKNOWN one, which a resolver or an operator can settle.
+Answer StepPart::hold_lost_step(const BeginRequest& claim, Deadline deadline,
+                                const std::shared_ptr<const void>& call) const {
+    const auto begun = run_job<BeginOutcome>(ctx_.store(), std::make_shared<StoreJob>(claim, deadline, call));
+    if (!begun) return answers_.refused(begun.error(), Outcome::unavailable);
+    if (begun->kind != BeginOutcome::Kind::acquired) return answers_.basic(Outcome::in_progress);
+    warn_of_step(*ctx_.engine, *ctx_.operation,
+                 {.message = "the record of a step is gone while its request is open, so its outcome is unknown",
+                  .key_hash = telemetry::key_hash(claim.trace_id)});
+    FinishRequest hold;
+    hold.trace_id = claim.trace_id;
+    hold.version = begun->version;
+    hold.owner = claim.owner;
+    hold.status = RecordStatus::unknown;
+    hold.retention_millis = claim.retention_millis;
+    hold.outcome_ref = payload::without_seals(*ctx_.store().store()).hold_mark();
+    (void)ctx_.store().run(std::make_shared<StoreJob>(hold, deadline, call));  // otherwise recovery does it
+    return answers_.basic(Outcome::outcome_unknown);
+}
+
+std::optional<Answer> StepPart::replay(const std::function<BeginRequest()>& claim,
+                                       const std::shared_ptr<const void>& call) {
+    const StepRun::Entry entry = parent_->steps->entry(id_);
+    if (entry.state == StepRun::State::failed_for_good) return replay_failure(entry);
+    const Deadline deadline = ctx_.now + ctx_.settings().budget;
+    auto found = find_step_record(*ctx_.operation, ctx_.execution.trace_id, deadline);
+    if (!found) return answers_.refused(std::move(found).error(), Outcome::unavailable);
+    if (!*found) return hold_lost_step(claim(), deadline, call);
+    Record& record = **found;
+    if (record.status == RecordStatus::fail) return std::nullopt;
+    if (!is_terminal(record.status)) return answers_.basic(Outcome::outcome_unknown);
+    Answer answer = answers_.basic(Outcome::replayed);
+    answer.rejected = record.status == RecordStatus::rejected;
+    answer.response = record.response ? *std::move(record.response) : answers_.missing_response(record);
+    answer.fencing_token = record.version;
+    answer.attempt = record.attempts;
+    return answer;
+}
+
+// ---- a new attempt
+
+void StepPart::claimed(bool took_over) noexcept {
     const config::OperationSettings& settings = ctx_.settings();
-    if (settings.steps.empty()) return;
-    execution.steps = std::make_shared<StepRun>(
-        settings,
-        payload::StoredSteps{base::to_hex(execution.owner.bytes), settings.steps, config::resume_time(settings).count(),
-                             execution.binding},
-        StepRun::Inherited{std::string(fields), details_for_steps(*ctx_.operation, *ctx_.request, execution)});
+    if (!parent_ || !parent_->steps->stored().enforced || settings.step_kind == StepKind::lookup) return;
+    if (took_over && settings.mode == Mode::execute && settings.on_unknown == OnUnknown::retry)
+        repeats_unknown_try_ = true;
 }
 
-std::optional<payload::StoredSteps> StepPart::resumable_steps(const Record& record, StoreMillis now) const {
-    if (!ctx_.execution.steps || !ctx_.request || record.status != RecordStatus::unknown ||
-        record.owner == ctx_.execution.owner)
-        return std::nullopt;
-    payload::StoredSteps stored = payload::read_details(record).steps;
-    if (!can_resume(record, stored, ctx_.settings().steps, now) ||
-        !is_for_sender(*ctx_.engine, *ctx_.operation, *ctx_.request, {200, stored.binding, {}, false}))
-        return std::nullopt;
-    return stored;
-}
-
-bool StepPart::resumes(const BeginOutcome& outcome) {
-    if (outcome.kind != BeginOutcome::Kind::unknown || !outcome.record || take_overs_ == max_take_overs) return false;
-    const auto stored = resumable_steps(*outcome.record, outcome.now);
-    take_over_ = stored && ctx_.execution.steps->resume(*outcome.record, *stored, outcome.now);
-    if (take_over_) ++take_overs_;
-    return take_over_;
-}
-
-/// If the record was purged just before the take-over, the claim is a new record with the old steps. It is given back.
-void StepPart::claimed(std::uint64_t attempts) noexcept {
-    if (attempts != 1 || !resumed()) return;
-    ctx_.execution.steps->cancel_resume();
-    purged_ = true;
-}
-
-bool StepPart::is_unfinished(const Record& record, StoreMillis now) const {
-    return resumable_steps(record, now).has_value();
-}
-
-void StepPart::complete(FinishRequest& request) {
-    const StepRun* const run = ctx_.execution.steps.get();
-    if (!run) return;
-    if (request.status == RecordStatus::fail && run->resumed()) request.status = RecordStatus::unknown;
-    if (request.status != RecordStatus::unknown) return;
-    if (mark_.empty()) mark_ = run->mark().text();
-    request.outcome_ref = mark_;
+Result<void> StepPart::prepare() {
+    if (auto late = reason_not_to_start()) return *std::move(late);
+    return parent_->steps->start(id_);
 }
 
 std::optional<Error> StepPart::reason_not_to_start() const {
-    if (purged_)
-        return Error(ErrorKind::unavailable, "the request was purged while this retry resumed it; retry again");
-    if (!parent_ || (parent_->holds_lease() && parent_->steps->may_start_step())) return std::nullopt;
+    if (!parent_ || (parent_->holds_lease() && ctx_.execution.holds_lease())) return std::nullopt;
     return Error(ErrorKind::unavailable, "the step did not start, because the time of its request's attempt is over");
 }
 
+void StepPart::complete(FinishRequest& request) const noexcept {
+    if (repeats_unknown_try_ && request.status == RecordStatus::fail) request.status = RecordStatus::unknown;
+}
+
+// ---- the end
+
 StepRun::Ending StepPart::ending_of(const AttemptResult& result, const Answer& answer) const {
-    const bool fresh = answer.outcome == Outcome::fresh;
-    if (answer.outcome == Outcome::replayed || (fresh && (!answer.failure || answer.rejected))) {
-        if (!answer.failure) return {.has_result = true};
-        return {.has_result = true, .refusal = answer.failure, .refusal_response = answer.response};
+    using Seen = StepRun::Seen;
+    const bool fresh = answer.outcome == Outcome::fresh, replayed = answer.outcome == Outcome::replayed;
+    if (replayed || (fresh && (!answer.failure || answer.rejected))) {
+        StepRun::Ending ending{
+            .seen = Seen::value, .unrecorded = !answer.recorded && !answer.unprotected, .thrown = answer.failure};
+        ending.value_missing = replayed && answer.response.tombstone && !payload::is_spilled(answer.response);
+        if (!answer.rejected) return ending;
+        ending.seen = replayed && answer.failure ? Seen::failure : Seen::refusal;
+        ending.failure = {answer.response, std::string(stored_type_of(answer.response))};
+        return ending;
     }
-    const bool unknown =
-        fresh ? result.thrown_as() == RecordStatus::unknown : answer.outcome == Outcome::outcome_unknown;
-    const bool not_started = answer.outcome == Outcome::unavailable && !answer.handler_ran;
-    StepRun::Ending ending{.may_have_effect = unknown || !(fresh || not_started), .blocked = unknown || !fresh};
+    if (fresh && result.thrown() && result.thrown_as() == RecordStatus::fail && !repeats_unknown_try_)
+        return {.seen = Seen::failure,
+                .thrown = answer.failure,
+                .failure = describe_failure(ctx_.settings(), answer.failure)};
+    const bool refused = answer.outcome == Outcome::unavailable || answer.outcome == Outcome::refused;
+    if (refused && !answer.handler_ran) return {Seen::not_started};
+
+    StepRun::Ending ending{.seen = Seen::unknown, .thrown = answer.failure};
     const protocol::Rules& rules = ctx_.rules();
-    const bool runs_again = fresh && (rules.on_unknown == OnUnknown::retry || rules.mode == Mode::atomic);
-    if (unknown && !runs_again) {
+    const bool runs_again = rules.on_unknown == OnUnknown::retry || rules.mode == Mode::atomic;
+    if (fresh ? !runs_again : answer.outcome == Outcome::outcome_unknown) {
         using Kind = payload::StepMark::Kind;
         ending.unknown = {rules.on_unknown == OnUnknown::ask ? Kind::asked : Kind::held, ctx_.settings().step,
                           ctx_.execution.trace_id};
@@ -178,9 +240,18 @@ StepRun::Ending StepPart::ending_of(const AttemptResult& result, const Answer& a
 void StepPart::report(const AttemptResult& result, Answer& answer) noexcept try {
     if (!parent_) return;
     StepRun::Ending ending = ending_of(result, answer);
-    const bool interrupted = ending.has_result && ctx_.operation->take_fault(fakes::StepFault::after);
-    parent_->steps->leave(ctx_.execution.key, std::move(ending));
-    if (!interrupted) return;
+    answer.step_id = id_;
+    StepRun& run = *parent_->steps;
+    const bool loses_type = !ending.failure.own_types.empty() && !can_replay_failure(ending.failure.type);
+    if (loses_type && run.stored().enforced && !ctx_.operation->warned_of_failure_type.exchange(true))
+        warn_of_step(*ctx_.engine, *ctx_.operation,
+                     {.message = "a retry would get this failure of a step as one of its base types",
+                      .error_kind = ending.failure.type,
+                      .hint = "if the request catches this type, call nebis::register_refusal for it"});
+    const bool has_result = ending.seen == StepRun::Seen::value || ending.seen == StepRun::Seen::refusal;
+    run.leave(id_, std::move(ending));
+    if (!has_result || !ctx_.operation->take_fault(fakes::StepFault::after)) return;
+    interrupt_unless_optional(*ctx_.operation, run);
     answer = {};
     answer.outcome = Outcome::unavailable;
     answer.error = injected_fault("after");

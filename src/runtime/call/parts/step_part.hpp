@@ -3,51 +3,49 @@
 
 #include "runtime/attempt/step_run.hpp"
 #include "runtime/call/admit.hpp"
-#include "runtime/call/parts/attempt_result.hpp"
+#include "runtime/call/parts/answer_builder.hpp"
 
 namespace nebis::runtime {
 
 /// Admits the call of a step: checks it against its request, and derives its key and its record from that.
-std::optional<Error> admit_step(OperationState& operation, const Request& request, Admission& admission);
+std::optional<Error> admit_step(const EngineContext& engine, OperationState& operation, const Request& request,
+                                Admission& admission);
 
-/// What a Call does because it has steps, or is one. For any other call, each function does nothing.
+/// What a Call does because it is a step. For any other call, each function does nothing.
 class StepPart {
 public:
-    explicit StepPart(CallContext& context) noexcept : ctx_(context) {}
+    StepPart(CallContext& context, const AnswerBuilder& answers) noexcept : ctx_(context), answers_(answers) {}
 
-    /// `fields` is the line with the request's business fields, or empty.
-    void adopt(std::string_view fields);
+    void adopt(StepRun::Id id);
+    bool is_step() const noexcept { return parent_ != nullptr; }
 
-    // ---- a request with steps
+    /// Returns true once if the journal says that the step has a result. A begin could replace its expired record.
+    bool must_replay() noexcept { return std::exchange(must_replay_, false); }
+    /// Returns nothing if an operator has let the step run again. `claim` re-creates a record that is gone, and
+    /// points into `call`. It blocks.
+    std::optional<Answer> replay(const std::function<BeginRequest()>& claim, const std::shared_ptr<const void>& call);
 
-    /// Returns true if the begin has found an unfinished request. The next begin then takes it over.
-    bool resumes(const BeginOutcome& outcome);
-    /// Takes the count of attempts in the record that this call has claimed.
-    void claimed(std::uint64_t attempts) noexcept;
-    bool take_over() noexcept { return std::exchange(take_over_, false); }
-    bool resumed() const noexcept { return ctx_.execution.steps && ctx_.execution.steps->resumed(); }
-    /// True if a retry would resume the request of this UNKNOWN record.
-    bool is_unfinished(const Record& record, StoreMillis now) const;
-    /// Makes the finish leave a request with effects unfinished, and not free. It then points into this object.
-    void complete(FinishRequest& request);
-
-    // ---- a step
-
-    /// Set if the request's attempt may have been replaced. Ask after the step's claim, so that a successor sees it.
+    /// `took_over`: the earlier attempt of this record may have had no end.
+    void claimed(bool took_over) noexcept;
+    /// Enters the claimed step in its request's journal. The handler may run only if it succeeds. It blocks.
+    Result<void> prepare();
     std::optional<Error> reason_not_to_start() const;
+    void complete(FinishRequest& request) const noexcept;
     /// Tells the request how the step has ended.
     void report(const AttemptResult& result, Answer& answer) noexcept;
 
 private:
-    std::optional<payload::StoredSteps> resumable_steps(const Record& record, StoreMillis now) const;
+    Answer replay_failure(const StepRun::Entry& entry) const;
+    Answer hold_lost_step(const BeginRequest& claim, Deadline deadline, const std::shared_ptr<const void>& call) const;
     StepRun::Ending ending_of(const AttemptResult& result, const Answer& answer) const;
 
     CallContext& ctx_;
+    const AnswerBuilder& answers_;
     std::shared_ptr<ExecutionState> parent_;
-    std::string mark_;
-    std::uint8_t take_overs_ = 0;
-    bool take_over_ = false;
-    bool purged_ = false;
+    StepRun::Id id_ = 0;
+    bool must_replay_ = false;
+    /// An earlier try may have had the effect, so a failure of this one is no evidence that there is none.
+    bool repeats_unknown_try_ = false;
 };
 
 }  // namespace nebis::runtime

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/policy.hpp"
+#include "nebis/store.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// The journal of an open request with steps: which steps it has started, and which failures it has acted on.
+///
+/// An attempt writes it as the response of the request's record, before each step's handler. A take-over clears that
+/// column, so the new claim carries the journal behind its line of details. The format is a list of `size:bytes` items.
+/// Readers ignore further items at the end of a list.
+namespace nebis::payload {
+
+struct JournalEntry {
+    /// The letters are stored.
+    enum class State : char {
+        not_started = 'n',  ///< such an entry is not written
+        started = 's',      ///< only the step's record tells how it ended
+        finished = 'd',
+        refused = 'r',
+        failed = 'f',           ///< it had no effect, and may run again
+        failed_for_good = 'g',  ///< another step has started since, so `failure` is its result
+    };
+    /// How the last attempt differed from this entry.
+    enum class Difference : char { none = '-', skipped = 's', arguments = 'a' };
+
+    std::string name, item;
+    StepKind kind = StepKind::ordered;
+    State state = State::not_started;
+    Difference difference = Difference::none;
+    bool may_be_skipped = false;  ///< an operator has accepted that
+    bool wrote_nothing = false;
+    std::string arguments = {};  ///< a digest; empty if any arguments fit
+    Response failure = {};
+    std::vector<std::string> failure_types = {};  ///< of a C++ exception: its own type, and then its bases
+
+    /// Returns "charge", or "ship[item]".
+    std::string label() const { return item.empty() ? name : name + "[" + item + "]"; }
+};
+
+struct StepJournal {
+    std::uint32_t attempt = 0;                  ///< the attempt of the record that may use this copy from its claim
+    bool complete = true;                       ///< false: steps may have started that have no entry
+    bool undoing = false;                       ///< the callback for abandoned requests has started to undo it
+    std::vector<std::string> first_names = {};  ///< the steps that the first attempt declared
+    std::string stop_reason = {};               ///< why the last attempt was stopped; it names no item
+    std::string last_exception = {};            ///< the type that ended the last attempt, if no step has started since
+    std::vector<JournalEntry> entries = {};
+
+    /// Lets the next attempt differ as the last one did. Returns false if there is nothing to accept.
+    bool accept_difference();
+};
+
+std::string encode_journal(const StepJournal& journal);
+std::optional<StepJournal> decode_journal(std::string_view bytes);
+
+Response journal_response(const StepJournal& journal);
+bool is_journal(const Response& response) noexcept;
+
+/// Reads the journal of a whole, opened record that still has its details. It is incomplete if the record has none,
+/// like those of release 0.4.0.
+StepJournal read_journal(const Record& record);
+
+}  // namespace nebis::payload

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a Call adds to the protocol for steps: resuming a request, keeping its journal, and replaying a step.
+#include "base/this_thread.hpp"
+#include "runtime/call/call.hpp"
+
+#include <utility>
+
+namespace nebis::runtime {
+namespace {
+
+/// When to look again at a request that another attempt is about to take over.
+constexpr std::int64_t take_over_millis = 100;
+
+}  // namespace
+
+/// Runs work that waits for the store, on a thread that may wait.
+Call::Next Call::with_store_thread(const std::function<Next()>& work) {
+    if (blocking()) return work();
+    try {
+        ctx_.engine->journal_threads.post([self = shared_from_this(), work] {
+            base::is_engine_thread = true;
+            self->resume(work);
+        });
+        return std::nullopt;
+    } catch (const std::exception&) {  // without a thread, this one waits
+    }
+    return work();
+}
+
+Call::Next Call::resume_request(BeginOutcome outcome) {
+    return with_store_thread([this, outcome = std::move(outcome)]() -> Next {
+        const auto reserved = resume_.reserve(*outcome.record, outcome.now, to_deadline(action_.until));
+        if (!reserved)
+            return not_begun(Error(ErrorKind::unavailable, reserved.error().message(), reserved.error().detail()),
+                             false);
+        if (*reserved) return begin(action_);
+        BeginOutcome busy;
+        busy.kind = BeginOutcome::Kind::in_progress;
+        busy.version = outcome.record->version;
+        busy.remaining_millis = take_over_millis;
+        busy.now = outcome.now;
+        return begun(std::move(busy));
+    });
+}
+
+Call::Next Call::prepare_steps() {
+    must_prepare_steps_ = false;
+    const auto work = [this]() -> Next {
+        Result<void> prepared = step_.is_step() ? step_.prepare() : resume_.prepare();
+        const bool atomic = action_.kind == Action::Kind::run_atomic;
+        if (!prepared)
+            return refuse_start(atomic ? Event::Kind::atomic_ended : Event::Kind::handled, std::move(prepared).error());
+        ctx_.now = Clock::now();
+        return atomic ? run_atomic(action_) : run_handler(action_);
+    };
+    const bool uses_store = !action_.unprotected && (step_.is_step() || resume_.resumed());
+    return uses_store ? with_store_thread(work) : work();
+}
+
+void Call::replay_step() {
+    enter_drain_latch();
+    (void)with_store_thread([this]() -> Next {
+        std::optional<Answer> answer;
+        try {
+            answer = step_.replay(
+                [this] {
+                    return begin_request(
+                        {.kind = Action::Kind::begin, .until = millis_of(ctx_.now + ctx_.settings().budget)});
+                },
+                shared_from_this());
+        } catch (const std::exception& fault) {
+            answer = out_of_resources_answer(*ctx_.engine, fault, false);
+        }
+        ctx_.now = Clock::now();
+        answer ? end_with(*std::move(answer)) : begin_work();
+        return std::nullopt;
+    });
+}
+
+}  // namespace nebis::runtime
