@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A checkout with three effects. The first attempt stops after the charge, and the retry continues there.
+// A checkout with a second bank, a declined card and a refund. A retry continues where an attempt has stopped.
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
@@ -8,12 +8,39 @@
 
 #include <iostream>
 #include <string>
-#include <vector>
 
 namespace {
 
-void reserve_stock(const std::string& product) { std::cout << "reserving " << product << '\n'; }
-void grant_points(long order) { std::cout << "granting points for order " << order << '\n'; }
+long look_up_price(long /*order*/) { return 100; }
+void reserve_stock(long order) { std::cout << "reserving order " << order << '\n'; }
+void release_stock(long order) { std::cout << "releasing order " << order << '\n'; }
+void refund_payment(const std::string& payment) { std::cout << "refunding " << payment << '\n'; }
+
+std::string charge_at_a(long order, long amount) {
+    if (order == 1) {
+        std::cout << "bank A is down\n";
+        throw nebis::NotExecuted("no connection");
+    }
+    if (order == 2) {
+        std::cout << "the card is declined\n";
+        throw nebis::Rejected("declined", 402);
+    }
+    std::cout << "bank A charges " << amount << '\n';
+    return "payment A";
+}
+
+std::string charge_at_b(long /*order*/, long amount) {
+    std::cout << "bank B charges " << amount << '\n';
+    return "payment B";
+}
+
+void ship_order(long order) {
+    if (order == 3) {
+        std::cout << "the shipper is down\n";
+        throw nebis::NotExecuted("no shipper");
+    }
+    std::cout << "shipping order " << order << '\n';
+}
 
 std::string charge_card(long order, nebis::Execution& step) {
     std::cout << "charging order " << order << " with a key of " << step.key().size() << " digits\n";
@@ -22,26 +49,59 @@ std::string charge_card(long order, nebis::Execution& step) {
 
 void check_out_blocking(const nebis::Engine& engine) {
     // [blocking]
-    const nebis::Policy policy{.operation = "checkout", .key = "#order", .steps = {"reserve", "charge", "points"}};
+    const nebis::Policy policy{.operation = "checkout",
+                               .key = "#order",
+                               .steps = {"price", "reserve", "bankA", "bankB", "ship", "refund", "release"}};
+    const auto price =
+        engine.step(policy, {.operation = "price", .step_kind = nebis::StepKind::lookup}, &look_up_price);
     const auto reserve = engine.step(policy, {.operation = "reserve"}, &reserve_stock);
-    const auto charge = engine.step(policy, {.operation = "charge"}, &charge_card);
-    const auto points = engine.step(policy, {.operation = "points"}, &grant_points);
-    const auto checkout =
-        engine.idempotent(policy, nebis::args("order", "products"),
-                          [=](long order, const std::vector<std::string>& products, nebis::Execution& request) {
-                              for (const std::string& product : products)
-                                  reserve.of(request, product)(product);  // one item each
-                              std::string receipt = charge(request, order);
-                              points(request, order);
-                              return receipt;
-                          });
+    const auto bank_a = engine.step(policy, {.operation = "bankA"}, &charge_at_a);
+    const auto bank_b = engine.step(policy, {.operation = "bankB"}, &charge_at_b);
+    const auto ship = engine.step(policy, {.operation = "ship"}, &ship_order);
+    const auto refund = engine.step(policy, {.operation = "refund"}, &refund_payment);
+    const auto release = engine.step(policy, {.operation = "release"}, &release_stock);
+
+    const auto checkout = engine.idempotent(policy, nebis::args("order"), [=](long order, nebis::Execution& request) {
+        const long amount = price(request, order);
+        reserve(request, order);
+        std::string payment;
+        try {
+            try {
+                payment = bank_a(request, order, amount);
+            } catch (const nebis::NotExecuted&) {
+                payment = bank_b(request, order, amount);
+            }
+            ship(request, order);
+        } catch (const std::exception&) {  // a declined card, or no shipper
+            if (!payment.empty()) refund(request, payment);
+            release(request, order);
+            throw;
+        }
+        return payment;
+    });
     // [/blocking]
 
+    // [abandoned]
+    const auto watch = nebis::on_abandoned(checkout, [=](const nebis::AbandonedRequest& request) {
+        if (request.can_resume && request.age < std::chrono::hours(1)) return nebis::AbandonedAction::resume;
+        if (request.is_done("ship")) return nebis::AbandonedAction::resume;
+        for (const char* bank : {"bankA", "bankB"})
+            if (request.is_done(bank)) refund(request.undo(), request.find(bank)->value<std::string>());
+        if (request.is_done("reserve")) release(request.undo(), std::stol(request.request.text("/order").value()));
+        return nebis::AbandonedAction::end;
+    });
+    // [/abandoned]
+
     // [test]
-    nebis::fakes::fail_step(engine, "checkout.charge", nebis::fakes::StepFault::after).value();
-    if (!checkout.call(7, {"tea", "cake"}).value) std::cout << "interrupted\n";
-    std::cout << checkout(7, {"tea", "cake"}) << '\n';  // only grants the points
+    nebis::fakes::fail_step(engine, "checkout.bankB", nebis::fakes::StepFault::after).value();
+    if (!checkout.call(1).value) std::cout << "interrupted\n";
+    const std::string payment = checkout(1);  // only ships
     // [/test]
+    std::cout << payment << '\n';
+
+    for (const long order : {2, 3})
+        if (const nebis::Answer answer = checkout.call(order).answer; answer.rejected)
+            std::cout << "refused: " << answer.response.body << '\n';
 }
 
 template <class Charge>

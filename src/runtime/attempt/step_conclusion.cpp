@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the end of a handler means for a request with steps. Its effects are those of its steps, so they decide.
+#include "public/refusals.hpp"
 #include "runtime/attempt/step_run.hpp"
 
 #include <algorithm>
@@ -41,12 +42,20 @@ bool StepRun::has_effects() const {
 }
 
 /// True if a step that matters is unknown, or can be tried again.
-bool StepRun::has_open_step() const {
-    return std::ranges::any_of(journal_.entries, [](const Entry& entry) {
+bool StepRun::has_open_step(const FailureDescription& failure) const {
+    // A failure that was replayed as another type may have missed the `catch` that tries a failed step again.
+    const bool may_miss_catch = !failure.own_types.empty() && std::ranges::any_of(called_, [](const Called& called) {
+        const bool replayed = called.state_before == State::refused || called.state_before == State::failed_for_good;
+        return replayed && !called.ending.failure.type.empty() && !can_replay_failure(called.ending.failure.type);
+    });
+    for (std::size_t i = 0; i < called_.size(); ++i) {
+        const Entry& entry = journal_.entries[i];
         const bool has_result =
             entry.state == State::finished || entry.state == State::refused || entry.state == State::failed_for_good;
-        return !has_result && entry.kind != StepKind::optional;
-    });
+        if (has_result || entry.kind == StepKind::optional) continue;
+        if (called_[i].ending.seen != Seen::nothing || may_miss_catch) return true;
+    }
+    return false;
 }
 
 /// Returns the step whose failure or refusal the handler has passed on: itself, a copy, or nested in another exception.
@@ -92,13 +101,13 @@ StepRun::Conclusion StepRun::classify_by_rules(const std::exception_ptr& thrown,
     // A refused refund must not end the request that it was to undo.
     if (undoes_) return {failure.is_rejection && !source ? std::move(listed) : Classification()};
     if (source && called_[*source].ending.seen == Seen::refusal) {
-        if (has_open_step()) return {{}, postpone("a step was refused, but another one has no result yet")};
+        if (has_open_step(failure)) return {{}, postpone("a step was refused, but another one has no result yet")};
         if (is_terminal(listed.status)) return {std::move(listed)};
         const bool is_foreign = failure.own_types.empty();
         return {{RecordStatus::rejected, is_foreign ? failure.refusal : called_[*source].ending.failure.refusal}};
     }
     if (is_terminal(listed.status)) return {std::move(listed)};
-    if (has_open_step() || interrupted_ || !has_effects()) return {};
+    if (has_open_step(failure) || interrupted_ || !has_effects()) return {};
     const bool ends =
         source ? journal_.entries[*source].state == State::failed_for_good : repeats_after_final_failure(failure);
     return {ends ? refusal_after_failure(std::move(failure), request) : Classification()};

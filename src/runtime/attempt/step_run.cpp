@@ -121,7 +121,7 @@ bool StepRun::must_be_replayed(std::size_t index, const Entry* next) const {
     const bool unknown = entry.state == State::started || called.found.lost;
     if (!unknown && (entry.state != State::finished || entry.may_be_skipped || undoes_)) return false;
     if (!next || next->kind == StepKind::ordered) return true;
-    if (next->kind != StepKind::independent) return false;
+    if (next->kind == StepKind::optional) return false;
     if (called.found.removed) return true;  // `next` may be its new name
     const bool was_added = std::ranges::count(journal_.first_names, next->name) == 0;
     return entry.kind == StepKind::ordered && !was_added;
@@ -131,6 +131,7 @@ std::optional<Error> StepRun::check_skipped_steps(const Entry* next) {
     std::optional<std::size_t> first;
     for (std::size_t i = 0; i < called_.size(); ++i) {
         if (!must_be_replayed(i, next)) continue;
+        if (undoes_ && called_[i].found.lost) return stop("the record of " + name_of(i) + " is gone");
         if (undoes_) return postpone("the request cannot be undone while " + name_of(i) + " has no certain outcome");
         first = first.value_or(i);
         Entry& entry = journal_.entries[i];
@@ -153,6 +154,7 @@ std::optional<Error> StepRun::check_call(std::size_t index) {
     const bool compares = (entry.state == State::started || entry.state == State::finished) &&
                           entry.kind != StepKind::optional && !entry.arguments.empty();
     if (!compares || entry.arguments == called_[index].arguments) return std::nullopt;
+    if (auto error = check_uncertain_steps(&entry)) return error;  // that may be why they differ
     if (enforces()) entry.difference = Entry::Difference::arguments;
     return stop("a retry called " + name_of(index) + " with other arguments");
 }

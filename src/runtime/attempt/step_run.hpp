@@ -186,7 +186,7 @@ private:
     Conclusion classify_by_rules(const std::exception_ptr& thrown, const Request* request);
     bool repeats_after_final_failure(const FailureDescription& failure);
     bool has_effects() const;
-    bool has_open_step() const;
+    bool has_open_step(const FailureDescription& failure) const;
     bool enforces() const noexcept { return stored_.enforced && tracking_.write; }
     payload::StepMark worst_mark() const;
 

@@ -220,16 +220,14 @@ TEST_F(Steps, each_item_of_a_loop_runs_once_in_any_order) {
     EXPECT_THAT(failure_of(ship({std::string(257, 'x')})), HasSubstr("more than 256 bytes"));
 }
 
-TEST_F(Steps, a_request_is_held_once_its_finished_steps_may_have_expired) {
+TEST_F(Steps, a_request_resumes_after_the_retention_of_its_finished_steps) {
     const Shop service = shop();
     interrupt(service, "charge", StepFault::after);
     clock_.advance(23h);
     interrupt(service, "points", StepFault::before);
-    clock_.advance(1h - 19s);
-    EXPECT_EQ(service.run_all().outcome, Outcome::outcome_unknown);
-    EXPECT_EQ(shop({"reserve", "charge", "points"}, {}, "record-expire-hours: 48").run_all().outcome,
-              Outcome::outcome_unknown);
-    EXPECT_THAT(effects_, ElementsAre("reserve", "charge"));
+    clock_.advance(25h);
+    EXPECT_EQ(service.run_all().response.body, "reserve;charge;points;");
+    EXPECT_THAT(effects_, ElementsAre("reserve", "charge", "points"));
 }
 
 TEST_F(Steps, changed_code_resumes_only_if_it_has_all_the_earlier_steps) {
