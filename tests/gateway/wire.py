@@ -168,6 +168,21 @@ class Connection:
         return self.send(head("HTTP/1.1 200 OK", fields))
 
 
+SERVICE_PORTS = set()
+
+
+def bind_service(port):
+    """Port 0 gives one that no earlier service had, because a gateway knows a service's records by its address."""
+    while True:
+        listener = socket.socket()
+        listener.bind(("127.0.0.1", port))
+        bound = listener.getsockname()[1]
+        if port or bound not in SERVICE_PORTS:
+            SERVICE_PORTS.add(bound)
+            return listener
+        listener.close()
+
+
 class Service:
     """Records every request and passes it to `handler(connection, request)`, on one thread for each connection.
 
@@ -179,8 +194,7 @@ class Service:
         self.reads_body = True  # False: the handler gets the request after its head
         self.idle_seconds = None  # closes a connection that is idle for this long
         self.requests, self.connections, self.lock, self.tls = [], [], threading.Lock(), tls
-        self.listener = socket.socket()
-        self.listener.bind(("127.0.0.1", port))
+        self.listener = bind_service(port)
         self.port = self.listener.getsockname()[1]
         self.url = f"http{'s' if tls else ''}://127.0.0.1:{self.port}"
         if listening:
