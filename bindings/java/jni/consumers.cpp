@@ -16,11 +16,6 @@ struct JavaConsumer {
     jmethodID is_running = nullptr, review = nullptr, resend = nullptr;
 };
 
-template <class Target>
-Target* from_handle(jlong handle) {
-    return reinterpret_cast<Target*>(handle);  // NOLINT(performance-no-int-to-ptr): Java keeps handles as numbers
-}
-
 /// Returns 0 if the method returns false or throws.
 int call_consumer(void* context, jmethodID JavaConsumer::*method, nebis_review* review = nullptr) {
     const auto& consumer = *static_cast<const JavaConsumer*>(context);

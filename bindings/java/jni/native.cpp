@@ -61,6 +61,8 @@ nebis_request read_request(Reader& in, nebis_request& received) {
     request.field_count = fields.size();
     request.parent = as_call(in.number());
     request.item = in.bytes();
+    request.step_arguments = in.bytes();
+    request.saved_arguments = in.bytes();
     if (in.number() == 0) return request;
     received.size = sizeof received;
     for (nebis_bytes* part :
@@ -84,6 +86,7 @@ nebis_result read_result(Reader& in) {
     result.response.body = in.bytes();
     result.not_stored = static_cast<int>(in.number());
     result.exception_types = in.names();
+    result.failed_step = static_cast<std::uint64_t>(in.number());
     return result;
 }
 
@@ -119,7 +122,7 @@ void resolve(void* context, const nebis_question* question, nebis_resolution* re
 // NOLINTBEGIN(readability-identifier-naming): JNI prescribes these names
 extern "C" {
 
-JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 8; }
+JNIEXPORT jint Java_io_nebis_jni_Native_interfaceVersion(JNIEnv*, jclass) { return 9; }
 
 JNIEXPORT jint Java_io_nebis_jni_Native_apiVersion(JNIEnv*, jclass) { return static_cast<jint>(nebis_api_version()); }
 
@@ -333,6 +336,7 @@ JNIEXPORT jbyteArray Java_io_nebis_jni_Native_answer(JNIEnv* env, jclass, jlong 
             .response(answer->outcome == NEBIS_OUTCOME_FRESH ? nebis_response{} : answer->response);
         out.number(answer->rejected).bytes(answer->refusal_type).number(answer->not_stored).number(answer->recorded);
         out.number(answer->produced).number(answer->retry_after_millis).bytes(answer->message).bytes(answer->problem);
+        out.number(answer->step_id).number(answer->not_executed);
         return out.array(env);
     });
 }

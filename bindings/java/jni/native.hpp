@@ -6,6 +6,11 @@
 /// What the files with native methods share.
 namespace nebis::jni {
 
+template <class Target>
+Target* from_handle(jlong handle) {
+    return reinterpret_cast<Target*>(handle);  // NOLINT(performance-no-int-to-ptr): Java keeps handles as numbers
+}
+
 /// A JNI function that fails here leaves its own exception pending.
 inline void throw_in_java(JNIEnv* env, nebis_status status, const char* code, const char* message) {
     if (env->ExceptionCheck() == JNI_TRUE) return;

@@ -9,11 +9,11 @@ spring:
 
 nebis:
   idempotent:
-    defaults: "0.4"
-    http.unbound-names: [X-Pause]   # anonymous callers are told apart by their headers, and this one changes
+    defaults: "0.5"
+    http.unbound-names: [X-Pause, X-Pause-Id]   # anonymous callers are told apart by their headers, and these change
     datasources:
       primary:
         create-schema: true
 
-bank:
+partners:
   url: http://127.0.0.1:9000

@@ -24,7 +24,8 @@ public enum Behaviour {
     RUNS_ASPECTS_BEFORE_REPLAY(Defaults.V0_3),
     REQUIRES_EFFECTS(Defaults.V0_4),
     USES_DECLARED_REPEAT_RULES(Defaults.V0_4),
-    REQUIRES_STORE_CHOICE(Defaults.V0_4);
+    REQUIRES_STORE_CHOICE(Defaults.V0_4),
+    ENFORCES_STEP_RULES(Defaults.V0_5);
 
     private final Defaults since;
 

@@ -7,7 +7,7 @@ package io.nebis.jni;
  */
 final class Native {
     /** The version of this interface; the library must report the same. */
-    static final int VERSION = 8;
+    static final int VERSION = 9;
 
     private Native() { }
 
@@ -136,4 +136,13 @@ final class Native {
     static native void finishAsync(long call, byte[] result);
 
     static native void cancel(long call);
+
+    static native void reportStep(long call, int stepId, int report);
+
+    static native void beginUndo(long call);
+
+    /** Returns a handle for {@link #freeAbandonedCallback}. */
+    static native long onAbandoned(long operation, NativeAbandonedCallback callback);
+
+    static native void freeAbandonedCallback(long callback);
 }

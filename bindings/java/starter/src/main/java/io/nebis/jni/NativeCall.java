@@ -111,6 +111,22 @@ public final class NativeCall implements AutoCloseable {
         runBlocking(() -> Native.endTransaction(handle(), ending.ordinal(), failure == null ? null : failure.pack()));
     }
 
+    /** Tells a request about one of its steps. It does nothing once the request has ended. */
+    public void reportStep(int stepId, StepReport report) {
+        try {
+            runLocked(() -> Native.reportStep(handle(), stepId, report.ordinal()));
+        } catch (NativeException e) {
+            if (e.status() != Status.MISUSE) {
+                throw e;
+            }
+        }
+    }
+
+    /** Lets an abandoned request start steps, and end, without a replay of its finished steps. */
+    public void beginUndo() {
+        runBlocking(() -> Native.beginUndo(handle()));
+    }
+
     /** Frees the call. One that has not ended gets an unknown outcome. */
     @Override
     public void close() {

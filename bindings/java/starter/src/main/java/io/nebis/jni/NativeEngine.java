@@ -4,6 +4,7 @@ package io.nebis.jni;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongFunction;
@@ -22,6 +23,7 @@ public final class NativeEngine implements AutoCloseable {
     private final List<Host> hosts;
     private final AtomicInteger users = new AtomicInteger();
     private final Map<NativeResolver, Long> resolvers = new ConcurrentHashMap<>();
+    private final List<Long> abandonedCallbacks = new CopyOnWriteArrayList<>();
     /** Guards the creation of {@code queue}. */
     private final Object queueLock = new Object();
     private volatile ReadyQueue queue;
@@ -184,9 +186,14 @@ public final class NativeEngine implements AutoCloseable {
         Native.close(handle);
         hosts.forEach(Host::close);
         resolvers.values().forEach(Native::freeResolver);
+        abandonedCallbacks.forEach(Native::freeAbandonedCallback);
         if (queue != null) {
             queue.close();
         }
+    }
+
+    void onAbandoned(long operation, NativeAbandonedCallback callback) {
+        useBlocking(unused -> abandonedCallbacks.add(Native.onAbandoned(operation, callback)));
     }
 
     /** Call it inside {@link #use}. */

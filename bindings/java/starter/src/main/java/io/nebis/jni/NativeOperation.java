@@ -85,4 +85,9 @@ public final class NativeOperation {
             return null;
         });
     }
+
+    /** From now on, the operation's requests are stored, and the callback is asked about the unfinished ones. */
+    public void onAbandoned(NativeAbandonedCallback callback) {
+        engine.onAbandoned(handle, callback);
+    }
 }

@@ -34,6 +34,8 @@ public final class Request {
     private int senderFlags;
     private NativeCall parent;
     private String item;
+    private String stepArguments;
+    private byte[] savedArguments;
 
     /** Sets the key of an operation that was registered with "own-key". */
     public Request key(String value) {
@@ -165,6 +167,18 @@ public final class Request {
         return this;
     }
 
+    /** Sets what must be the same when a retry calls this step. */
+    public Request stepArguments(String digest) {
+        stepArguments = digest;
+        return this;
+    }
+
+    /** Sets what the callback for abandoned requests needs to run this request again. */
+    public Request savedArguments(byte[] value) {
+        savedArguments = value;
+        return this;
+    }
+
     /** Passes the packed request to a function. A step's parent stays allocated until that returns. */
     <T> T packFor(Function<byte[], T> function) {
         return parent == null ? function.apply(pack()) : parent.asParent(handle -> function.apply(pack(handle)));
@@ -187,7 +201,7 @@ public final class Request {
         out.text(key).text(method).text(path).text(query).text(contentType)
                 .bytes(body).headers(headers).text(principal).text(tenant).text(requestId).flag(arguments)
                 .text(previousPrincipal).text(previousTenant).number(flags).headers(fields).number(parentHandle)
-                .text(item).flag(received != null);
+                .text(item).text(stepArguments).bytes(savedArguments).flag(received != null);
         if (received != null) {
             out.text(received.method).text(received.path).text(received.query).text(received.contentType)
                     .bytes(received.body).flag(received.arguments);

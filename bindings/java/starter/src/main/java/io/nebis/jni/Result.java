@@ -10,8 +10,20 @@ import java.util.List;
  * @param response for a failure, the status and message of a refusal
  * @param notStored the effect happened, but the value could not be encoded
  * @param exceptionTypes the exception's class name, then those of its supertypes
+ * @param failedStep the {@link Answer#stepId} of the step whose exception made the request fail, or 0
  */
-public record Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes) {
+public record Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes,
+                     int failedStep) {
+    /** Creates a result that no step has caused. */
+    public Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes) {
+        this(certainty, response, notStored, exceptionTypes, 0);
+    }
+
+    /** Returns a copy whose response has more headers. */
+    public Result with(List<Header> headers) {
+        return new Result(certainty, response.with(headers), notStored, exceptionTypes, failedStep);
+    }
+
     /** Returns a success with its response. */
     public static Result done(Response response) {
         return new Result(Certainty.DONE, response, false, List.of());
@@ -30,6 +42,7 @@ public record Result(Certainty certainty, Response response, boolean notStored, 
 
     byte[] pack() {
         return new Packer(128 + response.body().length).number(certainty.ordinal()).number(response.status())
-                .headers(response.headers()).bytes(response.body()).flag(notStored).names(exceptionTypes).array();
+                .headers(response.headers()).bytes(response.body()).flag(notStored).names(exceptionTypes)
+                .number(failedStep).array();
     }
 }

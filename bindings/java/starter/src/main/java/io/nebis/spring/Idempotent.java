@@ -34,6 +34,12 @@ public @interface Idempotent {
      */
     String[] steps() default {};
 
+    /**
+     * For a method with {@link #steps}: the name of the {@link AbandonedCallback} bean that finishes or undoes the
+     * requests whose clients do not retry. The method's arguments are then stored. It needs {@code defaults: "0.5"}.
+     */
+    String onAbandoned() default "";
+
     /** A SpEL expression for the key, such as {@code #request.orderId + ':' + #request.userId}. */
     String keyExpression() default "";
 

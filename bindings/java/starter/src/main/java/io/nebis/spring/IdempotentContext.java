@@ -3,6 +3,7 @@ package io.nebis.spring;
 
 import io.nebis.jni.Attempt;
 import io.nebis.spring.support.CurrentAttempt;
+import java.util.concurrent.Executor;
 
 /** The attempt that an {@link Idempotent} method is running. It may be passed to other threads. */
 public interface IdempotentContext {
@@ -35,4 +36,12 @@ public interface IdempotentContext {
      * or exception, nothing is stored, and a retry runs.
      */
     default void markNotExecuted() { }
+
+    /**
+     * Returns an executor whose tasks may call this request's steps. Wait for them before the request's method returns.
+     * Steps that run at the same time need {@code kind = "independent"}.
+     */
+    default Executor stepExecutor(Executor threads) {
+        return task -> threads.execute(() -> CurrentAttempt.runWith(this, task));
+    }
 }

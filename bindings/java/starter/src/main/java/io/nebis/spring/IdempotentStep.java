@@ -12,7 +12,7 @@ import org.springframework.core.annotation.AliasFor;
  * Makes a bean's method one of the {@link Idempotent#steps} of a request. It runs once for that request, and a retry
  * gets its stored value. Call it directly from the request's method: on its thread, or as a part of its Mono.
  *
- * <p>Its operation is {@code <bizType>.<step>}. Its arguments are neither hashed nor stored.
+ * <p>Its operation is {@code <bizType>.<step>}. A replay also restores what it changed in its arguments.
  * {@link IdempotentContext#attempt} has a key for another system, which is the same in every attempt.
  */
 @Documented
@@ -26,6 +26,24 @@ public @interface IdempotentStep {
 
     /** For a step in a loop: a SpEL expression that tells its calls apart, such as {@code #line.sku}. */
     String item() default "";
+
+    /**
+     * What waits for the step's outcome.
+     *
+     * <ul>
+     * <li>"ordered", the default: every later step, and the end of the request.
+     * <li>"independent": the same, except for other independent steps. They may run in parallel.
+     * <li>"optional": nothing. Use it for a best-effort mail.
+     * <li>"lookup": the step has no effect, so it runs again after a crash. It needs no {@link #effects}.
+     * </ul>
+     */
+    String kind() default "";
+
+    /**
+     * SpEL expressions for the values that must be the same in a retry, such as {@code #cart.id}. By default, all
+     * arguments count. With {@code {}}, none does.
+     */
+    String[] arguments() default "*";
 
     /** See {@link Idempotent#effects}. With "database" and {@code @Transactional}, the step runs exactly once. */
     @AliasFor(annotation = Idempotent.class)

@@ -2,6 +2,7 @@
 package io.nebis.spring;
 
 import io.nebis.jni.Attempt;
+import java.util.concurrent.Executor;
 
 /** The context of code that runs without protection. */
 enum NoAttempt implements IdempotentContext {
@@ -15,5 +16,10 @@ enum NoAttempt implements IdempotentContext {
     @Override
     public boolean holdsLease() {
         return true;
+    }
+
+    @Override
+    public Executor stepExecutor(Executor threads) {
+        return threads;
     }
 }

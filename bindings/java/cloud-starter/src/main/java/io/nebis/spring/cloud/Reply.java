@@ -3,6 +3,7 @@ package io.nebis.spring.cloud;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.nebis.spring.guess.Envelopes;
+import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -35,7 +36,9 @@ record Reply(int status, String problem, String retryAfter, boolean replayed, bo
                 && Integer.parseInt(length) <= MAX_BYTES && body.length < Integer.parseInt(length)
                 && headers.apply("Content-Encoding") == null;
         boolean failed = status >= 400 || cutOff || Envelopes.isFailure(json);
-        return new Reply(status, word.find() ? word.group(1) : "", headers.apply("Retry-After"),
+        String problem = word.find() ? word.group(1) : "";
+        boolean unfinished = status == 503 && "true".equals(headers.apply(UnfinishedRequest.HEADER));
+        return new Reply(status, unfinished ? "unfinished" : problem, headers.apply("Retry-After"),
                 "true".equals(headers.apply("Idempotency-Replayed")), failed);
     }
 
@@ -45,12 +48,13 @@ record Reply(int status, String problem, String retryAfter, boolean replayed, bo
 
     /** A service's own exception handler may replace the problem document, but keeps the status and Retry-After. */
     boolean isInProgress() {
-        return "in-progress".equals(problem) || "fenced-off".equals(problem)
+        return "in-progress".equals(problem) || "fenced-off".equals(problem) || "unfinished".equals(problem)
                 || problem.isEmpty() && status == 409 && retryAfter != null;
     }
 
     boolean isUnknown() {
-        return List.of("outcome-unknown", "handler-failed", "upstream-failed", "upstream-timeout").contains(problem);
+        return List.of("outcome-unknown", "handler-failed", "upstream-failed", "upstream-timeout", "stopped")
+                .contains(problem);
     }
 
     /** Returns whether the response says nothing about an earlier request with the key. */

@@ -165,6 +165,15 @@ class ClientsTest {
 
     @ParameterizedTest
     @EnumSource
+    void anUnfinishedRequestIsContinuedUntilItIsStopped(Kind client) {
+        Bank.problem(503, "unfinished");
+        Bank.problem(409, "stopped");
+        attempt(() -> assertThatThrownBy(() -> client.pay("tea")).isInstanceOf(OutcomeUnknownException.class));
+        assertThat(Bank.keyPattern()).isEqualTo("aa");
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void anUnknownOutcomeBlocksTheEnclosingKey(Kind client) {
         Bank.problem(409, "outcome-unknown");
         work = () -> client.pay("tea");

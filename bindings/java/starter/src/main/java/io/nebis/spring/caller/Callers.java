@@ -39,6 +39,10 @@ public final class Callers implements IdempotentCallerResolver {
 
     /** With {@code acceptsText}, a user object without an id is named by its own {@code toString()}. */
     public Found find(boolean acceptsText) {
+        Caller recorded = RecordedCaller.current();
+        if (recorded != null) {
+            return new Found(recorded, recorded, recorded);
+        }
         if (bean != null && !(bean instanceof SecurityCaller)) {
             Caller declared = new Caller(bean.principal(), bean.tenant());
             return new Found(declared, declared, declared.tenant() != null ? declared

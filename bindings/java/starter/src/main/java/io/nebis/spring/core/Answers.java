@@ -14,6 +14,7 @@ import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
 import io.nebis.spring.web.ControllerExchange;
+import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -60,20 +61,26 @@ final class Answers {
 
     /** Is called for each exception that leaves the method. Under the earlier rules, {@link #deliver} does less. */
     void protectStatus(Throwable failure, Invocation invocation) {
-        if (method.usesDeclaredRepeatRules() && failure instanceof IdempotentException refusal
+        boolean isOpen = invocation.unfinished() != null || failure instanceof IdempotentException own
+                && own.getHttpResponse() != null && own.getHttpResponse().header(UnfinishedRequest.HEADER) != null;
+        if (isOpen && kind == MethodKind.CONTROLLER) {
+            invocation.request().setHeader(UnfinishedRequest.HEADER, "true"); // also for the application's handlers
+        }
+        if (invocation.unfinished() != null) {
+            invocation.request().protectStatus(invocation.unfinished());
+        } else if (method.usesDeclaredRepeatRules() && failure instanceof IdempotentException refusal
                 && refusal.getHttpResponse() != null) {
             invocation.request().protectStatus(refusal);
         }
     }
 
-    /** Is called when an attempt's own exception, which may be null, has been recorded and goes to its caller. */
+    /** Is called when the exception of a method that is no step has been recorded and goes to its caller. */
     void noteOwnFailure(Throwable failure, NativeCall call, Invocation invocation) {
-        if (failure != null && call.answer().rejected()) {
-            invocation.refused(failure);
-        }
-        // A step's exception gets the response of its request: that one step was not executed says too little.
-        if (failure instanceof IdempotentException own && invocation.caller() == null) {
+        if (failure instanceof IdempotentException own) {
             own.initHttpResponse(call.httpResponse());
+        }
+        if (!method.steps().isEmpty() && UnfinishedRequest.isOpen(call.answer())) {
+            invocation.leftUnfinished(new UnfinishedRequest(call.answer(), call.httpResponse(), failure));
         }
     }
 
@@ -114,8 +121,8 @@ final class Answers {
     }
 
     /** Returns what to send instead of a controller's own response, unless that was recorded. */
-    Optional<Response> inPlaceOf(Response sent, NativeCall call) {
-        if (call.answer().outcome() != Outcome.FRESH) {
+    Optional<Response> inPlaceOf(Response sent, NativeCall call, boolean accepted) {
+        if (!accepted) {
             return Optional.of(httpResponse(call));
         }
         return Optional.ofNullable(call.answer().recorded() ? null : call.httpResponse().header("Idempotency-Status"))
@@ -127,11 +134,14 @@ final class Answers {
         Outcome outcome = answer.outcome();
         boolean replayed = outcome == Outcome.REPLAYED;
         boolean finished = replayed || outcome == Outcome.DUPLICATE;
+        if (invocation.stepCall() != null) {
+            invocation.stepCall().answered(answer);
+            if (replayed) {
+                return new StepReplay(method, invocation.stepCall(), answer).deliver();
+            }
+        }
         if (replayed && !answer.notStored()) {
             return replay(call, invocation);
-        }
-        if (replayed && invocation.caller() != null && values.isVoid() && !answer.rejected()) {
-            return null;  // a step that was settled without a value
         }
         // A listener that returns acknowledges its message, which is right only if the work is finished.
         Object acknowledgment = ListenerResults.acknowledgment(values.valueClass());
@@ -184,7 +194,6 @@ final class Answers {
         if (refusal instanceof IdempotentException own && answer.rejected()) {
             own.initHttpResponse(call.httpResponse());
         }
-        invocation.refused(refusal);
         throw refusal;
     }
 

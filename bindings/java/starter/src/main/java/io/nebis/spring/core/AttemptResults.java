@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Answer;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
+import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeRules;
+import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentException;
@@ -14,6 +17,7 @@ import io.nebis.spring.effects.Verdict;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
+import io.nebis.spring.web.UnfinishedRequest;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -35,6 +39,10 @@ final class AttemptResults {
     private final ResultRules rules;
     private final Invocation invocation;
     private final Supplier<Writes> writes;
+    /** Null unless the method is a step. */
+    private final StepCall stepCall;
+    /** Null unless the method has steps. */
+    private final CalledSteps steps;
     private final Map<Result, Provisional> provisional = Collections.synchronizedMap(new IdentityHashMap<>(2));
     private volatile boolean ran;
     /** Retry advice has called the method again after a run that may have had an external effect. */
@@ -43,7 +51,6 @@ final class AttemptResults {
     /** What the method itself last threw. Advice, such as a fallback, may replace it. */
     private volatile Throwable thrown;
     private volatile Throwable nestedFailure;
-    private volatile Throwable stepRefusal;
 
     /** {@code writes} is asked only if the method's writes are watched. */
     AttemptResults(ProtectedMethod method, Invocation invocation, Supplier<Writes> writes) {
@@ -51,6 +58,8 @@ final class AttemptResults {
         this.invocation = invocation;
         this.writes = method.contract().watchesWrites() ? writes : () -> Writes.UNWATCHED;
         rules = method.contract().rules();
+        stepCall = invocation.stepCall();
+        steps = method.steps().isEmpty() ? null : new CalledSteps();
     }
 
     /** The method itself starts. Throws if it must not. */
@@ -79,8 +88,29 @@ final class AttemptResults {
         nestedFailure = failure;
     }
 
-    void stepRefused(Throwable refusal) {
-        stepRefusal = refusal;
+    CalledSteps calledSteps() {
+        return steps;
+    }
+
+    /** Returns whether the caller gets the method's value or, if it is not null, its exception. */
+    boolean isAccepted(Answer answer, Throwable failure) {
+        if (answer.outcome() != Outcome.FRESH) {
+            return false;
+        }
+        if (failure != null || !method.needsAcceptance() || !UnfinishedRequest.isOpen(answer)) {
+            return true;
+        }
+        // A request that marks itself tells its client of the failure. A listener would acknowledge its message.
+        return markedNotExecuted && method.kind() != MethodKind.LISTENER && "unfinished".equals(answer.problem());
+    }
+
+    /** The method's value or, if it is not null, its exception has been recorded and goes to the caller. */
+    void delivering(NativeCall call, Throwable failure) {
+        if (stepCall != null) {
+            stepCall.ran(call.answer(), failure, writes.get());
+        } else if (failure != null) {
+            method.answers().noteOwnFailure(failure, call, invocation);
+        }
     }
 
     void markNotExecuted() {
@@ -94,6 +124,9 @@ final class AttemptResults {
     /** Encodes a value. */
     Result success(Object value) {
         Result result = method.stored().success(value);
+        if (stepCall != null) {
+            return method.requests().stepArguments().withChanges(result, stepCall.changes());
+        }
         return result.notStored() ? result : Result.done(stamp(result.response()));
     }
 
@@ -118,19 +151,30 @@ final class AttemptResults {
     Result ofValue(Object value, Result success) {
         Throwable hidden = thrown;
         if (hidden != null && decidesWhenHidden(hidden)) {
-            return ofFailure(hidden);
+            return ofFailure(hidden, () -> success);
         }
         boolean replacesFailure = hidden != null && method.classifier().allowsRelease(hidden, isNested(hidden));
         return decide(success, rules.ofValue(value, success.response(), replacesFailure));
     }
 
     Result ofFailure(Throwable failure) {
+        return ofFailure(failure, null);
+    }
+
+    /** {@code replacement} encodes the value that advice has returned in place of the exception, or is null. */
+    private Result ofFailure(Throwable failure, Supplier<Result> replacement) {
         Throwable hidden = thrown;
         Throwable deciding = hidden != null && chosen(failure) == null && decidesWhenHidden(hidden) ? hidden : failure;
         Certainty chosen = chosen(deciding);
+        int failedStep = steps == null ? 0 : steps.failedStep(deciding);
+        if (chosen == null && failedStep != 0) {
+            // The engine frees the key only if no step has had an effect.
+            chosen = deciding instanceof NotExecutedException ? Certainty.NOT_EXECUTED : Certainty.UNLISTED;
+        }
         Result result = new Result(Certainty.UNLISTED, stamp(method.exceptions().encode(failure)), false,
-                FailureClassifier.typeNames(deciding));
-        return decide(result, chosen != null ? Verdict.always(chosen) : rules.ofFailure(deciding, isNested(deciding)));
+                FailureClassifier.typeNames(deciding), failedStep);
+        return decide(carrying(result, replacement),
+                chosen != null ? Verdict.always(chosen) : rules.ofFailure(deciding, isNested(deciding)));
     }
 
     Result ofCommittedFailure(Throwable failure) {
@@ -139,10 +183,11 @@ final class AttemptResults {
     }
 
     /** The caller gets a value, but the transaction was rolled back. */
-    Result ofRollback(Certainty unwatched) {
+    Result ofRollback(Certainty unwatched, Supplier<Result> success) {
         Throwable hidden = thrown;
-        return hidden != null && decidesWhenHidden(hidden) ? ofFailure(hidden)
-                : decide(Result.failed(unwatched, "the transaction was rolled back"), rules.ofRollback(unwatched));
+        return hidden != null && decidesWhenHidden(hidden) ? ofFailure(hidden, success)
+                : decide(carrying(Result.failed(unwatched, "the transaction was rolled back"), success),
+                        rules.ofRollback(unwatched));
     }
 
     Result ofUndecidedTransaction() {
@@ -150,14 +195,28 @@ final class AttemptResults {
                 rules.ofUndecidedTransaction());
     }
 
-    static Result notStarted() {
-        return Result.failed(Certainty.NOT_EXECUTED, "the method was not called");
+    /** Advice, such as an open circuit breaker, has answered with the exception or, if that is null, with the value. */
+    Result notStarted(Object value, Throwable failure) {
+        if (stepCall != null && failure != null) {
+            return new Result(Certainty.NOT_EXECUTED, method.exceptions().encode(failure), false,
+                    FailureClassifier.typeNames(failure));
+        }
+        return carrying(Result.failed(Certainty.NOT_EXECUTED, "the method was not called"), () -> success(value));
     }
 
     /** Returns the final form of a result, by what the attempt has written until now. */
     Result review(Result result) {
         Provisional made = provisional.get(result);
-        return made == null ? result : with(made.verdict().given(writes.get()), made.result());
+        Result reviewed = made == null ? result : with(made.verdict().given(writes.get()), made.result());
+        if (stepCall != null) {
+            stepCall.recording(reviewed);
+        }
+        return reviewed;
+    }
+
+    /** Adds the value that a step's request gets despite the failure. {@code success} encodes it, or is null. */
+    private Result carrying(Result failure, Supplier<Result> success) {
+        return stepCall == null || success == null ? failure : CarriedValue.attach(failure, success.get());
     }
 
     private Result decide(Result result, Verdict byRules) {
@@ -180,11 +239,15 @@ final class AttemptResults {
     }
 
     private Certainty chosen(Throwable failure) {
-        return failure == stepRefusal ? Certainty.REJECTED : method.classifier().chosen(failure, isNested(failure));
+        return steps != null && steps.isRefusal(failure) ? Certainty.REJECTED
+                : method.classifier().chosen(failure, isNested(failure));
     }
 
     /** An exception that already has its response has left another protected method, on whatever thread. */
     private boolean isNested(Throwable failure) {
+        if (steps != null && steps.threw(failure)) {
+            return true;
+        }
         return failure == nestedFailure || failure instanceof IdempotentException own && own.getHttpResponse() != null
                 && (method.effects().isDeclared() || ProtectedMethod.returnsMono(method.method()));
     }
@@ -202,12 +265,14 @@ final class AttemptResults {
         return method.replayRules().stamp(response, invocation);
     }
 
-    private static Result with(Certainty certainty, Result result) {
-        if (result.certainty() != Certainty.DONE || certainty == Certainty.DONE) {
-            return new Result(certainty, result.response(), result.notStored(), result.exceptionTypes());
+    private Result with(Certainty certainty, Result result) {
+        boolean isExceptionOfStep = stepCall != null && ExceptionCodec.isException(result.response());
+        if (result.certainty() != Certainty.DONE || certainty == Certainty.DONE || isExceptionOfStep) {
+            return new Result(certainty, result.response(), result.notStored(), result.exceptionTypes(),
+                    result.failedStep());
         }
         // The engine logs a failure's text, which must not be a response body.
-        return Result.failed(certainty, certainty == Certainty.NOT_EXECUTED ? "the method had no effect"
-                : "the method returned the status " + result.response().status());
+        return carrying(Result.failed(certainty, certainty == Certainty.NOT_EXECUTED ? "the method had no effect"
+                : "the method returned the status " + result.response().status()), () -> result);
     }
 }

@@ -63,8 +63,9 @@ final class BeanResolver extends NativeResolver {
 
     /** Returns the name of an operation's resolver bean or plug-in, or null. */
     static String nameOf(Idempotent annotation, OperationPolicy policy, Collaborators shared) {
-        if (!policy.steps().isEmpty() && annotation.outcomeResolver().isEmpty() && !policy.isOwn(SETTING)) {
-            return null; // a general resolver serves the steps
+        boolean hasNoEffect = !policy.steps().isEmpty() || policy.isLookup();
+        if (hasNoEffect && annotation.outcomeResolver().isEmpty() && !policy.isOwn(SETTING)) {
+            return null; // a general resolver serves the steps that have effects
         }
         if (annotation.outcomeResolver().isEmpty() || policy.inSection(SETTING) != null) {
             return policy.requested(SETTING);

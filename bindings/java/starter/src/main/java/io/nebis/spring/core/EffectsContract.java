@@ -7,6 +7,7 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.ExternalRules;
 import io.nebis.spring.effects.R2dbcWatcher;
 import io.nebis.spring.effects.ResultRules;
+import io.nebis.spring.effects.StepRequestRules;
 import io.nebis.spring.guess.GuessedRules;
 import java.util.List;
 
@@ -27,9 +28,10 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
 
     static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
         return switch (policy.effects()) {
-            case DATABASE -> new EffectsContract(policy.effects(), new DatabaseRules(), true);
+            case DATABASE -> new EffectsContract(policy.effects(), new DatabaseRules(method.isStep()), true);
             // The watch shows whether a rollback of the caller's transaction would lose rows of this method.
-            case EXTERNAL -> new EffectsContract(policy.effects(), new ExternalRules(),
+            case EXTERNAL -> new EffectsContract(policy.effects(),
+                    policy.steps().isEmpty() ? new ExternalRules() : new StepRequestRules(),
                     obstacle(method, shared) == null);
             case UNDECLARED -> guessed(method, policy, shared);
         };

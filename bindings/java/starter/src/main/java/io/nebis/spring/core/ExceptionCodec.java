@@ -3,6 +3,8 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.json.Instances;
@@ -19,6 +21,7 @@ import java.util.Base64;
 import java.util.List;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.springframework.util.ClassUtils;
 
 /**
  * Stores a final exception with its message and its own fields, such as an error code, and builds it again. The
@@ -35,6 +38,7 @@ final class ExceptionCodec {
     private final ValueJson json;
     private final ClassLoader loader;
     private final boolean writesOldFormat;
+    private final boolean keepsType;
 
     ExceptionCodec(ValueJson json, ClassLoader loader) {
         this(json, loader, false);
@@ -42,6 +46,12 @@ final class ExceptionCodec {
 
     /** The old format is the application's JSON, which release 0.2.0 reads. */
     ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat) {
+        this(json, loader, writesOldFormat, false);
+    }
+
+    /** With {@code keepsType}, a field that cannot be stored is left out, so that the same catch block runs. */
+    ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat, boolean keepsType) {
+        this.keepsType = keepsType;
         this.writesOldFormat = writesOldFormat;
         this.json = json;
         this.loader = loader;
@@ -51,11 +61,18 @@ final class ExceptionCodec {
         return stored.header(CLASS) != null;
     }
 
+    /** Returns whether {@link #decode} has returned a RejectedException in place of the stored class. */
+    static boolean isStandIn(Throwable decoded, Response stored) {
+        return decoded.getClass() == RejectedException.class
+                && !List.of("", RejectedException.class.getName()).contains(stored.header(CLASS));
+    }
+
     Response encode(Throwable failure) {
         boolean errorResponse = HttpValues.isErrorResponse(failure.getClass());
         List<Header> headers = new ArrayList<>(List.of(new Header(CLASS, failure.getClass().getName())));
         try {
-            headers.addAll(errorResponse ? List.of() : encodeFields(failure, !writesOldFormat));
+            headers.addAll(keepsType ? encodeReadableFields(failure)
+                    : errorResponse ? List.of() : encodeFields(failure, !writesOldFormat));
         } catch (IOException | ReflectiveOperationException | RuntimeException e) {
             LOG.debug("A replay of " + failure.getClass().getName() + " will be a RejectedException", e);
             headers.set(0, new Header(CLASS, ""));
@@ -73,12 +90,30 @@ final class ExceptionCodec {
         Class<?> type = name == null ? null : Supertypes.loadSubtype(name, Throwable.class, loader);
         if (type != null) {
             try {
-                return HttpValues.isErrorResponse(type) ? HttpValues.errorResponse(stored) : rebuild(type, stored);
+                boolean hasFields = stored.header(FIELD + "status") != null && stored.header(FIELD + "body") != null;
+                return HttpValues.isErrorResponse(type) && !hasFields ? HttpValues.errorResponse(stored)
+                        : rebuild(type, stored);
             } catch (IOException | ReflectiveOperationException | RuntimeException e) {
                 LOG.warn("Cannot rebuild " + name + " for a duplicate, which gets a RejectedException instead", e);
             }
         }
         return new RejectedException(isError(stored.status()) ? stored.status() : 422, stored.text());
+    }
+
+    /** Creates an exception for a refusal that an operator has settled. It has the message, but no fields. */
+    Throwable create(Class<?> type, Response settled) {
+        if (type == NotExecutedException.class) {
+            return new NotExecutedException(settled.text());
+        }
+        if (type == RejectedException.class || Modifier.isAbstract(type.getModifiers())) {
+            return decode(settled);
+        }
+        Response refusal = encode(decode(settled));
+        List<Header> headers = new ArrayList<>(List.of(new Header(CLASS, type.getName())));
+        if (IdempotentException.class.isAssignableFrom(type)) {
+            headers.addAll(refusal.headers()); // the problem type and the status
+        }
+        return decode(new Response(refusal.status(), headers, refusal.body()));
     }
 
     private static boolean isError(int status) {
@@ -93,9 +128,7 @@ final class ExceptionCodec {
             if (value == null) {
                 continue;
             }
-            String text = value instanceof Enum<?> constant
-                    ? constant.getDeclaringClass().getName() + "#" + constant.name()
-                    : Base64.getEncoder().encodeToString(write(value, field, failure.getClass(), byFields));
+            String text = encodeField(value, field, failure.getClass(), byFields);
             size += text.length();
             if (size > MOST_FIELD_BYTES) {
                 if (byFields) {
@@ -108,13 +141,40 @@ final class ExceptionCodec {
         return headers;
     }
 
+    private List<Header> encodeReadableFields(Throwable failure) {
+        Class<?> type = failure.getClass();
+        List<Header> headers = new ArrayList<>(List.of(ValueCodec.BY_FIELDS));
+        for (Field field : fields(type)) {
+            try {
+                Object value = field.get(failure);
+                String text = value == null ? null : encodeField(value, field, type, true);
+                if (text != null && text.length() <= MOST_FIELD_BYTES
+                        && ClassUtils.isAssignableValue(field.getType(), decodeField(text, field, type))) {
+                    headers.add(new Header(FIELD + field.getName(), text));
+                }
+            } catch (IOException | ReflectiveOperationException | RuntimeException e) {
+                LOG.debug("A replay of " + type.getName() + " will not have its field " + field.getName(), e);
+            }
+        }
+        return headers;
+    }
+
+    private String encodeField(Object value, Field field, Class<?> owner, boolean byFields) throws IOException {
+        return value instanceof Enum<?> constant ? constant.getDeclaringClass().getName() + "#" + constant.name()
+                : Base64.getEncoder().encodeToString(write(value, field, owner, byFields));
+    }
+
+    private Object decodeField(String text, Field field, Class<?> owner)
+            throws IOException, ReflectiveOperationException {
+        return text.contains("#") ? constant(text) : read(Base64.getDecoder().decode(text), field, owner);
+    }
+
     private Throwable rebuild(Class<?> type, Response stored) throws IOException, ReflectiveOperationException {
         Throwable failure = instantiate(type, stored.body().length == 0 ? null : stored.text());
         for (Field field : fields(type)) {
             String text = stored.header(FIELD + field.getName());
             if (text != null) {
-                field.set(failure, text.contains("#") ? constant(text)
-                        : read(Base64.getDecoder().decode(text), field, type));
+                field.set(failure, decodeField(text, field, type));
             }
         }
         return failure;

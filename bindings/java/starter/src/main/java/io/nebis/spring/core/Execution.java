@@ -45,6 +45,11 @@ public interface Execution {
         return Result.failed(certainty, "the transaction was rolled back");
     }
 
+    /** The same, if the caller gets this value. A step's request gets it again in a retry. */
+    default Result rolledBack(Certainty certainty, Object value) {
+        return rolledBack(certainty);
+    }
+
     /** Returns the result for a transaction that may or may not have committed. */
     default Result undecided() {
         return Result.failed(Certainty.UNKNOWN, "it is not known whether the transaction committed");

@@ -102,7 +102,7 @@ final class FailureClassifier {
     }
 
     /** The engine spells Java's names with "::". */
-    private static Set<String> names(NativeOperation operation, String... keys) {
+    static Set<String> names(NativeOperation operation, String... keys) {
         List<String> names = new ArrayList<>();
         for (String key : keys) {
             for (String name : ProtectedMethod.list(operation, key)) {

@@ -79,6 +79,11 @@ public class IdempotentConfiguration {
     }
 
     @Bean
+    static ContextReadiness nebisContextReadiness() {
+        return new ContextReadiness();
+    }
+
+    @Bean
     ApplicationSettings nebisApplicationSettings(BeanFactory beans) {
         return new ApplicationSettings(beans);
     }

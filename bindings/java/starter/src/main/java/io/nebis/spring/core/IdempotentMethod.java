@@ -44,4 +44,14 @@ public interface IdempotentMethod {
 
     /** Returns the effective mode, such as "atomic"; null during {@link TransactionStrategy#plan}. */
     String mode();
+
+    /** Returns whether the method is a step, whose value is stored even if it wrote nothing. */
+    default boolean isStep() {
+        return false;
+    }
+
+    /** Returns whether the engine may refuse the method's value because of its steps, so that the caller must wait. */
+    default boolean needsAcceptance() {
+        return false;
+    }
 }

@@ -71,6 +71,7 @@ final class IdempotentPostProcessor implements SmartInstantiationAwareBeanPostPr
                     throw StartupChecks.refusal(method, "the bean '" + name + "' has no proxy, probably because a "
                             + "BeanPostProcessor needs it; inject it there with @Lazy", null);
                 }
+                methods.noteBean(type, name);
                 methods.register(method, type);
             }
         }

@@ -5,6 +5,7 @@ import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
+import io.nebis.spring.web.UnfinishedRequest;
 import java.lang.reflect.Method;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -19,7 +20,8 @@ final class Invocation implements IdempotentInvocation {
     private RequestBuilder.Built built;
     private RuntimeException buildFailure;
     private volatile ReplayRules.Arrival arrival;
-    private StepCaller caller;
+    private StepCall stepCall;
+    private volatile UnfinishedRequest unfinished;
 
     Invocation(ProtectedMethod owner, MethodInvocation target, InboundRequest request, ControllerExchange exchange,
                boolean nested) {
@@ -32,7 +34,7 @@ final class Invocation implements IdempotentInvocation {
 
     static Invocation ofStep(ProtectedMethod step, MethodInvocation target, StepCaller caller) {
         Invocation invocation = new Invocation(step, target, CurrentRequest.get(), null, true);
-        invocation.caller = caller;
+        invocation.stepCall = new StepCall(step, caller, target.getArguments());
         return invocation;
     }
 
@@ -41,15 +43,17 @@ final class Invocation implements IdempotentInvocation {
     }
 
     /** Returns null unless the method is a step. */
-    StepCaller caller() {
-        return caller;
+    StepCall stepCall() {
+        return stepCall;
     }
 
-    /** The method has ended for good with this exception. If it is a step, its request ends with it too. */
-    void refused(Throwable refusal) {
-        if (caller != null) {
-            caller.stepRefused(refusal);
-        }
+    /** Returns null unless the method's exception has left a request with steps open. */
+    UnfinishedRequest unfinished() {
+        return unfinished;
+    }
+
+    void leftUnfinished(UnfinishedRequest answer) {
+        unfinished = answer;
     }
 
     ProxyMethodInvocation target() {
@@ -92,7 +96,7 @@ final class Invocation implements IdempotentInvocation {
     Invocation copy(boolean inAttempt) {
         Invocation copy = new Invocation(owner, target, request, exchange, nested || inAttempt);
         copy.built = built;
-        copy.caller = caller;
+        copy.stepCall = stepCall;
         copy.buildFailure = buildFailure;
         return copy;
     }
@@ -105,6 +109,7 @@ final class Invocation implements IdempotentInvocation {
         if (built == null) {
             built = owner.requests().build(this);
             built.request().message(owner.currentMessage());
+            owner.abandoned().ifPresent(requests -> built.request().savedArguments(requests.save(arguments())));
         }
         return built;
     }

@@ -6,7 +6,6 @@ import io.nebis.jni.Attempt;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
 import io.nebis.jni.NativeCall;
-import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
@@ -16,6 +15,7 @@ import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.reactive.ReactiveTransactions;
 import io.nebis.spring.web.ControllerExchange;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -115,8 +115,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
     }
 
     @Override
-    public void stepRefused(Throwable refusal) {
-        results.stepRefused(refusal);
+    public CalledSteps calledSteps() {
+        return results.calledSteps();
     }
 
     @Override
@@ -130,7 +130,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
             return Mono.empty();
         }
         if (exchange != null) {
-            exchange.capture(method.stored().maxResponseBytes());
+            exchange.capture(method.stored().maxCapturedBytes());
         }
         // Aspects look for their invocation on the thread.
         return AuthorizedMonoAdvice.through(invocation.target().getMethod(), () -> subscription.caller().call(() ->
@@ -176,6 +176,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
             // The caller may change the value before its transaction ends.
             Result success = failure == null ? results.success(value) : null;
             awaitsTransaction = true;
+            Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::endsLater);
             transaction.thenRun(() -> finish(() -> resultOf(value, failure, () -> success), () -> null));
             subscription.emit(own);
         } else if (failure == null && exchange != null && subscribed) {
@@ -190,24 +191,27 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
 
     /** A declared method that has no open write does not wait for its caller's transaction. */
     private boolean isIndependentOfCaller() {
-        if (method.effects().isDeclared() && method.contract().watchesWrites() && !effects.hasOpenWrites()) {
+        boolean hasNoOpenWrite =
+                method.effects().isDeclared() && method.contract().watchesWrites() && !effects.hasOpenWrites();
+        if (hasNoOpenWrite || method.needsAcceptance()) {
             transaction = CompletableFuture.completedFuture(Ending.COMMITTED);
         }
         return transaction.isDone();
     }
 
     private Mono<Object> ownOrAnswer(Mono<Object> own, Throwable failure) {
-        if (call.call().answer().outcome() != Outcome.FRESH) {
+        if (!results.isAccepted(call.call().answer(), failure)) {
             return subscription.answer(call.call(), failure);
         }
-        method.answers().noteOwnFailure(failure, call.call(), invocation);
+        results.delivering(call.call(), failure);
         return own;
     }
 
     private void finishWithResponse(Object value, Response sent, Function<Response, Result> rendered) {
         finish(() -> resultOf(value, null, () -> rendered.apply(sent)), () -> {
             if (sent != null && sent.body() != null) {
-                method.answers().inPlaceOf(sent, call.call()).ifPresent(exchange::respondWith);
+                method.answers().inPlaceOf(sent, call.call(), results.isAccepted(call.call().answer(), null))
+                        .ifPresent(exchange::respondWith);
             }
             return null;
         });
@@ -230,7 +234,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
 
     private Result resultOf(Object value, Throwable failure, Supplier<Result> success) {
         if (!called) {
-            return AttemptResults.notStarted();
+            return results.notStarted(value, failure);
         }
         if (running.get() > 0) {
             return Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono");
@@ -245,7 +249,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
         // A declared method that rolls its own transaction back has still chosen its value.
         boolean undone = ending == Ending.ROLLED_BACK && !(ownsTransaction && method.effects().isDeclared());
         if (!subscribed || undone || effects.savepointRollbacks() != savepointRollbacks) {
-            return results.ofRollback(Certainty.UNLISTED);
+            return results.ofRollback(Certainty.UNLISTED, success);
         }
         return results.ofValue(value, success.get());
     }

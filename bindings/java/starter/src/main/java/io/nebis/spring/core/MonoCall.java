@@ -7,7 +7,6 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.Outcome;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.StepFault;
 import io.nebis.spring.caller.ReactiveCaller;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.reactive.ContextCallers;
@@ -18,7 +17,6 @@ import io.nebis.spring.web.InboundRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.aopalliance.intercept.MethodInvocation;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.core.scheduler.Scheduler;
@@ -62,15 +60,6 @@ final class MonoCall {
                     .flatMap(caller -> Mono.create(sink -> new MonoCall(method,
                             invocationFor(method, assembled, caller, context), caller, sink, scheduler).start()))
                     .doOnError(failure -> MonoAttempt.leaving(context, failure));
-        });
-    }
-
-    /** Returns the Mono for a call of a step. {@code onThread} is the attempt on the calling thread, or null. */
-    static Object ofStep(StepMethod step, MethodInvocation target, Object onThread) {
-        return Mono.deferContextual(context -> {
-            Invocation invocation = step.begin(target, context.getOrDefault(IdempotentContext.class, onThread));
-            return ((Mono<?>) of(invocation.owner(), invocation))
-                    .doOnSuccess(value -> invocation.owner().reach(StepFault.AFTER));
         });
     }
 
@@ -121,7 +110,7 @@ final class MonoCall {
     private static Invocation invocationFor(ProtectedMethod method, Invocation assembled, ReactiveCaller caller,
                                             ContextView context) {
         boolean nested = context.hasKey(IdempotentContext.class);
-        if (caller == ReactiveCaller.NONE || assembled.caller() != null) {
+        if (caller == ReactiveCaller.NONE || assembled.stepCall() != null) {
             return assembled.copy(nested);
         }
         InboundRequest request = caller.request() != null ? caller.request() : assembled.request();

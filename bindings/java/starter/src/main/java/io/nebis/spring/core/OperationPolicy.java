@@ -49,6 +49,7 @@ final class OperationPolicy {
         steps = Arrays.stream(annotation.steps()).map(placeholders).toList();
         put("steps", String.join(",", steps));
         put("step-of", parent == null ? "" : parent.name);
+        put("step-kind", parent == null ? "" : Step.annotationOf(method).kind());
         put("key-from-header", annotation.keyFromHeader());
         put("key-from-token", annotation.keyFromToken());
         put("key-generator", annotation.keyGenerator());
@@ -124,6 +125,10 @@ final class OperationPolicy {
         return steps;
     }
 
+    boolean isLookup() {
+        return "lookup".equals(annotated.get("step-kind"));
+    }
+
     boolean isOwn(String key) {
         return inSection(key) != null || annotated.containsKey(key);
     }
@@ -193,6 +198,10 @@ final class OperationPolicy {
 
     /** Also sets what follows from the effects. A general setting yields to the method's own mode. */
     private DeclaredEffects chooseEffects() {
+        if (isLookup()) {
+            annotated.putIfAbsent("mode", "execute");
+            return DeclaredEffects.EXTERNAL; // every value is stored, and the engine decides about failures
+        }
         DeclaredEffects chosen = DeclaredEffects.parse(requested(EFFECTS));
         String mode = Objects.toString(requested("mode"), "").strip().toLowerCase(Locale.ROOT);
         boolean contradicts = switch (chosen) {

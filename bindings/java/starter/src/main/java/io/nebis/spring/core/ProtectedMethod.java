@@ -62,6 +62,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     private final ListenerMethod listener;
     /** Null unless the method is a step. */
     private final Step step;
+    /** Null without {@code onAbandoned}. */
+    private final AbandonedRequests abandoned;
     private volatile AdviceChain advice;
 
     ProtectedMethod(Method method, Class<?> targetClass, Collaborators shared, Step step) {
@@ -73,7 +75,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         kind = MethodKind.of(method, targetClass);
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
                 shared.beans()::resolveEmbeddedValue, step == null ? null : step.parent().policy);
-        StartupChecks.checkSteps(this);
+        StepChecks.check(this, shared.beans());
         EffectsContract.check(this, shared);
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
         requests = new RequestBuilder(this, MethodKind.forKeys(method), policy, shared);
@@ -97,7 +99,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         requests.registered(operation);
         plan.registered(operation);
 
-        exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(), policy.writesOldFormats());
+        exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(), policy.writesOldFormats(),
+                step != null);
         classifier = new FailureClassifier(operation, policy.effects().isDeclared(),
                 shared.extension(policy, "exception-classifier", IdempotentExceptionClassifier.class));
         answers = new Answers(this, !"return".equals(operation.setting("duplicate-handler")) ? null
@@ -112,6 +115,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         if (listener != null) {
             shared.beans().getBeanProvider(Subscriptions.class).ifAvailable(all -> all.add(listener));
         }
+        abandoned = annotation.onAbandoned().isEmpty() ? null : new AbandonedRequests(this, shared);
+        abandoned().ifPresent(operation::onAbandoned);
     }
 
     /** Returns the items of a setting. */
@@ -196,6 +201,20 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     /** Returns the names of the steps that the method lists. */
     List<String> steps() {
         return policy.steps();
+    }
+
+    Optional<AbandonedRequests> abandoned() {
+        return Optional.ofNullable(abandoned);
+    }
+
+    @Override
+    public boolean isStep() {
+        return step != null;
+    }
+
+    @Override
+    public boolean needsAcceptance() {
+        return !steps().isEmpty() && has(Behaviour.ENFORCES_STEP_RULES);
     }
 
     Optional<Step> step() {
@@ -339,7 +358,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         if (resolver != null || !annotation.outcomeResolver().isEmpty()) {
             settings.addAll(List.of("on-unknown=ask", BeanResolver.SETTING + "=" + resolverName));
         } else if (effects() == DeclaredEffects.EXTERNAL && policy.requested("profile") != null
-                && policy.requested("on-unknown") == null) {
+                && policy.requested("on-unknown") == null && !policy.isLookup()) {
             settings.add("on-unknown=hold"); // the profile "article" would run the method again
         }
         List<String> all = policy.forEngine(settings);

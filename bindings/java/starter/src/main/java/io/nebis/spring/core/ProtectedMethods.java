@@ -9,13 +9,17 @@ import io.nebis.spring.boot.NebisStartupException;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
+import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
@@ -30,6 +34,7 @@ final class ProtectedMethods {
     private final ConfigurableListableBeanFactory beans;
     private final Map<MethodClassKey, AdvisedMethod> methods = new ConcurrentHashMap<>();
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
+    private final Map<Class<?>, Set<String>> beanNames = new ConcurrentHashMap<>();
     private volatile Boolean enabled;
     private volatile boolean started;
     private volatile Collaborators shared;
@@ -81,6 +86,25 @@ final class ProtectedMethods {
     /** Returns the controller's protected method, or null if Nebis is disabled. */
     ProtectedHandler handler(Method method, Object bean) {
         return isEnabled() && find(method, bean) instanceof ProtectedMethod found ? found : null;
+    }
+
+    void noteBean(Class<?> targetClass, String name) {
+        beanNames.computeIfAbsent(targetClass, unused -> ConcurrentHashMap.newKeySet()).add(name);
+    }
+
+    /** Returns the proxy that protects a method, unless its class has several beans. */
+    Optional<Advised> proxyOf(ProtectedMethod method) {
+        Set<String> names = beanNames.getOrDefault(method.targetClass(), Set.of());
+        Object bean = names.size() == 1 ? beans.getBean(names.iterator().next()) : null;
+        return Stream.iterate(bean, Advised.class::isInstance, AopProxyUtils::getSingletonTarget)
+                .map(Advised.class::cast)
+                .filter(proxy -> Arrays.stream(proxy.getAdvisors()).anyMatch(OuterAdvisor.class::isInstance))
+                .findFirst().filter(proxy -> AopProxyUtils.getSingletonTarget(proxy) != null);
+    }
+
+    /** Returns the method of an operation, or null. */
+    ProtectedMethod named(String operation) {
+        return byName.get(operation);
     }
 
     /** Returns the methods that are registered so far. */

@@ -65,6 +65,8 @@ final class RequestBuilder {
     private final boolean isStep;
     /** Null unless the method is a step in a loop. */
     private final KeySource item;
+    /** Null unless the method is a step. */
+    private final StepArguments stepArguments;
     /** Problems that later defaults refuse. They are reported once the operation is registered. */
     private final Map<Behaviour, String> unenforced = new EnumMap<>(Behaviour.class);
     private NativeOperation operation;
@@ -90,6 +92,7 @@ final class RequestBuilder {
         isStep = method.step().isPresent();
         item = method.step().map(Step::itemExpression).filter(source -> !source.isEmpty())
                 .map(this::parse).orElse(null);
+        stepArguments = isStep ? new StepArguments(method, shared.valueJson().fields(), this::parse) : null;
         ownKey = isStep ? null : chooseKey(method.annotation().keyExpression());
         fields = new BusinessFields(policy, this::parse);
         if (!isStep && MethodKind.of(method.method(), method.targetClass()) == MethodKind.SERVICE) {
@@ -152,6 +155,10 @@ final class RequestBuilder {
 
     private boolean argumentsMissContent() {
         return input.loadsArguments() || bare && parameters.readsRequest();
+    }
+
+    StepArguments stepArguments() {
+        return stepArguments;
     }
 
     BodyUse bodyUse() {
@@ -264,12 +271,18 @@ final class RequestBuilder {
         if (item != null && itemOfLoop == null) {
             throw misconfigured(invocation, "its item is null or empty; give each item an id", null);
         }
-        Request request = new Request().arguments(NO_ARGUMENTS).stepOf(invocation.caller().call(), itemOfLoop);
+        Request request = new Request().arguments(NO_ARGUMENTS)
+                .stepOf(invocation.stepCall().caller().call(), itemOfLoop);
+        try {
+            request.stepArguments(stepArguments.digest(invocation));
+        } catch (EvaluationException e) {
+            throw misconfigured(invocation, "an expression in `arguments` failed: " + e.getMessage(), e);
+        }
         fields.addTo(request, invocation, keyParts);
         return new Built(request, false);
     }
 
-    private KeySource parse(String expression) {
+    private ExpressionKey parse(String expression) {
         return new ExpressionKey(expression, parameters, headers, shared.callers(), shared.expressions());
     }
 

@@ -6,7 +6,6 @@ import io.nebis.jni.Attempt;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
-import io.nebis.jni.Outcome;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
@@ -92,7 +91,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
         }
         try {
             if (exchange != null) {
-                exchange.capture(method.stored().maxResponseBytes());
+                exchange.capture(method.stored().maxCapturedBytes());
             }
             if (inner == null) {
                 invocation.target().setUserAttribute(ATTRIBUTE, this);
@@ -107,6 +106,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
             released.complete(null);
         }
         if (detached) {
+            Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::endsLater);
             if (failure != null) {
                 throw failure;
             }
@@ -160,7 +160,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
 
     @Override
     public Result resultOf(Object value) {
-        return giveUpUnlessStarted() ? AttemptResults.notStarted() : results.ofValue(value, success(value));
+        return giveUpUnlessStarted() ? results.notStarted(value, null) : results.ofValue(value, success(value));
     }
 
     @Override
@@ -175,7 +175,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
 
     @Override
     public Result failure(Throwable failure) {
-        return giveUpUnlessStarted() ? AttemptResults.notStarted() : results.ofFailure(failure);
+        return giveUpUnlessStarted() ? results.notStarted(null, failure) : results.ofFailure(failure);
     }
 
     @Override
@@ -185,7 +185,14 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
 
     @Override
     public Result rolledBack(Certainty certainty) {
-        return giveUpUnlessStarted() ? AttemptResults.notStarted() : results.ofRollback(certainty);
+        return giveUpUnlessStarted() ? Result.failed(Certainty.NOT_EXECUTED, "the method was not called")
+                : results.ofRollback(certainty, null);
+    }
+
+    @Override
+    public Result rolledBack(Certainty certainty, Object value) {
+        return giveUpUnlessStarted() ? results.notStarted(value, null)
+                : results.ofRollback(certainty, () -> results.success(value));
     }
 
     @Override
@@ -315,8 +322,8 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
     }
 
     @Override
-    public void stepRefused(Throwable refusal) {
-        results.stepRefused(refusal);
+    public CalledSteps calledSteps() {
+        return results.calledSteps();
     }
 
     @Override
@@ -341,6 +348,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
         try {
             results.starting();
             Object value = method.plan().runInside(this, target);
+            Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::checkEntities);
             method.reach(StepFault.IN);
             return value;
         } catch (Throwable t) {
@@ -363,7 +371,8 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
         try (call) {
             call.finish(review(results.ofValue(returned, afterRendering.apply(sent))));
             if (sent != null && sent.body() != null) {
-                method.answers().inPlaceOf(sent, call).ifPresent(exchange::respondWith);
+                method.answers().inPlaceOf(sent, call, results.isAccepted(call.answer(), null))
+                        .ifPresent(exchange::respondWith);
             }
         }
     }
@@ -382,14 +391,14 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
         if (answer == null && failure == null) {
             throw new IllegalStateException(method.plan().getClass().getName() + " did not end its call");
         }
-        if (answer != null && answer.outcome() != Outcome.FRESH && !(failure instanceof Error)) {
+        if (answer != null && !results.isAccepted(answer, failure) && !(failure instanceof Error)) {
             return false;
+        }
+        if (answer != null) {
+            results.delivering(call, failure);
         }
         if (failure == null) {
             return true;
-        }
-        if (answer != null) {
-            method.answers().noteOwnFailure(failure, call, invocation);
         }
         throw failure;
     }

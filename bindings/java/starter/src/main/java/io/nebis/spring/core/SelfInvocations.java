@@ -28,7 +28,8 @@ final class SelfInvocations {
             "4555555556655566555445656544444444444444444444343433333232344444444444444444444101011113255566643232"
             + "3232323232323232444433333332323245453344553434441331133333322222222454333232344444444445444344334433";
 
-    record Call(String caller, Method callee) { }
+    /** {@code from} is null unless the caller is one of the methods that are searched for. */
+    record Call(String caller, Method from, Method callee) { }
 
     private record Stack(int height, BitSet self) { }
 
@@ -69,7 +70,8 @@ final class SelfInvocations {
                                                  String[] thrown) {
                     String caller = className + "." + name.replaceFirst("^lambda\\$(.*)\\$\\d+$", "$1") + "()";
                     return (access & (Opcodes.ACC_STATIC | Opcodes.ACC_BRIDGE)) != 0 ? null
-                            : new Tracker(caller, inner, Type.getDescriptor(owner));
+                            : new Tracker(caller, inner ? null : targets.get(name + type), inner,
+                                    Type.getDescriptor(owner));
                 }
             }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
         } catch (IOException | IllegalArgumentException e) {
@@ -80,6 +82,7 @@ final class SelfInvocations {
     /** Follows the operand stack to tell {@code this.pay()} from {@code self.pay()}. */
     private final class Tracker extends MethodVisitor {
         private final String caller;
+        private final Method from;
         private final boolean inner;
         private final String beanType;
         private final Map<Label, Stack> jumps = new HashMap<>();
@@ -87,9 +90,10 @@ final class SelfInvocations {
         private BitSet self = new BitSet();
         private int height;
 
-        Tracker(String caller, boolean inner, String beanType) {
+        Tracker(String caller, Method from, boolean inner, String beanType) {
             super(SpringAsmInfo.ASM_VERSION);
             this.caller = caller;
+            this.from = from;
             this.inner = inner;
             this.beanType = beanType;
         }
@@ -204,7 +208,7 @@ final class SelfInvocations {
         private void note(String signature, int taken) {
             Method callee = targets.get(signature);
             if (callee != null && height >= taken && self.get(height - taken)) {
-                found.add(new Call(caller, callee));
+                found.add(new Call(caller, from, callee));
             }
         }
 

@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.core.KotlinDetector;
@@ -68,21 +67,6 @@ final class StartupChecks {
         String fault = fault(method, type);
         if (fault != null) {
             throw refusal(method, fault, null);
-        }
-    }
-
-    static void checkSteps(ProtectedMethod method) {
-        if (method.step().isPresent() && method.kind() != MethodKind.SERVICE) {
-            throw new IllegalArgumentException("a controller or listener cannot be a step; move the step to a service");
-        }
-        if (method.step().isPresent() && method.needsEffects()) {
-            throw new IllegalArgumentException("a step says what it changes; set effects = \"database\" if that is "
-                    + "only rows, and otherwise effects = \"external\"");
-        }
-        if (!method.steps().isEmpty() && Stream.of("io.seata", "org.apache.seata")
-                .anyMatch(seata -> method.hasAnnotation(seata + ".spring.annotation.GlobalTransactional"))) {
-            throw new IllegalArgumentException("it has steps, which a rollback would undo; move @GlobalTransactional "
-                    + "to a step");
         }
     }
 

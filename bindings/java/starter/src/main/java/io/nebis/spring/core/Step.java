@@ -5,6 +5,7 @@ import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
 import java.lang.reflect.Method;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
@@ -15,7 +16,7 @@ final class Step {
     private final AtomicReference<StepFault> nextFault = new AtomicReference<>();
 
     /** No exception list of the application names it. */
-    private static final class Interruption extends RuntimeException {
+    static final class Interruption extends RuntimeException {
         private static final long serialVersionUID = 1;
 
         Interruption(String message) {
@@ -26,6 +27,10 @@ final class Step {
     Step(ProtectedMethod parent, Method method) {
         this.parent = parent;
         annotation = annotationOf(method);
+        if (!List.of("", "ordered", "independent", "optional", "lookup").contains(annotation.kind())) {
+            throw StartupChecks.refusal(method, "its kind is '" + annotation.kind() + "'; write ordered, independent, "
+                    + "optional or lookup", null);
+        }
     }
 
     /** Returns null if the method is not a step. */
@@ -41,6 +46,22 @@ final class Step {
         return annotation.item();
     }
 
+    String kind() {
+        return annotation.kind();
+    }
+
+    boolean isLookup() {
+        return "lookup".equals(kind());
+    }
+
+    boolean isOptional() {
+        return "optional".equals(kind());
+    }
+
+    boolean isIndependent() {
+        return "independent".equals(kind());
+    }
+
     void failNext(StepFault fault) {
         nextFault.set(fault);
     }
@@ -51,7 +72,7 @@ final class Step {
             return;
         }
         String message = "a test has interrupted the request " + point + " the step " + method.name();
-        throw point == StepFault.IN && !"atomic".equals(method.mode()) ? new OutcomeUnknownException(message)
-                : new Interruption(message);
+        boolean leavesEffect = point == StepFault.IN && !"atomic".equals(method.mode()) && !isLookup();
+        throw leavesEffect ? new OutcomeUnknownException(message) : new Interruption(message);
     }
 }

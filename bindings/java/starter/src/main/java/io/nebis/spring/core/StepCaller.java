@@ -9,6 +9,8 @@ interface StepCaller {
 
     NativeCall call();
 
-    /** A step has ended for good with this exception. */
-    void stepRefused(Throwable refusal);
+    CalledSteps calledSteps();
+
+    /** Is called before each step is claimed. */
+    default void beforeStep() { }
 }

@@ -2,7 +2,6 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.StepFault;
 import io.nebis.spring.support.CurrentAttempt;
 import java.lang.reflect.Method;
 import java.util.Collection;
@@ -48,27 +47,33 @@ final class StepMethod implements AdvisedMethod {
     @Override
     public Object invoke(MethodInvocation target) throws Throwable {
         if (ProtectedMethod.returnsMono(method)) {
-            return MonoCall.ofStep(this, target, CurrentAttempt.get());
+            return MonoStep.of(this, target, CurrentAttempt.get());
         }
         Invocation invocation = begin(target, CurrentAttempt.get());
-        Object value = invocation.owner().run(invocation, null);
-        invocation.owner().reach(StepFault.AFTER);
-        return value;
+        StepCall call = invocation.stepCall();
+        try {
+            call.starting();
+            Object value = invocation.owner().run(invocation, null);
+            call.returned();
+            return value;
+        } catch (Throwable failure) {
+            call.threw(failure);
+            throw failure;
+        }
     }
 
     /** Checks the call against the attempt that makes it, which may be null. */
     Invocation begin(MethodInvocation target, Object attempt) {
         if (!(attempt instanceof StepCaller caller) || caller.protectedMethod().steps().isEmpty()) {
             throw misuse("was called outside its request. Call it directly from an @Idempotent method that lists it in "
-                    + "steps, on that method's thread. The steps of a Mono return a Mono");
+                    + "steps, on that method's thread or through IdempotentContext.stepExecutor(). The steps of a "
+                    + "Mono return a Mono");
         }
         ProtectedMethod request = caller.protectedMethod();
         if (!request.steps().contains(name)) {
             throw misuse("is not among the steps of '" + request.name() + "'; add it to them");
         }
-        ProtectedMethod step = of(request);
-        step.reach(StepFault.BEFORE);
-        return Invocation.ofStep(step, target, caller);
+        return Invocation.ofStep(of(request), target, caller);
     }
 
     private IdempotentException misuse(String what) {

@@ -26,6 +26,7 @@ final class StoredValues {
     private final boolean storesValues;
     private final boolean storesResponses;
     private final int maxResponseBytes;
+    private final int maxCapturedBytes;
     private final ValueCodec codec;
     private final AtomicBoolean warned = new AtomicBoolean();
     private volatile boolean readBack;
@@ -38,6 +39,7 @@ final class StoredValues {
         storesResponses = storesValues && controller && owner.requests().seesHttp() && !policy.writesOldFormats()
                 && CHECKS_OF_VALUES.stream().noneMatch(owner::hasAnnotation);
         maxResponseBytes = Math.max(bytes(operation, "max-response-bytes"), bytes(operation, "max-spilled-bytes"));
+        maxCapturedBytes = owner.needsAcceptance() ? Integer.MAX_VALUE : maxResponseBytes;
         if (storesValues && !(storesResponses && "execute".equals(owner.mode()))) {
             StartupChecks.checkStorable(method, owner.targetClass(), controller && !storesResponses);
         }
@@ -51,6 +53,11 @@ final class StoredValues {
 
     int maxResponseBytes() {
         return maxResponseBytes;
+    }
+
+    /** Returns how much of an HTTP response is held back until it is recorded. */
+    int maxCapturedBytes() {
+        return maxCapturedBytes;
     }
 
     ValueCodec codec() {

@@ -10,9 +10,16 @@ public final class DatabaseRules implements ResultRules {
     private static final Verdict FINAL = Verdict.ifWritten(Certainty.DONE, Certainty.DONE, Certainty.DONE);
     private static final Verdict UNKNOWN = Verdict.ifWritten(Certainty.UNKNOWN, Certainty.UNKNOWN, Certainty.UNKNOWN);
 
+    private final Verdict ofOwnValue;
+
+    /** A step's value is stored even if it wrote nothing, because its request may have acted on it. */
+    public DatabaseRules(boolean isStep) {
+        ofOwnValue = isStep ? Verdict.always(Certainty.DONE) : FINAL;
+    }
+
     @Override
     public Verdict ofValue(Object value, Response stored, boolean replacesFailure) {
-        return replacesFailure ? Verdict.ifWritten(Certainty.UNKNOWN, Certainty.DONE, Certainty.UNKNOWN) : FINAL;
+        return replacesFailure ? Verdict.ifWritten(Certainty.UNKNOWN, Certainty.DONE, Certainty.UNKNOWN) : ofOwnValue;
     }
 
     /** In a global transaction, the writes are not consulted, because its coordinator decides. */

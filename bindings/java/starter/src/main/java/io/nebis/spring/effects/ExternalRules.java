@@ -5,7 +5,7 @@ import io.nebis.jni.Certainty;
 import io.nebis.jni.Response;
 
 /** {@code effects = "external"}: a value is final, and an exception leaves the outcome unknown. */
-public final class ExternalRules implements ResultRules {
+public sealed class ExternalRules implements ResultRules permits StepRequestRules {
     private static final Verdict FINAL = Verdict.always(Certainty.DONE);
     private static final Verdict UNKNOWN = Verdict.always(Certainty.UNKNOWN);
 

@@ -74,7 +74,7 @@ final class AtomicAttempt {
         if (wroteElsewhere() && leaveTransaction() == null) {
             execution.finish(execution.resultToFinish(value));
         } else if (!lostClaim()) {
-            end(() -> execution.rolledBack(Certainty.NOT_EXECUTED));
+            end(() -> execution.rolledBack(Certainty.NOT_EXECUTED, value));
         }
         return value;
     }
@@ -212,7 +212,7 @@ final class AtomicAttempt {
     /** It asks for the connection only after the method, because a lazy one is routed by its first statement. */
     private boolean keepsRecordInTransaction() {
         DeferredWrites.flush();
-        if (execution.effects().orElseThrow().writes() == Writes.NONE) {
+        if (execution.effects().orElseThrow().writes() == Writes.NONE && !execution.method().isStep()) {
             return false;
         }
         if (claim != null || database.isInCurrentTransaction()) {
@@ -244,7 +244,7 @@ final class AtomicAttempt {
         prepared = true;
         try {
             Statement statement = execution.call().prepare(result);
-            fencedOff = statement != null && !database.finish(statement);
+            fencedOff = statement != null && !runFinish(statement);
         } catch (NativeException refused) {
             finishFailure = new NotExecutedException(describe("was rolled back: " + refused.getMessage()), refused);
         } catch (RuntimeException failure) {
@@ -257,6 +257,13 @@ final class AtomicAttempt {
             throw finishFailure;
         }
         watch = TransactionWatch.start();
+    }
+
+    /** A step's record must not hide that the step itself wrote nothing. */
+    private boolean runFinish(Statement statement) {
+        return declared && execution.method().isStep()
+                ? execution.effects().orElseThrow().ignoring(() -> database.finish(statement))
+                : database.finish(statement);
     }
 
     private void end(Supplier<Result> reason) {

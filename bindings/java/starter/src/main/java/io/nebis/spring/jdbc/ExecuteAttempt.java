@@ -9,10 +9,14 @@ import io.nebis.spring.effects.Effects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.aopalliance.intercept.MethodInvocation;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.transaction.TransactionStatus;
 
 /** One attempt in execute mode. If the method ran in a transaction, the record is SUCCESS only after its commit. */
 final class ExecuteAttempt {
+    private static final Logger LOG = LoggerFactory.getLogger(ExecuteAttempt.class);
+
     private final Execution execution;
     private final boolean transactional;
     private final boolean rollbackUndoesEffect;
@@ -97,15 +101,20 @@ final class ExecuteAttempt {
         Result result = execution.resultToFinish(value);
         // A declared method that rolls its own transaction back has still chosen its value.
         boolean keepsValue = execution.method().effects().isDeclared() && watch != null && watch.ending() != null;
-        finish(result, keepsValue ? result : rolledBack());
+        finish(result, keepsValue ? result : rolledBack(value));
         return value;
     }
 
     /** A declared method that has no open write does not wait for its caller's transaction. */
     private void leaveCallersTransaction() {
-        if (watch != null && watch.ending() == null && execution.method().effects().isDeclared()
-                && execution.effects().filter(effects -> !effects.hasOpenWrites()).isPresent()) {
+        boolean hasNoOpenWrite = execution.method().effects().isDeclared()
+                && execution.effects().filter(effects -> !effects.hasOpenWrites()).isPresent();
+        if (watch != null && watch.ending() == null && (hasNoOpenWrite || execution.method().needsAcceptance())) {
             watch = null;
+            if (execution.effects().filter(Effects::hasOpenWrites).isPresent()) {
+                LOG.error("Operation '{}' cannot finish while a step waits for its caller's transaction. Call it "
+                        + "outside a transaction, or give its steps REQUIRES_NEW.", execution.method().name());
+            }
         }
     }
 
@@ -148,7 +157,7 @@ final class ExecuteAttempt {
 
     private void completed(Object value, Throwable failure) {
         if (failure == null) {
-            finishAndClose(execution.resultToFinish(value), rolledBack());
+            finishAndClose(execution.resultToFinish(value), rolledBack(value));
         } else {
             boolean wrapped = failure instanceof CompletionException && failure.getCause() != null;
             Result result = execution.failure(wrapped ? failure.getCause() : failure);
@@ -180,7 +189,7 @@ final class ExecuteAttempt {
     }
 
     /** The setting `unlisted` decides, because a rollback does not undo effects in other systems. */
-    private Result rolledBack() {
-        return execution.rolledBack(Certainty.UNLISTED);
+    private Result rolledBack(Object value) {
+        return execution.rolledBack(Certainty.UNLISTED, value);
     }
 }

@@ -130,7 +130,7 @@ public final class ArgumentSubstitutes {
         }
     }
 
-    private static Substitute substitute(Class<?> type, ObjectMapper mapper) {
+    static Substitute substitute(Class<?> type, ObjectMapper mapper) {
         if (isLeftOut(type)) {
             return value -> null;
         }

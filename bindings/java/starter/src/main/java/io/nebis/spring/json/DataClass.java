@@ -9,6 +9,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -83,6 +84,17 @@ final class DataClass {
         return AllowedClasses.isLibraryData(type) || !Supertypes.include(type, NOT_DATA)
                 && ReflectionUtils.findMethod(type, "finalize").getDeclaringClass() == Object.class
                 && !AnnotatedElementUtils.hasAnnotation(type, Component.class);
+    }
+
+    /** Returns whether a field that is not stored has a value. */
+    boolean hasTransientValue(Object object) {
+        return transients.stream().anyMatch(field -> !isUnset(field, ReflectionUtils.getField(field, object)));
+    }
+
+    /** Returns whether the value is the one that a field has before it is assigned. */
+    static boolean isUnset(Field field, Object value) {
+        return value == null
+                || field.getType().isPrimitive() && value.equals(Array.get(Array.newInstance(field.getType(), 1), 0));
     }
 
     boolean hasElements() {

@@ -52,6 +52,10 @@ public final class FieldJson {
         allowed.addApplicationPackage(name);
     }
 
+    boolean isApplication(Class<?> type) {
+        return allowed.isApplication(type);
+    }
+
     /** Returns the codec for a type that a method or field of the owner declares. */
     public Codec codec(Type type, Class<?> owner, ClassLoader loader) {
         JavaType declared = JSON.constructType(GenericTypeResolver.resolveType(type, owner));

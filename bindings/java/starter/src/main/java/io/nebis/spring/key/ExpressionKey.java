@@ -123,6 +123,18 @@ public final class ExpressionKey implements KeySource {
         }
     }
 
+    /** Returns the expression's value, or null if a part of it is missing. */
+    public Object value(IdempotentInvocation invocation) {
+        try {
+            return whole.getValue(new CallContext(invocation));
+        } catch (SpelEvaluationException e) {
+            if (MISSING_VALUE.contains(e.getMessageCode())) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
     private void split(SpelNode node) {
         if (node instanceof OpPlus && node.getChildCount() == 2) {
             split(node.getChild(0));

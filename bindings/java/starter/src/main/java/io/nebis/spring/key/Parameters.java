@@ -19,7 +19,7 @@ import org.springframework.core.annotation.MergedAnnotations;
 
 /** A method's parameters: their names, and which of them belong in the request hash. */
 public final class Parameters {
-    private static final String HTTP_HEADER = "org.springframework.web.bind.annotation.RequestHeader";
+    static final String HTTP_HEADER = "org.springframework.web.bind.annotation.RequestHeader";
     static final String MESSAGE_HEADER = "org.springframework.messaging.handler.annotation.Header";
     static final String MESSAGE_HEADERS = "org.springframework.messaging.handler.annotation.Headers";
     private static final Set<String> NOT_HASHED = Set.of(MESSAGE_HEADERS,

@@ -3,6 +3,7 @@ package io.nebis.spring.reactive;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.web.UnfinishedRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,12 +29,17 @@ final class RefusalErrors {
      * names a Nebis exception finds the status and Retry-After already set.
      */
     Response intercept(WebFluxRequest request, Class<?> controller, Throwable failure) {
-        IdempotentException refusal = request.refusalIn(failure);
+        IdempotentException refusal = request.protectedRefusal();
         if (refusal == null || request.exchange().getResponse().isCommitted()) {
             return null;
         }
+        boolean handled = hasOwnHandler(controller, failure);
+        if (!UnfinishedRequest.decidesStatus(refusal, failure, handled)) {
+            return null;
+        }
         Response problem = refusal.getHttpResponse();
-        if (!hasOwnHandler(controller, failure)) {
+        if (!handled) {
+            UnfinishedRequest.logHiddenFailure(refusal);
             return problem;
         }
         request.exchange().getResponse().setStatusCode(HttpStatusCode.valueOf(problem.status()));

@@ -4,7 +4,6 @@ package io.nebis.spring.reactive;
 import io.nebis.jni.Header;
 import io.nebis.jni.Sender;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.support.Causes;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.InboundRequest;
 import java.lang.reflect.Method;
@@ -54,10 +53,9 @@ final class WebFluxRequest implements InboundRequest {
         controller = called;
     }
 
-    /** Returns the cause that was passed to {@link #protectStatus}, or null. */
-    IdempotentException refusalIn(Throwable failure) {
-        IdempotentException marked = protectedRefusal;
-        return marked != null && Causes.of(failure).anyMatch(marked::equals) ? marked : null;
+    /** Returns what was passed to {@link #protectStatus}, or null. */
+    IdempotentException protectedRefusal() {
+        return protectedRefusal;
     }
 
     /** Prepares {@link #sender}, because the session is loaded asynchronously. */

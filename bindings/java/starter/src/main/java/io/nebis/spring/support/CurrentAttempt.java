@@ -16,4 +16,15 @@ public final class CurrentAttempt {
     public static void set(Object attempt) {
         CURRENT.set(attempt);
     }
+
+    /** Runs a task with an attempt on this thread. */
+    public static void runWith(Object attempt, Runnable task) {
+        Object outer = CURRENT.get();
+        CURRENT.set(attempt);
+        try {
+            task.run();
+        } finally {
+            CURRENT.set(outer);
+        }
+    }
 }

@@ -3,7 +3,6 @@ package io.nebis.spring.web;
 
 import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.support.Causes;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.util.List;
@@ -46,11 +45,15 @@ public final class RefusalResolver implements HandlerExceptionResolver, Ordered 
     @Override
     public ModelAndView resolveException(HttpServletRequest request, HttpServletResponse response, Object handler,
                                          Exception exception) {
-        if (!(request.getAttribute(ATTRIBUTE) instanceof IdempotentException refusal)
-                || Causes.of(exception).noneMatch(refusal::equals)) {
+        if (!(request.getAttribute(ATTRIBUTE) instanceof IdempotentException refusal)) {
             return null;
         }
-        if (!(handler instanceof HandlerMethod method) || !hasOwnHandler(method.getBeanType(), exception)) {
+        boolean handled = handler instanceof HandlerMethod method && hasOwnHandler(method.getBeanType(), exception);
+        if (!UnfinishedRequest.decidesStatus(refusal, exception, handled)) {
+            return null;
+        }
+        if (!handled) {
+            UnfinishedRequest.logHiddenFailure(refusal);
             return new ProblemResolver().resolveException(request, response, handler, refusal);
         }
         Response problem = refusal.getHttpResponse();

@@ -18,16 +18,18 @@ public class Ledger {
         this.pauses = pauses;
     }
 
+    // [reserve]
     @Transactional
     @IdempotentStep(value = "reserve", effects = "database")
     public String reserve(Cart cart) {
         return write("reserve", cart);
     }
+    // [/reserve]
 
     @Transactional
-    @IdempotentStep(value = "points", effects = "database")
-    public String grantPoints(Cart cart) {
-        return write("points", cart);
+    @IdempotentStep(value = "release", effects = "database")
+    public void release(Cart cart) {
+        write("release", cart);
     }
 
     private String write(String step, Cart cart) {

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.jni;
+
+/** What a binding tells a request about one of its steps. The order is that of nebis.h. */
+public enum StepReport {
+    /** Its value is stored, but it alone does not keep a failed request open. */
+    WROTE_NOTHING,
+    /** Its replayed result cannot be used. */
+    UNREADABLE,
+    /** Its result did not reach the request's method. */
+    INTERRUPTED
+}

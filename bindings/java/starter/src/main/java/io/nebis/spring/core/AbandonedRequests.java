@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.NativeAbandonedCallback;
+import io.nebis.jni.NativeCall;
+import io.nebis.spring.AbandonedAction;
+import io.nebis.spring.AbandonedCallback;
+import io.nebis.spring.AbandonedRequest;
+import io.nebis.spring.StepState;
+import io.nebis.spring.caller.Caller;
+import io.nebis.spring.caller.RecordedCaller;
+import io.nebis.spring.key.SavedArguments;
+import io.nebis.spring.web.UnfinishedRequest;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+
+/** Passes the abandoned requests of one method to its {@link AbandonedCallback}, and carries out the decision. */
+final class AbandonedRequests extends NativeAbandonedCallback {
+    private static final Log LOG = LogFactory.getLog(AbandonedRequests.class);
+
+    private final ProtectedMethod method;
+    private final ConfigurableBeanFactory beans;
+    private final ProtectedMethods methods;
+    private final ContextReadiness readiness;
+    private final String beanName;
+    private final SavedArguments saved;
+
+    AbandonedRequests(ProtectedMethod method, Collaborators shared) {
+        this.method = method;
+        beans = shared.beans();
+        methods = beans.getBean(ProtectedMethods.class);
+        readiness = beans.getBean(ContextReadiness.class);
+        beanName = beans.resolveEmbeddedValue(method.annotation().onAbandoned());
+        if (!beans.containsBean(beanName) || !beans.isTypeMatch(beanName, AbandonedCallback.class)) {
+            throw new IllegalArgumentException("onAbandoned names '" + beanName + "', but there is no "
+                    + "AbandonedCallback bean of that name");
+        }
+        boolean redacts = Stream.of("redact", "redactor").map(method::requestedSetting).anyMatch(StringUtils::hasText);
+        saved = new SavedArguments(method.name(), method.method(), method.targetClass(), shared.valueJson().fields(),
+                redacts);
+    }
+
+    byte[] save(Object[] arguments) {
+        return saved.write(arguments);
+    }
+
+    @Override
+    protected void ask(Abandoned stored, NativeCall call) {
+        if (!readiness.isRunning()) {
+            return;
+        }
+        Thread thread = Thread.currentThread();
+        ClassLoader previous = thread.getContextClassLoader();
+        thread.setContextClassLoader(beans.getBeanClassLoader());
+        try {
+            askAsCaller(stored, call);
+        } catch (RuntimeException | Error e) {
+            warn("failed", e);
+        } finally {
+            thread.setContextClassLoader(previous);
+        }
+    }
+
+    private void askAsCaller(Abandoned stored, NativeCall call) {
+        AbandonedCallback callback = beans.getBean(beanName, AbandonedCallback.class);
+        Caller caller = new Caller(orNull(stored.principal()), orNull(stored.tenant()));
+        SavedArguments.Restored restored = saved.read(stored.savedArguments(), caller.principal());
+        String obstacle = obstacleToResuming(stored, restored, callback);
+        AbandonedRequest request = new AbandonedRequest(method.name(), call.attempt().key(), caller.principal(),
+                caller.tenant(), Arrays.stream(restored.arguments()).toList(), Duration.ofMillis(stored.ageMillis()),
+                stored.steps().stream().map(this::stateOf).toList(), obstacle == null);
+        RecordedCaller.run(caller, () -> callback.runAsCaller(request, () -> {
+            UndoAttempt undo = new UndoAttempt(method, call);
+            AbandonedAction action = undo.ask(callback, request);
+            if (action == AbandonedAction.END) {
+                undo.endRequest();
+            } else if (action == AbandonedAction.RESUME) {
+                resume(stored, call, undo.hasBegun() ? "it has called a step, which undoes the request" : obstacle);
+            }
+        }));
+    }
+
+    private void resume(Abandoned stored, NativeCall call, String obstacle) {
+        if (obstacle != null) {
+            warn("cannot resume a request, because " + obstacle, null);
+            return;
+        }
+        // The callback may have changed its copy of the arguments.
+        Object[] arguments = saved.read(stored.savedArguments(), orNull(stored.principal())).arguments();
+        Throwable failure = new ResumedAttempt(method, call, methods.proxyOf(method).orElseThrow(), arguments).run();
+        if (UnfinishedRequest.isOpen(call.answer())) {
+            warn("has resumed a request, which did not finish", failure);
+        }
+    }
+
+    /** Returns null if the request can be resumed. */
+    private String obstacleToResuming(Abandoned stored, SavedArguments.Restored restored, AbandonedCallback callback) {
+        if (!stored.canResume()) {
+            return "it was redacted, its caller was a credential, or it is being undone";
+        }
+        if (!restored.complete()) {
+            return "its arguments cannot be restored completely";
+        }
+        if (!stored.tenant().isEmpty() && !setsUpCaller(callback)) {
+            return "it has a tenant; override runAsCaller() to set that up";
+        }
+        if (!StartupChecks.isStorable(ValueCodec.storedClass(method.method(), method.targetClass()))) {
+            return "the method's value can be stored only during an HTTP request";
+        }
+        return methods.proxyOf(method).isEmpty() ? "the method's class does not have exactly one bean" : null;
+    }
+
+    private static boolean setsUpCaller(AbandonedCallback callback) {
+        return ClassUtils.getMethod(ProtectedMethods.targetClass(callback), "runAsCaller", AbandonedRequest.class,
+                Runnable.class).getDeclaringClass() != AbandonedCallback.class;
+    }
+
+    private StepState stateOf(StartedStep step) {
+        StepState.Status status = switch (step.certainty()) {
+            case DONE -> ExceptionCodec.isException(step.response()) ? StepState.Status.REFUSED : StepState.Status.DONE;
+            case REJECTED -> StepState.Status.REFUSED;
+            case NOT_EXECUTED -> StepState.Status.FAILED;
+            default -> StepState.Status.UNKNOWN;
+        };
+        return new StepState(step.name(), step.item(), status, status == StepState.Status.DONE ? valueOf(step) : null);
+    }
+
+    private Object valueOf(StartedStep step) {
+        ProtectedMethod declared = methods.named(method.name() + "." + step.name());
+        try {
+            return declared == null || step.notStored() ? null : declared.values().decode(step.response());
+        } catch (IOException | RuntimeException unreadable) {
+            return null;
+        }
+    }
+
+    private static String orNull(String text) {
+        return text.isEmpty() ? null : text;
+    }
+
+    private void warn(String what, Throwable cause) {
+        LOG.warn("Operation '" + method.name() + "': the callback '" + beanName + "' " + what
+                + ". It is asked again later.", cause);
+    }
+}

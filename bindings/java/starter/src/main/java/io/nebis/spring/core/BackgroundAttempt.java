@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Attempt;
+import io.nebis.jni.NativeCall;
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.caller.ReactiveCaller;
+import io.nebis.spring.support.CurrentAttempt;
+
+/** An attempt of an abandoned request, for which no client waits. */
+abstract class BackgroundAttempt implements IdempotentContext, StepCaller {
+    private final ProtectedMethod method;
+    private final NativeCall call;
+
+    BackgroundAttempt(ProtectedMethod method, NativeCall call) {
+        this.method = method;
+        this.call = call;
+    }
+
+    @Override
+    public final ProtectedMethod protectedMethod() {
+        return method;
+    }
+
+    @Override
+    public final NativeCall call() {
+        return call;
+    }
+
+    @Override
+    public final Attempt attempt() {
+        return call.attempt();
+    }
+
+    @Override
+    public final boolean holdsLease() {
+        return call.holdsLease();
+    }
+
+    /** Runs code that may call the request's steps. */
+    final <T, E extends Throwable> T onThisThread(ReactiveCaller.Action<T, E> code) throws E {
+        Object outer = CurrentAttempt.get();
+        CurrentAttempt.set(this);
+        try {
+            return code.run();
+        } finally {
+            CurrentAttempt.set(outer);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Certainty;
+import io.nebis.jni.NativeCall;
+import io.nebis.jni.Result;
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.caller.RecordedCaller;
+import io.nebis.spring.effects.Writes;
+import io.nebis.spring.web.InboundRequest;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.framework.ReflectiveMethodInvocation;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
+import reactor.util.context.Context;
+
+/**
+ * Runs the method of an abandoned request, with the advice that is inside Nebis. The outer advice, such as method
+ * security, has let the first attempt pass. It also sees the value when a client's retry gets that.
+ */
+final class ResumedAttempt extends BackgroundAttempt {
+    private final MethodInvocation target;
+    private final AttemptResults results;
+    private final boolean returnsMono;
+    private volatile boolean started;
+
+    ResumedAttempt(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
+        super(method, call);
+        returnsMono = ProtectedMethod.returnsMono(method.method());
+        ProxyFactory inner = new ProxyFactory();
+        inner.addAdvisor(ExposeInvocationInterceptor.ADVISOR);
+        Arrays.stream(proxy.getAdvisors()).dropWhile(advisor -> !(advisor instanceof OuterAdvisor)).skip(1)
+                .filter(advisor -> !(advisor.getAdvice() instanceof AuthorizedMonoAdvice)).forEach(inner::addAdvisor);
+        inner.addAdvice((MethodInterceptor) this::enter);
+        List<Object> advice = inner.getInterceptorsAndDynamicInterceptionAdvice(method.method(), method.targetClass());
+        target = new ReflectiveMethodInvocation(proxy, AopProxyUtils.getSingletonTarget(proxy), method.method(),
+                arguments, method.targetClass(), advice) { };
+        results = new AttemptResults(method, new Invocation(method, target, InboundRequest.NONE, null, false),
+                () -> Writes.UNWATCHED);
+    }
+
+    /** Waits for the method's result, and finishes the call. Returns the method's exception, or null. */
+    Throwable run() {
+        Object value;
+        try {
+            value = awaitValue(target.proceed());
+        } catch (Throwable failure) {
+            finish(started ? results.ofFailure(failure) : results.notStarted(null, failure));
+            return failure;
+        }
+        finish(started ? results.ofValue(value, results.success(value)) : results.notStarted(value, null));
+        return null;
+    }
+
+    @Override
+    public CalledSteps calledSteps() {
+        return results.calledSteps();
+    }
+
+    @Override
+    public void markNotExecuted() {
+        results.markNotExecuted();
+    }
+
+    private Object enter(MethodInvocation method) throws Throwable {
+        started = true;
+        results.starting();
+        try {
+            Object value = onThisThread(method::proceed);
+            return returnsMono ? Monos.watch(value, results) : value;
+        } catch (Throwable failure) {
+            results.threw(failure);
+            throw failure;
+        }
+    }
+
+    private Object awaitValue(Object returned) throws Throwable {
+        Object result = returnsMono ? Monos.subscribe(returned, this) : returned;
+        try {
+            return result instanceof CompletionStage<?> work ? work.toCompletableFuture().get() : result;
+        } catch (ExecutionException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** The method may fail only because it misses its HTTP request or login. That must not refuse the request. */
+    private void finish(Result result) {
+        boolean isFinal = !Collections.disjoint(result.exceptionTypes(),
+                FailureClassifier.names(protectedMethod().operation(), "final-exceptions"));
+        boolean unexplained = result.certainty() == Certainty.UNLISTED && result.failedStep() == 0 && !isFinal;
+        call().finish(unexplained ? new Result(Certainty.UNKNOWN, result.response(), false, result.exceptionTypes())
+                : result);
+    }
+
+    /** Is loaded only if the application has Reactor. */
+    private static final class Monos {
+        static Object watch(Object mono, AttemptResults results) {
+            return AuthorizedMonoAdvice.asMono(() -> mono).doFirst(results::starting).doOnError(results::threw);
+        }
+
+        static CompletableFuture<Object> subscribe(Object mono, IdempotentContext attempt) {
+            return AuthorizedMonoAdvice.asMono(() -> mono)
+                    .contextWrite(RecordedCaller.withLogin(Context.of(IdempotentContext.class, attempt))).toFuture();
+        }
+    }
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Header;
+import io.nebis.jni.Response;
+import io.nebis.jni.Result;
+import io.nebis.spring.json.ArgumentChanges;
+import io.nebis.spring.json.ArgumentSnapshot;
+import io.nebis.spring.json.FieldJson;
+import io.nebis.spring.key.ExpressionKey;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+
+/** Hashes the arguments of one step for the engine to compare, and stores the step's changes to them with its value. */
+final class StepArguments {
+    private static final Log LOG = LogFactory.getLog(StepArguments.class);
+    /** The changes in base64, or {@link #NOT_STORED}. */
+    private static final String CHANGES = "Nebis-Argument-Changes";
+    private static final String NOT_STORED = "-";
+    private static final int OTHER_HEADER_BYTES = 1024;
+
+    private final ProtectedMethod method;
+    private final FieldJson json;
+    /** Null if all arguments count. */
+    private final List<ExpressionKey> named;
+    private final Set<String> warnings = ConcurrentHashMap.newKeySet();
+
+    StepArguments(ProtectedMethod method, FieldJson json, Function<String, ExpressionKey> parser) {
+        this.method = method;
+        this.json = json;
+        List<String> sources = List.of(Step.annotationOf(method.method()).arguments());
+        try {
+            named = sources.equals(List.of("*")) ? null : sources.stream().map(parser).toList();
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(e.getMessage().replaceFirst("^keyExpression", "arguments"), e);
+        }
+    }
+
+    ArgumentChanges watch(Object[] arguments) {
+        return new ArgumentChanges(method.method(), method.targetClass(), arguments.clone(), json);
+    }
+
+    String digest(Invocation invocation) {
+        ArgumentSnapshot compared = named == null ? invocation.stepCall().changes().before()
+                : new ArgumentSnapshot(named.stream().map(expression -> expression.value(invocation)).toArray(), json);
+        if (!compared.skippedTypes().isEmpty()) {
+            warnOnce("has arguments that a retry cannot compare; name those that count in `arguments`",
+                    compared.skippedTypes().toString());
+        }
+        return compared.digest();
+    }
+
+    Result withChanges(Result success, ArgumentChanges changes) {
+        long room = method.stored().maxResponseBytes() - success.response().body().length - OTHER_HEADER_BYTES;
+        String text;
+        try {
+            text = Base64.getEncoder().encodeToString(changes.write(room / 4 * 3));
+        } catch (IOException | RuntimeException e) {
+            warnOnce("changes its arguments in a way that a replay cannot repeat; return the new values instead",
+                    e instanceof IOException ? e.getMessage() : e.getClass().getName());
+            text = NOT_STORED;
+        }
+        return text.isEmpty() ? success : success.with(List.of(new Header(CHANGES, text)));
+    }
+
+    /** Returns false if the stored step had changed its arguments, and that cannot be repeated. */
+    boolean restoreChanges(Response stored, ArgumentChanges changes) {
+        String text = stored.header(CHANGES);
+        if (text == null || text.equals(NOT_STORED)) {
+            return text == null;
+        }
+        try {
+            changes.restore(Base64.getDecoder().decode(text));
+            return true;
+        } catch (IOException | RuntimeException e) {
+            return false;
+        }
+    }
+
+    private void warnOnce(String problem, String detail) {
+        if (warnings.add(problem)) {
+            LOG.warn("The step '" + method.name() + "' " + problem + " (" + detail + ")");
+        }
+    }
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Answer;
+import io.nebis.jni.Behaviour;
+import io.nebis.jni.Response;
+import io.nebis.jni.StepReport;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.RejectedException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.util.ClassUtils;
+
+/** Turns a step's stored result into the value or the exception that its request got the first time. */
+record StepReplay(ProtectedMethod method, StepCall call, Answer answer) {
+    private static final Log LOG = LogFactory.getLog(StepReplay.class);
+
+    Object deliver() throws Throwable {
+        CalledSteps steps = call.caller().calledSteps();
+        steps.noteReplay();
+        if (answer.notStored()) {
+            if (method.values().isVoid() && !answer.rejected()) {
+                return null;
+            }
+            throw unreadable("its result was not stored", null);
+        }
+        method.answers().replays().increment();
+        Response stored = answer.response();
+        if (CarriedValue.isIn(stored) || !answer.rejected() && !ExceptionCodec.isException(stored)) {
+            return value();
+        }
+        Throwable failure = ExceptionCodec.isException(stored) ? storedException() : settledException();
+        steps.failed(failure, answer.stepId(), !answer.notExecuted());
+        throw failure;
+    }
+
+    private Object value() {
+        Response stored = answer.response();
+        Object value;
+        try {
+            stored = CarriedValue.isIn(stored) ? CarriedValue.read(stored) : stored;
+            value = method.values().decode(stored);
+        } catch (IOException | RuntimeException e) {
+            throw unreadable("its stored value is not a " + method.values().valueClass().getSimpleName(), e);
+        }
+        if (!method.requests().stepArguments().restoreChanges(stored, call.changes())) {
+            String problem = "its changes to its arguments cannot be repeated";
+            if (method.has(Behaviour.ENFORCES_STEP_RULES)) {
+                throw unreadable(problem, null);
+            }
+            method.operation().reportUnenforced(Behaviour.ENFORCES_STEP_RULES, problem);
+        }
+        return value;
+    }
+
+    /** A RejectedException in place of a class that a deploy has removed would pass the request's catch blocks. */
+    private Throwable storedException() {
+        Throwable failure = method.exceptions().decode(answer.response());
+        if (method.has(Behaviour.ENFORCES_STEP_RULES) && ExceptionCodec.isStandIn(failure, answer.response())) {
+            throw unreadable("the class of its stored exception is missing", null);
+        }
+        return failure;
+    }
+
+    /** An operator can choose only among the exceptions that the step lists or declares. */
+    private Throwable settledException() {
+        Response stored = answer.response();
+        if (answer.notExecuted()) {
+            return new NotExecutedException(stored.text());
+        }
+        List<Class<?>> finals = listed("final-exceptions");
+        String name = answer.refusalType().replace("::", ".");
+        if (name.isEmpty()) {
+            return method.exceptions().create(finals.size() == 1 ? finals.get(0) : RejectedException.class, stored);
+        }
+        Class<?> type = Stream.of(finals, listed("retryable-exceptions"), List.of(method.method().getExceptionTypes()),
+                        List.<Class<?>>of(RejectedException.class, NotExecutedException.class)).flatMap(List::stream)
+                .filter(one -> Arrays.asList(one.getName(), one.getCanonicalName(), one.getSimpleName()).contains(name))
+                .findFirst().orElseThrow(() -> unreadable("it neither lists nor declares the exception " + name, null));
+        return method.exceptions().create(type, stored);
+    }
+
+    private List<Class<?>> listed(String setting) {
+        List<Class<?>> types = new ArrayList<>();
+        ClassLoader loader = method.targetClass().getClassLoader();
+        for (String listed : ProtectedMethod.list(method.operation(), setting)) {
+            String name = listed.replace("::", ".");
+            if (ClassUtils.isPresent(name, loader)) {
+                types.add(ClassUtils.resolveClassName(name, loader));
+            }
+        }
+        return types;
+    }
+
+    /** The cause is left out, because its message may quote the stored value. */
+    private IdempotentException unreadable(String reason, Exception cause) {
+        call.report(StepReport.UNREADABLE);
+        String message = "The step '" + method.name() + "' cannot be replayed: " + reason
+                + (cause == null ? "" : " (" + cause.getClass().getSimpleName() + ")")
+                + ". Correct its result with `nebis records settle`.";
+        LOG.error(message);
+        return new IdempotentException("stopped", message, 0, null, null);
+    }
+}

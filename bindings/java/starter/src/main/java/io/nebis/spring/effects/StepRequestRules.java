@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.effects;
+
+import io.nebis.jni.Certainty;
+import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.Causes;
+import java.util.Set;
+
+/** A request with steps: the engine decides what an exception means, by what the steps have done. */
+public final class StepRequestRules extends ExternalRules {
+    /** Failures that say nothing about the request, however often they repeat. */
+    private static final Set<String> TEMPORARY = Set.of("java.lang.Error", "java.lang.InterruptedException",
+            "java.io.IOException", "java.util.concurrent.TimeoutException",
+            "java.util.concurrent.RejectedExecutionException", "java.sql.SQLException", "io.r2dbc.spi.R2dbcException",
+            "org.springframework.dao.TransientDataAccessException",
+            "org.springframework.dao.DataAccessResourceFailureException",
+            "org.springframework.transaction.TransactionException",
+            "org.springframework.web.client.HttpServerErrorException", "io.nebis.spring.IdempotentException");
+
+    @Override
+    public Verdict ofFailure(Throwable failure, boolean nested) {
+        boolean temporary = Causes.of(failure).anyMatch(cause -> Supertypes.include(cause.getClass(), TEMPORARY));
+        return Verdict.always(temporary ? Certainty.UNKNOWN : Certainty.UNLISTED);
+    }
+}
