@@ -110,6 +110,21 @@ void Server::pass(std::string_view method, std::string_view route, std::function
     impl_->add(std::move(added));
 }
 
+AbandonedWatch Server::on_abandoned(std::string_view operation, AbandonedCallback callback) {
+    Dispatcher& service = *impl_->service;
+    auto routes = service.router().routes();
+    std::erase_if(routes, [&](const auto& route) { return !route->operation || route->operation.name() != operation; });
+    if (routes.size() != 1)
+        throw IdempotentException(Error(ErrorKind::misconfigured,
+                                        "operation '" + std::string(operation) + "' must have exactly one route", {},
+                                        "add the route before its callback for abandoned requests"));
+    auto presentation = std::make_shared<const Presentation>(presentation_from(service.engine(), service.options()));
+    Handler handler([presentation, own = routes.front()->handler](const Request& request, Execution& execution) {
+        return Exchange(presentation).keep(own->blocking()(request, execution));
+    });
+    return nebis::on_abandoned(service.engine(), routes.front()->operation, std::move(handler), std::move(callback));
+}
+
 void Server::metrics(std::string_view route) {
     pass("GET", route, [engine = impl_->service->engine()](const Request&) {
         return Reply{200, engine.metrics(), {{"Content-Type", "text/plain; version=0.0.4; charset=utf-8"}}};

@@ -235,7 +235,9 @@ Request request_of(const nebis_operation& operation, const nebis_request& from) 
         if (from.step_arguments.data != nullptr) call.arguments = view(from.step_arguments);
         request.step = std::make_shared<const runtime::StepCall>(std::move(call));
     }
-    if (!view(from.saved_arguments).empty()) detail::save_arguments(request, std::string(view(from.saved_arguments)));
+    if (const std::string_view saved = view(from.saved_arguments); !saved.empty())
+        request.saved = std::make_shared<const runtime::SavedCall>(
+            runtime::SavedCall{.saved = {.arguments = std::string(saved)}, .replaces_body = request.arguments});
     if (from.message != nullptr) add_message_forms(request, *from.message, operation);
     return request;
 }

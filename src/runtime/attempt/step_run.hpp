@@ -34,6 +34,7 @@ struct StepCall {
 struct SavedCall {
     payload::SavedRequest saved;           ///< a client's request has only `arguments`
     std::optional<Record> abandoned = {};  ///< the record from which Nebis has made this request
+    bool replaces_body = false;            ///< a binding may have left a secret argument out of `arguments`
 };
 
 /// Ends the attempt of an abandoned request whose callback has decided to wait. It is not logged.

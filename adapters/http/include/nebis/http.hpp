@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "nebis/abandoned.hpp"
 #include "nebis/answer.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/error.hpp"
@@ -273,6 +274,9 @@ public:
     /// Adds a protected (`protect`) or unprotected (`pass`) route for any method.
     Operation protect(std::string_view method, std::string_view route, Policy policy, Handler handler);
     void pass(std::string_view method, std::string_view route, std::function<Reply(const Request&)> handler);
+
+    /// `nebis::on_abandoned` for the route of this operation. Add the route first.
+    AbandonedWatch on_abandoned(std::string_view operation, AbandonedCallback callback);
 
     /// Adds a GET route that returns the engine's metrics in Prometheus format.
     void metrics(std::string_view route = "/metrics");

@@ -214,7 +214,8 @@ typedef struct nebis_request {
     nebis_bytes item;  ///< tells apart the calls of a step in a loop; at most 256 bytes
     /// For a step: the bytes that must be the same in a retry. With null `data`, they are `body`. Since version 4.
     nebis_bytes step_arguments;
-    /// With `nebis_on_abandoned`: whatever else your callback needs to run this request again. Since version 4.
+    /// With `nebis_on_abandoned`: whatever else your callback needs to run this request again. With `arguments`, it is
+    /// stored in place of `body`. Since version 4.
     nebis_bytes saved_arguments;
 } nebis_request;
 

@@ -107,6 +107,7 @@ std::string saved_request(const OperationState& operation, const Request& reques
         if (!saved.complete) saved.request.body = std::move(body);
     }
     if (saved.complete && request.saved) saved.arguments = request.saved->saved.arguments;
+    if (request.saved && request.saved->replaces_body) saved.request.body = "{}";
     if (caller_is_credential(settings, request)) {
         saved.complete = false;
         saved.request.principal.clear();

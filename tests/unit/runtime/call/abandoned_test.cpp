@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The callback for requests with steps whose clients do not retry.
+#include "nebis/http.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/reporting/abandoned_requests.hpp"
@@ -118,6 +119,21 @@ TEST_F(Abandoned, the_scheduler_resumes_a_wrapped_function_with_its_arguments) {
     ASSERT_TRUE(test::eventually([&] { return record().status == RecordStatus::success; }, std::chrono::seconds(50)));
     EXPECT_EQ(checkout(7, " home"), "ship home");
     EXPECT_THAT(effects_, ElementsAre("bankA7", "ship home"));
+}
+
+TEST_F(Abandoned, the_status_of_a_resumed_route_decides_whether_it_ends) {
+    std::atomic<int> status = 504;
+    http::Server server(engine_);
+    server.post("/orders", policy_, [&](const Request&, Execution& request) {
+        return http::Reply{status, program_(request)};
+    });
+    const auto watch = server.on_abandoned("checkout", [](const AbandonedRequest&) { return AbandonedAction::resume; });
+    interrupt("bankA");
+    run(program_);
+    EXPECT_EQ(ask(), RecordStatus::unknown);
+    status = 201;
+    EXPECT_EQ(ask(), RecordStatus::success);
+    EXPECT_THAT(effects_, ElementsAre("bankA", "ship"));
 }
 
 TEST_F(Abandoned, it_needs_the_rules_for_steps) {
