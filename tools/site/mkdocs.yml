@@ -69,6 +69,7 @@ nav:
       - docs/guide/keys.md
       - docs/guide/callers.md
       - docs/guide/steps.md
+      - docs/guide/abandoned.md
       - docs/guide/stores.md
       - docs/guide/locks.md
       - docs/guide/business-fields.md
