@@ -80,7 +80,7 @@ int code_of_refusal(int http_status) {
 int code_of(const remote::Problem& problem) {
     const std::string_view word = problem.word;
     if (word == "rejected") return code_of_refusal(problem.status);
-    if (word == "outcome-unknown") return 409;
+    if (word == "outcome-unknown" || word == "stopped") return 409;
     if (word == "too-many-new-keys") return 429;
     if (problem.retry_after.count() > 0) return 503;
     if (word == "mismatch") return 422;
@@ -187,7 +187,7 @@ Reply to_reply(const remote::Problem& problem) {
 }
 
 Reply to_reply(const Answer& answer, const Operation& operation, const ServerOptions& options) {
-    if (answer.outcome == Outcome::fresh && answer.failure)
+    if (answer.outcome == Outcome::fresh && answer.failure && !telemetry::is_blocked_by_step(answer))
         if (auto own = carried_reply(answer.failure)) return *std::move(own);
     Reply reply;
     if (remote::has_response(answer)) {

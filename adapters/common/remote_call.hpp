@@ -3,6 +3,7 @@
 
 #include "base/utf8.hpp"
 #include "nebis/engine.hpp"
+#include "telemetry/step_problem.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -84,6 +85,8 @@ inline std::string_view word_of(const Error& error) {
 
 inline Problem problem_of(const Answer& answer) {
     const auto delay = answer.retry_after.count() > 0 ? answer.retry_after : std::chrono::milliseconds(1000);
+    if (telemetry::step_problem_of(answer) == "unfinished") return {"unfinished", answer.error->message(), delay};
+    if (telemetry::step_problem_of(answer) == "stopped") return {"stopped", answer.error->message()};
     switch (answer.outcome) {
         case Outcome::fresh:
         case Outcome::replayed:
@@ -93,8 +96,6 @@ inline Problem problem_of(const Answer& answer) {
                 return {"rejected", has_text ? refusal.body : "The request was rejected.", {}, refusal.status};
             }
             if (!answer.failure) return not_stored();
-            if (answer.error && answer.error->code() == "unfinished")
-                return {"handler-failed", answer.error->message(), delay};
             // With an error, the exception came from a protected call inside the handler and says nothing about this
             // one.
             return problem_of(answer.error ? std::make_exception_ptr(OutcomeUnknown("")) : answer.failure);

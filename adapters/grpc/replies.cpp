@@ -48,8 +48,9 @@ StatusCode code_of(const remote::Problem& problem, bool handler_ran) {
     const std::string_view word = problem.word;
     if (word == "rejected") return code_of_refusal(problem.status);
     if (word == "in-progress" || word == "fenced-off" || word == "not-accepted") return StatusCode::ABORTED;
-    if (word == "outcome-unknown") return StatusCode::FAILED_PRECONDITION;
+    if (word == "outcome-unknown" || word == "stopped") return StatusCode::FAILED_PRECONDITION;
     if (word == "duplicate" || word == "done-not-stored") return StatusCode::ALREADY_EXISTS;
+    if (word == "unfinished") return StatusCode::ABORTED;  // UNAVAILABLE would say that nothing ran
     if (word == "not-executed") return StatusCode::UNAVAILABLE;
     if (word == "unavailable" || word == "overloaded")
         return handler_ran ? StatusCode::ABORTED : StatusCode::UNAVAILABLE;

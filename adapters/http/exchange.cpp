@@ -2,6 +2,7 @@
 #include "headers.hpp"
 #include "nebis/http.hpp"
 #include "problems.hpp"
+#include "telemetry/step_problem.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -67,17 +68,20 @@ Problem problem_for(const std::exception_ptr& failure) {
 }
 
 bool retryable(std::string_view word) noexcept {
-    return word == "unavailable" || word == "overloaded" || word == "too-many-new-keys";
+    return word == "unavailable" || word == "overloaded" || word == "too-many-new-keys" || word == "unfinished";
 }
 
 Problem problem_for(const Answer& answer, const Presentation& presentation) {
+    if (const std::string_view word = telemetry::step_problem_of(answer); word == "unfinished" || word == "stopped")
+        return {.word = word,
+                .detail = answer.error->message(),
+                .request_id = answer.request_id,
+                .retry_after = word == "stopped" ? 0 : seconds(answer.retry_after, presentation)};
     Problem problem;
     switch (answer.outcome) {
         case Outcome::fresh:
             // If `error` is set, the exception came from a nested protected call and does not describe this request.
             problem = answer.error ? Problem{.word = "outcome-unknown"} : problem_for(answer.failure);
-            if (answer.error && answer.error->code() == "unfinished")
-                problem = {.word = "handler-failed", .detail = answer.error->message(), .retry_after = 1};
             break;
         case Outcome::replayed:
             problem = {.word = "done-not-stored", .detail = answer.message, .original_status = answer.response.status};
@@ -204,7 +208,7 @@ Response Exchange::keep(Response reply) const { return state_->keep(std::move(re
 
 Response Exchange::respond(Answer answer) const {
     const auto& presentation = *state_->presentation;
-    const bool own = answer.outcome == Outcome::fresh && state_->replied;
+    const bool own = answer.outcome == Outcome::fresh && state_->replied && !telemetry::is_blocked_by_step(answer);
     Response response;
     if (own && answer.failure && state_->unkept) {
         response = std::move(*state_->unkept);
@@ -232,6 +236,8 @@ Response Exchange::respond(Answer answer) const {
         response.headers.push_back({"Idempotency-Status", "unprotected"});
     else if (answer.outcome == Outcome::fresh && !answer.recorded)
         response.headers.push_back({"Idempotency-Status", "not-recorded"});
+    if (!telemetry::step_problem_of(answer).empty() && find_header(response.headers, unfinished_header) == nullptr)
+        response.headers.push_back({std::string(unfinished_header), "true"});
     if (!answer.request_id.empty() && find_header(response.headers, "X-Request-Id") == nullptr)
         response.headers.push_back({"X-Request-Id", answer.request_id});
     response.tombstone = false;

@@ -56,6 +56,8 @@ std::vector<Header> replayed_headers(int status, const std::vector<Header>& head
 /// The name under which the gateway stores `Set-Cookie` for a route with `replay-cookies`.
 inline constexpr std::string_view stored_cookie_header = "Idempotency-Set-Cookie";
 inline constexpr std::string_view outcome_header = "Idempotency-Outcome";
+/// Tells a gateway that the service keeps this request open, and that a retry must reach the service.
+inline constexpr std::string_view unfinished_header = "Idempotency-Unfinished";
 /// What `outcome_header` says. A repeated header or an undefined value means `unknown`, so that a mistake in it never
 /// runs a request twice.
 std::optional<Certainty> stated_outcome(const std::vector<Header>& headers) noexcept;

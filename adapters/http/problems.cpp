@@ -2,6 +2,7 @@
 #include "problems.hpp"
 
 #include "base/utf8.hpp"
+#include "headers.hpp"
 
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
@@ -49,6 +50,14 @@ constexpr ProblemType table[] = {
      "the outcome is settled.",
      "Do not use a new key, which could execute the request twice. Retry later with the same key, or contact support "
      "with the request id."},
+    {"unfinished", 503, "Request unfinished",
+     "The request has several steps, and has not reached its end. Some steps may have taken effect.",
+     "Retry with the same key after Retry-After to continue it. A new key would execute the finished steps again."},
+    {"stopped", 409, "Request stopped",
+     "The request has several steps, and cannot safely continue: this attempt differed from an earlier one, or a "
+     "step's stored value is unusable. Some steps may have taken effect.",
+     "Do not use a new key, which would execute the finished steps again. Retry later with the same key, or contact "
+     "support with the request id."},
     {"duplicate", 409, "Duplicate",
      "This request was already submitted. It was not executed again, and the first response is not replayed.",
      "No action is needed. The first request was accepted."},
@@ -67,7 +76,7 @@ constexpr ProblemType table[] = {
      "Retry later with the same key."},
     {"handler-failed", 500, "Application failed",
      "The application failed while executing the request. Unless its effect was rolled back, the outcome is unknown "
-     "and the key stays blocked. A request with steps continues when it is retried.",
+     "and the key stays blocked.",
      "Retry with the same key to get the current status. A new key could execute the request twice."},
     {"fenced-off", 503, "Taken over by another attempt",
      "This attempt took too long, and another attempt took over. The outcome of the other attempt applies.",
@@ -171,6 +180,8 @@ Response problem_response(const Problem& problem, const Presentation& presentati
             {"Link", "<" + presentation.documentation_url + '#' + std::string(type.word) + ">; rel=\"describedby\""});
     if (problem.retry_after > 0) response.headers.push_back({"Retry-After", std::to_string(problem.retry_after)});
     if (!problem.request_id.empty()) response.headers.push_back({"X-Request-Id", problem.request_id});
+    if (type.word == "unfinished" || type.word == "stopped")
+        response.headers.push_back({std::string(unfinished_header), "true"});
     response.body = boost::json::serialize(body);
     return response;
 }

@@ -30,11 +30,11 @@ std::optional<Decision> check_expiry(ExpiryGuard& guard, const Try& attempt, con
 }
 
 std::string_view reason_for_problem(std::string_view problem) {
-    constexpr std::array temporary{"in-progress",       "fenced-off",     "unavailable",  "overloaded",
-                                   "too-many-new-keys", "handler-failed", "misconfigured"};
+    constexpr std::array temporary{"in-progress",       "fenced-off",     "unavailable",   "overloaded",
+                                   "too-many-new-keys", "handler-failed", "misconfigured", "unfinished"};
     if (std::ranges::count(temporary, problem) > 0) return {};
     if (problem == "corrupt") return "damaged";
-    for (const std::string_view same : {"outcome-unknown", "mismatch", "key-missing"})
+    for (const std::string_view same : {"outcome-unknown", "stopped", "mismatch", "key-missing"})
         if (problem == same) return same;
     return "invalid";
 }
@@ -43,6 +43,8 @@ Aftermath Aftermath::of(const std::optional<Record>& record) {
     if (!record || record->status != RecordStatus::unknown) return {};
     const auto mark = admin::step_mark_of(*record);
     if (!mark) return {.unknown = true};
+    if (mark->kind == admin::StepMark::Kind::stopped)
+        return {.unknown = true, .has_steps = true, .step_is_held = true, .stopped = true};
     return {mark->kind != admin::StepMark::Kind::open, true, mark->kind == admin::StepMark::Kind::held};
 }
 

@@ -33,10 +33,14 @@ struct Aftermath {
     bool unknown = false;  ///< the outcome of the request, or of one of its steps
     bool has_steps = false;
     bool step_is_held = false;  ///< no retry gets past that step before it is settled
+    bool stopped = false;       ///< the request needs an operator or other code
 
     static Aftermath of(const std::optional<Record>& record);
     /// The reason for parking the message when its attempts are used up.
-    std::string_view reason() const noexcept { return unknown ? "outcome-unknown" : "poison"; }
+    std::string_view reason() const noexcept {
+        if (stopped) return "stopped";
+        return unknown ? "outcome-unknown" : "poison";
+    }
 };
 
 }  // namespace nebis::messaging

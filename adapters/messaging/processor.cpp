@@ -60,6 +60,16 @@ std::string failure_text(const std::exception_ptr& failure) {
     return thrown.type + ": " + thrown.text;
 }
 
+bool has_error_code(const Answer& answer, std::string_view code) {
+    return answer.error && answer.error->code() == code;
+}
+
+/// The handler of a request with steps ran, but its result may not end the request.
+bool is_left_unfinished(const Answer& answer) {
+    return answer.outcome == Outcome::unavailable && answer.handler_ran && !answer.joined &&
+           has_error_code(answer, "unfinished");
+}
+
 Decision park_for(std::string_view reason, std::string_view detail) {
     return {.action = Action::dead_letter, .reason = reason, .detail = short_utf8(detail)};
 }
@@ -186,7 +196,8 @@ private:
 
     HandlerResult handler_result(std::size_t i, const Answer& answer) const {
         if ((steps_[i] != Step::ran && steps_[i] != Step::applied) || answer.rejected) return HandlerResult::none;
-        if (answer.failure) return HandlerResult::failed;
+        if (has_error_code(answer, "stopped")) return HandlerResult::none;
+        if (answer.failure || is_left_unfinished(answer)) return HandlerResult::failed;
         return answer.outcome == Outcome::fresh ? HandlerResult::succeeded : HandlerResult::none;
     }
 
@@ -274,7 +285,7 @@ private:
         const std::uint32_t spare = message(i).order_group != 0 ? crash_allowance / 2 : 0;
         if (!options_.detects_outages && !is_resent(message(i)) && answer.attempt > spare)
             failures = std::max(failures, answer.attempt - spare);
-        const std::string text = failure_text(answer.failure);
+        const std::string text = answer.failure ? failure_text(answer.failure) : answer.message;
         const bool last_try =
             excused ? tries_[i].excused_failures + 1 >= max_excused_failures() : failures >= state_.retry.max_attempts;
         if (last_try || admin::has_steps(state_.operation)) {
@@ -318,6 +329,8 @@ private:
         if (!message(i).unreadable.empty()) return park_for("invalid", message(i).unreadable);
         if (steps_[i] == Step::out_of_turn) return {.reason = "order"};
         if (steps_[i] == Step::crashes && answer.failure) return park_for("poison", failure_text(answer.failure));
+        if (has_error_code(answer, "stopped")) return park_for("stopped", answer.error->message());
+        if (is_left_unfinished(answer)) return failed(i, answer);
         switch (answer.outcome) {
             case Outcome::fresh:
             case Outcome::replayed: return finished(i, answer);
@@ -471,7 +484,8 @@ std::vector<Decision> Processor::process(std::span<const Try> batch) const { ret
 
 std::vector<Decision> Processor::process(std::span<const Try> batch, const BatchOptions& options) const {
     const auto may_have_expired = [this](const Try& one) { return state_->expiry.needs_check(one); };
-    const bool together = batch.size() > 1 &&
+    // A handler with steps may return without finishing its message, so the next one must wait for the answer.
+    const bool together = batch.size() > 1 && !admin::has_steps(state_->operation) &&
                           (options.claim_together || options.claim_in_sequence || state_->handler.runner()) &&
                           std::ranges::none_of(batch, may_have_expired);
     std::vector<Decision> decisions =

@@ -179,6 +179,8 @@ std::string action_json(const ApiCall& call, const Action& action, const ActionR
 
 Resolution resolution_of(const Input& input) {
     const std::string outcome = input.word("outcome");
+    const std::string exception_type = input.text("exception_type", max_name_bytes);
+    if (!exception_type.empty() && outcome != "refused") refuse_parameter("exception_type", "goes only with refused");
     if (outcome == "did-not-happen") {
         for (const char* name : {"status", "body", "content_type"})
             if (!input.document(name).value_or("").empty())
@@ -194,12 +196,15 @@ Resolution resolution_of(const Input& input) {
     std::vector<Header> headers;
     if (std::string type = input.text("content_type", max_name_bytes); !type.empty())
         headers.push_back({"Content-Type", std::move(type)});
+    if (!exception_type.empty()) headers.push_back(parsed("exception_type", exception_type_header(exception_type)));
     return {outcome == "happened" ? Resolution::Kind::happened : Resolution::Kind::refused,
             settled_response(status, input.document("body"), std::move(headers)).value()};
 }
 
 std::string serve_settle(const ApiCall& call) {
-    const Action action = action_of(call);
+    Action action = action_of(call);
+    if (call.input.has("corrects"))
+        action.seen_status = parsed("corrects", parse_record_status(call.input.text("corrects", max_name_bytes)));
     return action_json(call, action, call.admin.settle(action, resolution_of(call.input)).value());
 }
 
@@ -213,6 +218,11 @@ std::string serve_purge(const ApiCall& call) {
 std::string serve_ask(const ApiCall& call) {
     const Action action = action_of(call);
     return action_json(call, action, call.admin.ask_again(action).value());
+}
+
+std::string serve_accept(const ApiCall& call) {
+    const Action action = action_of(call);
+    return action_json(call, action, call.admin.accept_difference(action).value());
 }
 
 std::string serve_openapi(const ApiCall& /*call*/) { return std::string(base::trim(openapi_text)); }
@@ -244,11 +254,12 @@ const std::vector<ApiRoute>& api_routes() {
         {"GET", "records/{id}", {"bodies"}, serve_record},
         {"POST",
          "records/{id}/settle",
-         {"version", "reason", "outcome", "status", "body", "content_type", "dry_run"},
+         {"version", "reason", "outcome", "status", "body", "content_type", "exception_type", "corrects", "dry_run"},
          serve_settle,
          true},
         {"POST", "records/{id}/purge", {"version", "status", "reason", "dry_run"}, serve_purge, true},
         {"POST", "records/{id}/ask", {"version", "reason", "dry_run"}, serve_ask, true},
+        {"POST", "records/{id}/accept", {"version", "reason", "dry_run"}, serve_accept, true},
         {"POST", "bulk/uploads", {"id", "offset", "content"}, serve_upload, true},
         {"POST", "bulk/columns", {"content", "upload", "sheet", "encoding", "delimiter"}, serve_file_columns, true},
         {"POST",

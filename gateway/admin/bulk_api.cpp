@@ -88,13 +88,15 @@ std::string with_unescaped_placeholders(std::string_view body) {
 }
 
 bulk::ResponseTemplate response_template_of(const Input& input, std::string_view name) {
-    const Input response = input.object(name, {"status", "body", "content_type", "headers"});
+    const Input response = input.object(name, {"status", "body", "content_type", "exception_type", "headers"});
     bulk::ResponseTemplate result{response.document("status").value_or(""), response.document("body"),
                                   response.named_texts("headers", max_search_bytes)};
     if (result.body) result.body = with_unescaped_placeholders(*result.body);
     if (result.status.ends_with(".0")) result.status.resize(result.status.size() - 2);  // like Input::number
     if (std::string type = response.text("content_type", max_name_bytes); !type.empty())
         result.headers.push_back({"Content-Type", std::move(type)});
+    if (const std::string type = response.text("exception_type", max_name_bytes); !type.empty())
+        result.headers.push_back(exception_type_header(type).value());
     return result;
 }
 

@@ -126,6 +126,7 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
                                                                                       : http::certainty_of;
     return
         [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook, by_status](const http::Reply& reply) {
+            if (http::find_header(reply.headers, http::unfinished_header) != nullptr) return Certainty::not_executed;
             if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
             auto found = listed.find(reply.status);
             if (found == listed.end()) found = listed.find(reply.status / 100);

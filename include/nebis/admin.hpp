@@ -33,11 +33,16 @@ struct UnknownCause {
 struct StepView {
     std::string name;
     std::string item = {};
-    std::string record_id = {};  ///< empty if the step has no record; the members below are unset then
+    std::string record_id = {};  ///< empty if the step has no record; its status, attempts and times are unset then
     RecordStatus status = RecordStatus::processing;
     bool awaits_outcome = false;
     std::uint32_t attempts = 0;
     StoreMillis create_time = 0, update_time = 0;
+
+    // These are known only while the request is open.
+    bool started = false;
+    bool failure_is_final = false;  ///< the request has acted on its failure, so a retry gets that failure again
+    std::string difference = {};    ///< "skipped" or "arguments" if the last attempt differed here from an earlier one
 };
 
 /// How far a request with steps has got.
@@ -49,6 +54,12 @@ struct RequestProgress {
     std::vector<StepView> steps = {};  ///< only their names, unless `Admin::show` returned the record
     bool truncated = false;            ///< items of a loop may be missing
     std::string run = {};              ///< links the request's record to those of its steps
+    bool has_time_limit = true;        ///< false: `resume_until` is the end of the year 9999
+    bool stopped = false;              ///< a retry alone does not help; see `stop_reason`
+    std::string stop_reason = {};
+    bool has_difference = false;      ///< see `Admin::accept_difference`
+    bool undoing = false;             ///< the callback for abandoned requests has started to undo it
+    bool purge_changes_keys = false;  ///< after a purge its steps have new keys, so other systems see no repeat
 };
 
 /// The request to which a step belongs.
@@ -56,6 +67,8 @@ struct StepParent {
     std::string record_id;
     std::string item;
     std::string trace_id, run;
+    /// Set by `Admin::show`: the request is unfinished, and this step was settled by hand or may have no usable value.
+    bool correctable = false;
 };
 
 /// A record as an operator sees it.
@@ -180,13 +193,18 @@ public:
     Result<RecordPage> reindex(std::string_view cursor) const;
 
     /// Sets the outcome of an UNKNOWN record. `resolution.response` is what duplicates get; see `settled_response`.
+    /// With the `seen_status` of a finished step, it replaces that step's value while its request is unfinished. The
+    /// outcome itself can change only if an operator had settled it.
     Result<ActionResult> settle(const Action& action, const Resolution& resolution) const;
+    /// Lets the next retry of a stopped request differ from its earlier attempts as the last one did. Further steps
+    /// then run although the skipped or changed ones have finished, which can repeat an effect.
+    Result<ActionResult> accept_difference(const Action& action) const;
     /// Deletes a record and its cached response, so that its key can run again. See `Engine::purge`.
     /// A record keeps its version when it finishes or is settled. So without `seen_status`, the action is stale for a
     /// record that was once UNKNOWN, and with `defaults: "0.3"` for every finished record.
     Result<ActionResult> purge(const Action& action) const;
     /// Has the operation's resolver decide an UNKNOWN record: here if this engine has it, else on an instance that
-    /// does.
+    /// does. For an unfinished request with steps, it runs the callback for abandoned requests.
     Result<ActionResult> ask_again(const Action& action) const;
     /// Makes a changed key rule the fleet's. It is the rule of `policy` if that is given; else the one with which an
     /// instance was last refused; else the one in the configuration. `action` needs no record. If an instance
@@ -212,6 +230,10 @@ private:
 /// **Errors**: `rejected_input` "invalid" for a bad status, a bad header, or a body that the status cannot have.
 Result<Response> settled_response(std::optional<int> status, std::optional<std::string> body,
                                   std::vector<Header> headers = {});
+
+/// Returns the header that gives a settled refusal an exception type, such as "com.shop.CardRefused".
+/// **Errors**: `rejected_input` "invalid".
+Result<Header> exception_type_header(std::string_view type);
 
 /// Reads a status name in any case. **Errors**: `rejected_input` "invalid", with the names.
 Result<RecordStatus> parse_record_status(std::string_view name);

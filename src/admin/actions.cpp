@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The operator actions that change data. Each is written to the audit table before it starts.
 #include "admin/action_rules.hpp"
+#include "admin/actions_on_steps.hpp"
 #include "admin/step_records.hpp"
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
@@ -143,12 +144,27 @@ Result<Kind> kind_of(const Result<bool>& applied) {
     return *applied ? Kind::done : Kind::stale;
 }
 
+Result<ActionResult> settle_step_again(const Change& change, const Resolution& resolution) {
+    const RecordView& step = change.found.view;
+    const auto request = unfinished_request_of(change.fleet, step);
+    if (!request) return request.error();
+    if (*request)
+        if (auto allowed = check_correction(change.state, step, resolution); !allowed)
+            return std::move(allowed).error();
+    return change.run("correct", request->has_value(), [&](AuditTrail& trail) {
+        trail.entry.detail += "; settled as " + std::string(runtime::audit_action(resolution.kind));
+        const auto corrected = correct_step(change.state, change.fleet, **request, change.found, resolution);
+        if (corrected && *corrected) change.index();
+        return kind_of(corrected);
+    });
+}
+
 Result<Kind> await_answer(Admin::State& state, const runtime::Question& question, AuditTrail& trail) {
     const runtime::NoteStore& notes = state.core.notes();
     if (auto posted = runtime::post_questions(notes, {&question, 1}); !posted) return std::move(posted).error();
     for (const Deadline deadline = runtime::admin_deadline(); std::chrono::steady_clock::now() < deadline;) {
         const auto here = state.core.registry().find_stored(question.operation);
-        if (here && here->rules.resolver)
+        if (here && here->answers_questions())
             (void)runtime::answer_questions(*state.core.context(), notes, [&](std::string_view name) {
                 return name == here->stored_name ? here : nullptr;
             });
@@ -197,10 +213,28 @@ Result<ActionResult> Admin::settle(const Action& action, const Resolution& resol
         if (auto fits = admin::check_response(*state_, change->operation, change->found.table, resolution.response);
             !fits)
             return std::move(fits).error();
+    const RecordStatus status = change->record().status;
+    if (change->found.view.parent && is_final(status) && action.seen_status == status)
+        return admin::settle_step_again(*change, resolution);
     return change->decide(runtime::audit_action(resolution.kind), [&](const Record& record, admin::AuditTrail&) {
         const auto settled = runtime::settle_record(change->target(), record, resolution, action.reason);
         if (settled && *settled) change->index();
         return admin::kind_of(settled);
+    });
+}
+
+Result<ActionResult> Admin::accept_difference(const Action& action) const {
+    const auto change = admin::Change::prepare(*state_, action);
+    if (!change) return change.error();
+    const auto& progress = change->found.view.progress;
+    if (!progress)
+        return admin::invalid("the record is not a request with steps", "give the id of the stopped request");
+    if (progress->stopped && !progress->has_difference)
+        return admin::invalid("there is no difference to accept: " + progress->stop_reason,
+                              "if a step's value is unusable, settle that step again with the right one");
+    return change->run("accept-difference", progress->stopped, [&](admin::AuditTrail& trail) {
+        trail.entry.detail = base::valid_text(progress->stop_reason, 2'000);
+        return admin::kind_of(admin::accept_step_difference(*state_, change->fleet, change->found));
     });
 }
 
@@ -209,7 +243,9 @@ Result<ActionResult> Admin::purge(const Action& action) const {
     if (!change) return change.error();
     const auto needed = admin::is_needed_by_request(change->fleet, change->found.view);
     if (!needed) return needed.error();
-    if (*needed) return admin::invalid(admin::step_is_needed, "finish or purge the request first");
+    if (*needed)
+        return admin::invalid(admin::step_is_needed,
+                              "to correct its value, settle the step again; to end the request, settle the request");
     runtime::RecordTarget target = change->target();
     if (auto added = admin::add_lock_service(*state_, change->fleet, change->operation, change->found.table, target);
         !added)
@@ -228,14 +264,22 @@ Result<ActionResult> Admin::purge(const Action& action) const {
 Result<ActionResult> Admin::ask_again(const Action& action) const {
     const auto change = admin::Change::prepare(*state_, action);
     if (!change) return change.error();
+    const RecordView& view = change->found.view;
+    if (view.progress && !change->operation.info.has_resolver)
+        return Error(ErrorKind::rejected_input, "this operation has no callback for abandoned requests", {},
+                     "ask about its unknown step, if it has one, and retry the request with the same key")
+            .with_code("no-resolver");
     if (!change->operation.info.has_resolver)
         return Error(ErrorKind::rejected_input, "this operation has no resolver", {},
                      "find the outcome in your own data, and settle the record")
             .with_code("no-resolver");
-    return change->decide("ask", [&](const Record& record, admin::AuditTrail& trail) {
+    const auto ask = [&](const Record& record, admin::AuditTrail& trail) {
         return admin::await_answer(
             *state_, {trail.entry.id, record.operation, record.trace_id, record.version, trail.entry.reason}, trail);
-    });
+    };
+    if (!view.progress) return change->decide("ask", ask);
+    // Making it UNKNOWN here could overwrite an entry that a late attempt adds to its journal.
+    return change->run("ask", view.is_unfinished(), [&](admin::AuditTrail& trail) { return ask(view.record, trail); });
 }
 
 Result<KeyRuleChange> Admin::accept_key_rule(const std::string& name, const Policy* policy,

@@ -103,9 +103,11 @@ RecordView Fleet::view(Record record, const Table& table, bool archived) const {
         RequestProgress& progress = *view.progress;
         progress.unfinished = std::exchange(view.awaits_outcome, false);
         const auto is_declared = [&](const StepView& step) {
+            if (!progress.has_time_limit && !step.started) return true;
             return operation == operations.end() || std::ranges::count(operation->second.info.steps, step.name) > 0;
         };
-        progress.resumable = progress.unfinished && view.record.now < progress.resume_until &&
+        progress.resumable = progress.unfinished && !progress.stopped && !progress.undoing &&
+                             view.record.now < progress.resume_until &&
                              std::ranges::all_of(progress.steps, is_declared);
     }
     if (abandoned)
@@ -168,9 +170,11 @@ Result<admin::Fleet> Admin::State::survey() {
     if (!notes && !runtime::lacks_admin_tables(notes.error())) fleet.blocking = notes.error();
     for (const Note& note : notes ? *notes : std::vector<Note>())
         fleet.operations[note.name] = runtime::OperationNote::read(note);
-    for (const auto& operation : core.registry().list())
-        fleet.operations[operation->stored_name] =
-            runtime::OperationNote::of(settings, operation->settings, operation->warnings);
+    for (const auto& operation : core.registry().list()) {
+        runtime::OperationNote& note = fleet.operations[operation->stored_name];
+        note = runtime::OperationNote::of(settings, operation->settings, operation->warnings);
+        if (operation->answers_questions()) note.info.has_resolver = true;
+    }
     for (const auto& [name, note] : fleet.operations) add_tables(note);
 
     for (std::size_t i = 0; i < names.size(); ++i) {

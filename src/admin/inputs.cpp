@@ -5,6 +5,7 @@
 #include "base/ascii.hpp"
 #include "base/json_writer.hpp"
 #include "base/number.hpp"
+#include "public/refusals.hpp"
 
 #include <boost/json/parse.hpp>
 
@@ -92,6 +93,15 @@ Result<Response> settled_response(std::optional<int> status, std::optional<std::
     if (!response.body.empty() && type == response.headers.end())
         response.headers.push_back({"Content-Type", guess_content_type(response.body)});
     return response;
+}
+
+Result<Header> exception_type_header(std::string_view type) {
+    Response refusal;
+    runtime::add_refusal_type(refusal, base::trim(type));
+    if (refusal.headers.empty() || refusal.headers.front().value != type || !is_storable(refusal.headers.front()))
+        return admin::invalid("the exception type is not valid",
+                              "give the full name of your own type, such as com.shop.CardRefused or shop::CardRefused");
+    return std::move(refusal.headers.front());
 }
 
 Result<RecordStatus> parse_record_status(std::string_view name) {

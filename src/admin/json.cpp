@@ -79,6 +79,9 @@ std::string step_json(const StepView& step) {
         .number("attempts", step.attempts)
         .raw("created", text_or_null(started, format_time(step.create_time)))
         .raw("updated", text_or_null(started, format_time(step.update_time)))
+        .flag("started", started || step.started)
+        .flag("failure_is_final", step.failure_is_final)
+        .raw("difference", text_or_null(!step.difference.empty(), step.difference))
         .str();
 }
 
@@ -90,11 +93,22 @@ std::string progress_json(const std::optional<RequestProgress>& progress) {
         .text("resume_until", format_time(progress->resume_until))
         .array("steps", progress->steps, step_json)
         .flag("truncated", progress->truncated)
+        .flag("has_time_limit", progress->has_time_limit)
+        .flag("stopped", progress->stopped)
+        .text("stop_reason", progress->stop_reason)
+        .flag("has_difference", progress->has_difference)
+        .flag("undoing", progress->undoing)
+        .flag("purge_changes_keys", progress->purge_changes_keys)
         .str();
 }
 
 std::string parent_json(const std::optional<StepParent>& parent) {
-    return parent ? JsonObject().text("id", parent->record_id).text("item", parent->item).str() : "null";
+    if (!parent) return "null";
+    return JsonObject()
+        .text("id", parent->record_id)
+        .text("item", parent->item)
+        .flag("correctable", parent->correctable)
+        .str();
 }
 
 std::string with_counts(JsonObject json, const RequestCounts& counts) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/listed_record.hpp"
 
+#include "identify/body/canonical.hpp"
 #include "payload/record_details.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 
@@ -41,6 +42,7 @@ Result<void> open_details(const payload::Sealer& sealer, ListedRecord& listed) {
 Result<void> add_status(const payload::Sealer& sealer, const ListedRecord& listed, std::optional<Response> response,
                         RecordView& view) {
     const Record& record = view.record;
+    if (identify::has_steps_flag(record.request_hash.scheme) && !is_terminal(record.status)) return {};  // a journal
     // A custom store may list no responses.
     if (response ? payload::is_sealed(*response) && response->body.size() == payload::listed_bytes
                  : is_terminal(record.status)) {
@@ -51,6 +53,16 @@ Result<void> add_status(const payload::Sealer& sealer, const ListedRecord& liste
         if (auto opened = sealer.open(*response, record.trace_id, record.version); !opened) return opened;
     }
     if (response) view.response_status = response->status;
+    return {};
+}
+
+/// A list has at most the start of a journal.
+Result<void> add_journal(const Fleet& fleet, const payload::Sealer& sealer, const ListedRecord& listed,
+                         RecordView& view) {
+    auto whole = read_whole(sealer, listed, view.record);
+    if (!whole) return std::move(whole).error();
+    if (*whole && (*whole)->status == view.record.status)
+        view.progress = fleet.view(**std::move(whole), *listed.table, listed.archived).progress;
     return {};
 }
 
@@ -84,6 +96,9 @@ Result<std::optional<RecordView>> view_if_selected(const Fleet& fleet, const pay
         const auto added = add_status(sealer, listed, std::move(response), view);
         if (auto noted = note_failure(added, filter.reads_response(), view); !noted) return std::move(noted).error();
     }
+    if (statuses == Statuses::wanted && view.is_unfinished())
+        if (auto noted = note_failure(add_journal(fleet, sealer, listed, view), false, view); !noted)
+            return std::move(noted).error();
     return filter.matches_response(view) ? std::optional(std::move(view)) : std::nullopt;
 }
 

@@ -173,8 +173,11 @@ Result<RecordView> Admin::show(std::string_view record_id) const {
     if (!fleet) return fleet.error();
     auto found = state_->locate_id(*fleet, record_id);
     if (!found) return std::move(found).error();
-    if (auto added = admin::add_steps(*state_, *fleet, found->view); !added) return std::move(added).error();
-    if (const auto& parent = found->view.parent) {
+    if (auto added = admin::add_steps(*state_, *fleet, *found); !added) return std::move(added).error();
+    if (auto& parent = found->view.parent) {
+        const auto correctable = admin::is_correctable(*state_, *fleet, found->view);
+        if (!correctable) return correctable.error();
+        parent->correctable = *correctable;
         RecordView request;
         request.id = parent->record_id;
         request.record.trace_id = parent->trace_id;

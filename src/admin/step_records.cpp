@@ -3,6 +3,11 @@
 
 #include "admin/listing.hpp"
 #include "identify/trace_id.hpp"
+#include "payload/step_journal.hpp"
+#include "runtime/backend/parallel.hpp"
+#include "runtime/maintenance/record_actions.hpp"
+
+#include <algorithm>
 
 namespace nebis::admin {
 namespace {
@@ -50,17 +55,14 @@ Result<bool> add_items(Admin::State& state, const Fleet& fleet, const RecordView
     return false;
 }
 
-}  // namespace
-
-Result<void> add_steps(Admin::State& state, const Fleet& fleet, RecordView& view) {
-    if (!view.progress) return {};
+/// For a request without a complete journal: one that has ended, or that release 0.4.0 started.
+Result<std::vector<StepView>> search_steps(Admin::State& state, const Fleet& fleet, RecordView& view) {
     std::vector<StepView> steps;
     for (const StepView& declared : view.progress->steps) {
         const auto single = state.locate(fleet, identify::make_step_trace_id(view.progress->run, declared.name, {}));
         if (!single) return single.error();
         const std::size_t before = steps.size();
         if (*single) {
-            state.remember((*single)->view);
             steps.push_back(step_view(declared.name, (*single)->view));
             continue;
         }
@@ -69,8 +71,89 @@ Result<void> add_steps(Admin::State& state, const Fleet& fleet, RecordView& view
         if (!*complete) view.progress->truncated = true;
         if (steps.size() == before) steps.push_back(declared);
     }
-    view.progress->steps = std::move(steps);
+    return steps;
+}
+
+Result<StepView> journalled_step(Admin::State& state, const Fleet& fleet, const RequestProgress& progress,
+                                 const payload::JournalEntry& entry) {
+    using Entry = payload::JournalEntry;
+    const auto found = find_live(fleet, identify::make_step_trace_id(progress.run, entry.name, entry.item));
+    if (!found) return found.error();
+    if (*found) state.remember((*found)->view);
+    StepView step = *found ? step_view(entry.name, (*found)->view) : StepView{.name = entry.name};
+    step.item = entry.item;
+    step.started = true;
+    step.failure_is_final = entry.state == Entry::State::failed_for_good;
+    if (progress.stopped && entry.difference != Entry::Difference::none)
+        step.difference = entry.difference == Entry::Difference::skipped ? "skipped" : "arguments";
+    return step;
+}
+
+/// Returns the started steps in their order, and then the others.
+Result<std::vector<StepView>> journalled_steps(Admin::State& state, const Fleet& fleet, const RequestProgress& progress,
+                                               const payload::StepJournal& journal) {
+    std::vector<Result<StepView>> found(journal.entries.size(), StepView{});
+    runtime::for_each_in_parallel(found.size(), runtime::batch_threads, [&](std::size_t i) {
+        found[i] = journalled_step(state, fleet, progress, journal.entries[i]);
+    });
+    std::vector<StepView> steps;
+    for (auto& step : found) {
+        if (!step) return std::move(step).error();
+        steps.push_back(*std::move(step));
+    }
+    for (const StepView& declared : progress.steps)
+        if (std::ranges::count(steps, declared.name, &StepView::name) == 0) steps.push_back(declared);
+    return steps;
+}
+
+}  // namespace
+
+Result<void> add_steps(Admin::State& state, const Fleet& fleet, Located& found) {
+    RecordView& view = found.view;
+    if (!view.progress) return {};
+    payload::StepJournal journal{.complete = false};
+    if (!is_final(view.record.status)) {
+        const auto whole = runtime::find_record(*found.table.shard.store, view.record.trace_id);
+        if (!whole) return whole.error();
+        if (*whole && !is_final((*whole)->status)) journal = payload::read_journal(**whole);
+    }
+    auto steps =
+        journal.complete ? journalled_steps(state, fleet, *view.progress, journal) : search_steps(state, fleet, view);
+    if (!steps) return std::move(steps).error();
+    view.progress->steps = *std::move(steps);
     return {};
+}
+
+Result<std::optional<Located>> unfinished_request_of(const Fleet& fleet, const RecordView& step) {
+    auto found = find_live(fleet, step.parent->trace_id);
+    if (!found || !*found) return found;
+    const RecordView& request = (*found)->view;
+    if (!request.is_unfinished() || request.progress->run != step.parent->run) found->reset();
+    return found;
+}
+
+Result<bool> was_settled_by_hand(Admin::State& state, const RecordView& step) {
+    const auto entries = state.core.notes().client().run([&](AdminSession& session, Deadline deadline) {
+        return session.audit({.record_id = step.id, .limit = 1'000}, deadline);
+    });
+    if (!entries) return lacks_admin_tables(entries.error()) ? Result(false) : entries.error();
+    return std::ranges::any_of(*entries, [&](const AuditEntry& entry) {
+        const bool settles =
+            entry.action == "happened" || entry.action == "refused" || entry.action == "did-not-happen";
+        return settles && entry.version == step.record.version && entry.result == "done";
+    });
+}
+
+Result<bool> is_correctable(Admin::State& state, const Fleet& fleet, const RecordView& step) {
+    if (step.archived || !is_final(step.record.status)) return false;
+    const auto request = unfinished_request_of(fleet, step);
+    if (!request) return request.error();
+    if (!*request) return false;
+    const RequestProgress& progress = *(*request)->view.progress;
+    const bool lacks_value = !step.record.response || step.record.response->tombstone;
+    const bool stopped_by_a_value = progress.stopped && !progress.has_difference;
+    if (is_terminal(step.record.status) && (lacks_value || stopped_by_a_value)) return true;
+    return was_settled_by_hand(state, step);
 }
 
 Result<bool> is_needed_by_request(const Fleet& fleet, const RecordView& view) {

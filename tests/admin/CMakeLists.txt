@@ -1,6 +1,6 @@
 # Black-box tests of the admin API and of deploy/. To run one: tests/admin/api_test.py build/dev/bin/nebis [-k NAME]
 if(TARGET nebis)
-    foreach(topic access api bulk_api deploy fleet openapi spring_files)
+    foreach(topic access api bulk_api deploy fleet spring_files)
         nebis_script_test(admin.${topic} COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/${topic}_test.py" $<TARGET_FILE:nebis>
                           LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     endforeach()
@@ -25,9 +25,12 @@ endif()
 nebis_test(bulk_test SOURCES bulk_test.cpp reconciliation_test.cpp LINK rapidcheck Nebis::starter Nebis::core LABELS integration)
 nebis_script_test(admin.alerts COMMAND promtool test rules "${Nebis_SOURCE_DIR}/deploy/prometheus/alerts_test.yaml"
                   LABELS integration TIMEOUT 120)
-nebis_test(admin_test SOURCES admin_test.cpp details_test.cpp LINK Nebis::starter Nebis::sqlite Nebis::messaging Nebis::core LABELS integration)
+nebis_test(admin_test SOURCES admin_test.cpp details_test.cpp open_requests_test.cpp
+           LINK Nebis::starter Nebis::sqlite Nebis::messaging Nebis::core LABELS integration)
 if(TARGET nebis AND TARGET nebis_c)
     nebis_program(steps_checkout SOURCES checkout.cpp LINK Nebis::c GTest::gmock)
+    nebis_script_test(admin.openapi COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/openapi_test.py" $<TARGET_FILE:nebis> NEEDS steps_checkout
+                      LABELS integration TIMEOUT 300 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
     nebis_script_test(admin.steps COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/steps_test.py" $<TARGET_FILE:nebis> NEEDS steps_checkout
                       LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 TIER 2)
 endif()

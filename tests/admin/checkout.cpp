@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// checkout CONFIG ORDER CALLER POINT: runs a request with the steps reserve (two items), charge and points through the
-// C API, and prints each effect and the end. It kills itself at POINT, such as "in charge" or "after charge".
+// checkout CONFIG ORDER CALLER POINT VARIANT: runs a request with the steps reserve (two items), charge and points
+// through the C API, and prints each effect and the end. It kills itself at POINT, such as "in charge" or "after
+// charge". A VARIANT that is not empty adds the step transfer, and a callback that resumes abandoned requests:
+//
+//     card        charge works
+//     card-down   charge is not executed, and transfer is its fallback
+//     transfer    transfer replaces charge
+//     serve       sends no request, and runs until its input ends
 #include "../c_api/program.hpp"
 
 #include <csignal>
@@ -11,7 +17,7 @@ namespace {
 
 struct Checkout {
     nebis_engine* engine = nullptr;
-    std::string fatal_point;
+    std::string fatal_point, variant;
 
     nebis_operation* operation(const std::string& name, std::vector<const char*> settings) const {
         settings.push_back(nullptr);
@@ -24,33 +30,70 @@ struct Checkout {
         if (point == fatal_point) (void)std::raise(SIGKILL);
     }
 
-    /// Returns whether the step has a result.
-    bool run_step(const Call& parent, const std::string& step, std::string_view item = {}) const {
+    Call call_step(const Call& parent, const std::string& step, std::string_view item = {}) const {
         nebis_request request = request_for({});
         request.parent = parent.get();
         request.item = bytes(item);
-        const Call call = begin(operation("checkout." + step, {"step-of=checkout"}), request);
+        Call call = begin(operation("checkout." + step, {"step-of=checkout"}), request);
+        if (runs(call) && step == "charge" && variant == "card-down") finish(call, result("down", NEBIS_NOT_EXECUTED));
         if (runs(call)) {
             std::cout << step << item << '\n' << std::flush;
             pass("in " + step);
             finish(call, result(""));
         }
         pass("after " + step);
-        return answer(call).problem.size == 0;
+        return call;
     }
 
-    void run(std::string_view order, std::string_view caller) const {
+    /// Returns whether the step has a result.
+    bool run_step(const Call& parent, const std::string& step, std::string_view item = {}) const {
+        return answer(call_step(parent, step, item)).problem.size == 0;
+    }
+
+    bool pay(const Call& parent) const {
+        if (variant == "transfer") return run_step(parent, "transfer");
+        const Call call = call_step(parent, "charge");
+        const nebis_answer& charge = answer(call);
+        if (charge.not_executed != 0 || text(charge.problem) == "not-executed") return run_step(parent, "transfer");
+        if (text(charge.response.body) != "garbled") return charge.problem.size == 0;
+        must(nebis_report_step(parent.get(), charge.step_id, NEBIS_STEP_UNREADABLE));
+        return false;
+    }
+
+    void handle(const Call& call) const {
+        const bool done = run_step(call, "reserve", "-tea") && run_step(call, "reserve", "-cake") && pay(call) &&
+                          run_step(call, "points");
+        finish(call, result("", done ? NEBIS_DONE : NEBIS_UNLISTED));
+    }
+
+    nebis_operation* register_all() {
+        const char* const steps =
+            variant.empty() ? "steps=reserve,charge,points" : "steps=reserve,charge,transfer,points";
+        nebis_operation* const checkout = operation("checkout", {"own-key=order", steps});
+        for (const char* step : {"checkout.reserve", "checkout.charge", "checkout.points"})
+            operation(step, {"step-of=checkout"});
+        if (variant.empty()) return checkout;
+        operation("checkout.transfer", {"step-of=checkout"});
+        const auto resume = [](void* self, const nebis_abandoned*, nebis_call* call) {
+            static_cast<const Checkout*>(self)->handle({call, nebis_free_call});
+        };
+        must(nebis_on_abandoned(checkout, resume, this));
+        return checkout;
+    }
+
+    void run(std::string_view order, std::string_view caller) {
+        nebis_operation* const checkout = register_all();
+        if (variant == "serve") {
+            std::cin.get();
+            return;
+        }
         const nebis_header field{bytes("order"), bytes(order)};
         nebis_request request = request_for(order);
         request.principal = bytes(caller);
         request.fields = &field;
         request.field_count = 1;
-        const Call call = begin(operation("checkout", {"own-key=order", "steps=reserve,charge,points"}), request);
-        if (runs(call)) {
-            const bool done = run_step(call, "reserve", "-tea") && run_step(call, "reserve", "-cake") &&
-                              run_step(call, "charge") && run_step(call, "points");
-            finish(call, result("", done ? NEBIS_DONE : NEBIS_UNLISTED));
-        }
+        const Call call = begin(checkout, request);
+        if (runs(call)) handle(call);
         std::cout << '=' << (answer(call).problem.size > 0 ? text(answer(call).problem) : "done") << '\n';
     }
 };
@@ -59,8 +102,8 @@ struct Checkout {
 }  // namespace nebis::test::c
 
 int main(int count, char** arguments) try {
-    if (count != 5) return 2;
-    nebis::test::c::Checkout checkout{.fatal_point = arguments[4]};
+    if (count != 6) return 2;
+    nebis::test::c::Checkout checkout{.fatal_point = arguments[4], .variant = arguments[5]};
     const nebis_options options{sizeof options, arguments[1], nullptr, nullptr, 0};
     nebis::test::c::must(nebis_open(&options, &checkout.engine));
     checkout.run(arguments[2], arguments[3]);

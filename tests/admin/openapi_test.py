@@ -7,6 +7,8 @@ from urllib.parse import quote
 
 import jsonschema
 from admin_support import ROOT, AdminTest, eventually, main
+from steps_support import Checkouts
+from stores_support import SQLITE
 
 FILE = json.loads((ROOT / "gateway/admin/openapi.json").read_text())
 OPERATIONS = {(method.upper(), path.removeprefix("/api/v1/")): operation
@@ -33,7 +35,7 @@ def request_schema(operation):
     return inlined(operation["requestBody"]["content"]["application/json"]["schema"])
 
 
-class OpenApi(AdminTest):
+class OpenApi(Checkouts, AdminTest):
     def test_routes_and_parameters(self):
         source = (ROOT / "gateway/admin/api.cpp").read_text()
         routes = {(method, path): set(re.findall(r'"(\w+)"', names))
@@ -71,6 +73,15 @@ class OpenApi(AdminTest):
         self.call("bulk/jobs/{id}/apply", 200, job, body={"count": 1, "reason": "checked"})
         eventually(lambda: self.call("bulk/jobs/{id}", 200, job)["summary"], "the summary")
         self.call("bulk/jobs/{id}/stop", 200, self.call("bulk/jobs", body={"action": "purge"}), body={})
+
+    def call_step_routes(self) -> None:
+        config = self.write_shop("shop.yaml", SQLITE | {"path": "shop.db"}, defaults="0.5")
+        self.stop_request(config, "SO-1")
+        self.api = self.start_dashboard("--config", config)
+        [request] = self.call("records", query="?unfinished=true")["records"]
+        self.call("records/{id}", 200, self.call("records/{id}", 200, request)["progress"]["steps"][0])
+        for status in (200, 409):
+            self.call("records/{id}/accept", status, request, body={"version": request["version"], "reason": "checked"})
 
     def call(self, path, status=200, record=None, query="", body=None):
         key = ("GET" if body is None else "POST", path)
@@ -117,6 +128,7 @@ class OpenApi(AdminTest):
         self.call("records", 400, query="?limit=0")
         self.assertTrue(self.call("audit", query="?limit=2")["next"])
         self.assertTrue(self.call("audit/actions", query="?limit=2")["next"])
+        self.call_step_routes()
         self.assertLessEqual({(*key, int(status)) for key, operation in OPERATIONS.items()
                               for status in operation["responses"] if status != "default"}, self.called)
 

@@ -6,6 +6,7 @@ from pathlib import Path
 from admin_support import NEBIS, eventually
 from support import dashed
 
+CHECKOUT = Path(NEBIS).with_name("steps_checkout")
 EFFECTS = ["reserve-tea", "reserve-cake", "charge", "points"]
 
 
@@ -17,19 +18,28 @@ class Checkouts:
         (self.folder / name).write_text(json.dumps({"nebis": {"idempotent": dashed(settings)}}))
         return name
 
-    def check_out(self, config, order, die="", caller="alice"):
+    def check_out(self, config, order, die="", caller="alice", variant=""):
         """Returns the effects, and the end. It repeats a request that is in progress."""
         effects = []
 
         def attempt():
-            result = subprocess.run([Path(NEBIS).with_name("steps_checkout"), config, order, caller, die],
-                                    cwd=self.folder,
+            result = subprocess.run([CHECKOUT, config, order, caller, die, variant], cwd=self.folder,
                                     capture_output=True, text=True, timeout=120, check=False)
             self.assertEqual(result.returncode, -9 if die else 0, result.stderr)
             lines = result.stdout.split()
             effects.extend(line for line in lines if not line.startswith("="))
             end = "killed" if die else lines[-1][1:]
-            return end not in ("in-progress", "handler-failed", "unavailable") and end
+            return end not in ("in-progress", "unfinished", "unavailable") and end
 
         end = eventually(attempt, f"an end of {order}")
         return effects, end
+
+    def stop_request(self, config: str, order: str) -> None:
+        """Charges the card, and then retries with code that pays by transfer."""
+        self.assertEqual(self.check_out(config, order, "after charge", variant="card"), (EFFECTS[:3], "killed"))
+        self.assertEqual(self.check_out(config, order, variant="transfer"), ([], "stopped"))
+
+    def serve_shop(self, config: str) -> subprocess.Popen[str]:
+        """Starts an instance that only does background work. `communicate` ends it, and returns its effects."""
+        return self.spawn([CHECKOUT, config, "", "", "", "serve"], text=True, stdin=subprocess.PIPE,
+                          stdout=subprocess.PIPE)

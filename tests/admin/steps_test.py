@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Requests with steps whose process is killed, on every store, and what operators see and do."""
+import json
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 from admin_support import NEBIS, ROOT, eventually, main
 from steps_support import EFFECTS, Checkouts
@@ -38,6 +40,47 @@ class Steps(Checkouts, StoresTest):
         self.nebis(*settle, "--body", "null")
         self.assertEqual(self.check_out(config, "SO-1002"), (["points"], "done"))
         self.assertEqual(self.check_out(config, "SO-1002"), ([], "done"))
+        self.keeps_the_rules_on(self.changed(config, "new", defaults="0.5"))
+
+    def changed(self, config: str, prefix: str, **top: Any) -> str:
+        settings = json.loads((self.folder / config).read_text())["nebis"]["idempotent"]
+        return self.write_shop(f"{prefix}-{config}", None, **(settings | top))
+
+    def step_of(self, config: str, order: str, name: str) -> dict[str, Any]:
+        return next(step for step in self.request_of(config, order)["progress"]["steps"] if step["name"] == name)
+
+    def keeps_the_rules_on(self, config: str) -> None:
+        self.assertEqual(self.check_out(config, "SO-2001", "after transfer", variant="card-down"),
+                         ([*EFFECTS[:2], "transfer"], "killed"))
+        self.check_out(config, "SO-2002", "in charge", variant="card")
+        self.stop_request(config, "SO-2003")
+        self.assertTrue(self.step_of(config, "SO-2001", "charge")["failure_is_final"])
+        self.assertEqual(self.check_out(config, "SO-2001", variant="card"), (["points"], "done"))
+
+        self.assertEqual(self.check_out(config, "SO-2002", variant="card"), ([], "outcome-unknown"))
+        settle = ("records", "settle", self.step_of(config, "SO-2002", "charge")["id"], "--happened", *REASON,
+                  "--config", config, "--body")
+        self.nebis(*settle, "garbled")
+        self.assertEqual(self.check_out(config, "SO-2002", variant="card"), ([], "stopped"))
+        self.nebis(*settle, "ch_81")
+        self.assertEqual(self.check_out(config, "SO-2002", variant="card"), (["points"], "done"))
+        self.nebis(*settle, "ch_82", "--again", code=4, error="only while its request is unfinished")
+
+        self.keeps_steps_on(config, "SO-2003")
+        [stopped] = eventually(lambda: self.records(config, "--unfinished"), "the stopped request")
+        self.assertEqual((stopped["progress"]["has_difference"], stopped["response_status"]), (True, None))
+        self.assertEqual(self.step_of(config, "SO-2003", "charge")["difference"], "skipped")
+        self.nebis("records", "accept", stopped["id"], *REASON, "--config", config)
+        self.assertEqual(self.check_out(config, "SO-2003", variant="transfer"), (["transfer", "points"], "done"))
+
+    def keeps_steps_on(self, config: str, order: str) -> None:
+        """For an instance with a retention of ten days, a step with one day left is about to expire."""
+        show = ("records", "show", self.step_of(config, order, "reserve")["id"], "--config", config)
+        before = self.nebis(*show)["expires"]
+        shop = self.serve_shop(self.changed(config, "keeper", record_expire_millis=864_000_000,
+                                            scheduler_interval_millis=100, **{"lock-expire-millis": 60_000}))
+        eventually(lambda: self.nebis(*show)["expires"] > before, "a later expiry")
+        self.assertEqual(shop.communicate(timeout=60)[0], "")
 
     def test_a_killed_request_resumes_on_sql_stores_and_redis(self):
         self.start_servers()
@@ -53,8 +96,11 @@ class Steps(Checkouts, StoresTest):
                              stdout=subprocess.PIPE)
         started = {name: rest for name, *rest in map(str.split, iter(servers.stdout.readline, "ready\n"))}
         address, _, ca = started["mongodb-tls"]
-        for url in (f"mongodb://{address}/shop?tls=true&tlsCAFile={ca}", f"opensearch://{started['opensearch'][0]}"):
-            self.resumes_on(self.write_shop("documents.yaml", {"url": url, "create_schema": True}))
+        urls = {"mongodb.yaml": f"mongodb://{address}/shop?tls=true&tlsCAFile={ca}",
+                "opensearch.yaml": f"opensearch://{started['opensearch'][0]}"}
+        configs = [self.write_shop(name, {"url": url, "create_schema": True}) for name, url in urls.items()]
+        with ThreadPoolExecutor(len(configs)) as pool:
+            list(pool.map(self.resumes_on, configs))
 
     def test_operators_keep_a_request_and_its_steps_consistent(self):
         config = self.write_shop("old.yaml", SQLITE)
@@ -88,6 +134,55 @@ class Steps(Checkouts, StoresTest):
                    "--happened", "--body", "{{state}}", "--confirm", "1", "--reason", "bank", "--config", moved)
         self.assertEqual(self.check_out(moved, "SO-1001"), (["points"], "done"))
         self.assertEqual(self.check_out(moved, "SO-1002", caller="bob"), (EFFECTS[1:], "done"))
+
+    def test_a_stopped_request_survives_a_split_a_new_seal_and_a_copy(self) -> None:
+        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5", seal=SEAL)
+        self.stop_request(config, "SO-1")
+        request = self.request_of(config, "SO-1")
+        self.assertIsNone(request["response"])
+        self.assertRegex(self.run_program(NEBIS, "records", "list", "--unfinished", "--config", config).stdout,
+                         r"checkout +stopped +- ")
+        self.nebis("records", "accept", request["id"], "--dry-run", "--config", config, error="a second charge")
+        self.nebis("records", "purge", request["id"], "--dry-run", "--config", config, error="with new keys")
+        plan = self.nebis("records", "purge", "--status", "unknown", "--dry-run", "--config", config)
+        self.assertIn("with new keys", json.dumps(plan))
+
+        seal = {"keys": SEAL["keys"] | {"k2": {"secret": SEAL["keys"]["k1"]["secret"][::-1]}}, "current": "k2"}
+        config = self.changed(config, "sealed", seal=seal)
+        eventually(lambda: self.run_program(NEBIS, "reseal", "--config", config).returncode == 0, "records at rest")
+        self.sql("UPDATE idempotent_record SET expire_time = create_time")
+        del seal["keys"]["k1"]
+        self.start_servers()
+        moved = self.write_shop("moved.yaml", self.postgres | {"archive": False}, defaults="0.5", seal=seal)
+        self.nebis("copy", "--config", config, "--to", moved)
+        config = self.changed(moved, "split", operations={"checkout": {"shards": ["idempotent_record", "second"]}})
+        split = self.run_program(NEBIS, "split", "--operation", "checkout", "--config", config)
+        self.assertEqual(split.returncode, 0, split.stderr)
+        self.assertEqual(self.request_of(config, "SO-1")["progress"], request["progress"])
+        self.assertEqual(self.check_out(config, "SO-1", variant="card"), (["points"], "done"))
+
+    def test_a_step_of_a_crashed_request_is_corrected_to_a_refusal_with_a_type(self) -> None:
+        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5")
+        self.check_out(config, "SO-2", "in charge", variant="card")
+        eventually(lambda: self.records(config, "--unfinished"), "the request's lease to end")
+        step = eventually(lambda: self.records(config, "--unsettled"), "the step's lease to end")[0]["id"]
+        self.nebis("records", "settle", step, "--did-not-happen", *REASON, "--config", config)
+        self.nebis("records", "settle", step, "--refused", "--exception-type", "shop.Refused", *REASON,
+                   "--config", config)
+        shown = self.nebis("records", "show", step, "--bodies", "--config", config)
+        self.assertIn({"name": "Nebis-Refusal-Type", "value": "shop.Refused"}, shown["response"]["headers"])
+
+    def test_an_operator_triggers_the_callback_for_abandoned_requests(self) -> None:
+        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5", analysis={"interval_millis": 200})
+        for order in ("SO-1", "SO-2"):
+            self.check_out(config, order, "after charge", variant="card")
+        shop = self.serve_shop(config)
+        eventually(lambda: [one["has_resolver"] for one in self.records(config, "--unfinished")] == [True, True],
+                   "the leases to end")
+        self.nebis("records", "ask", self.request_of(config, "SO-1")["id"], *REASON, "--config", config)
+        self.nebis("records", "ask", "--operation", "checkout", "--confirm", "1", "--reason", "x", "--config", config)
+        self.assertEqual(shop.communicate(timeout=60)[0].split(), ["points", "points"])
+        self.assertEqual(self.records(config, "--unfinished"), [])
 
 
 if __name__ == "__main__":

@@ -24,8 +24,32 @@ class Steps(Checkouts, PageTest):
         self.click("tbody .row-link", "charge")
         self.find("dt", "Step of")
         [step] = self.api.read("records?unsettled=true")["records"]
-        self.assert_result(self.api.act(step, "settle", outcome="happened", body="null"))
+        self.assert_result(self.api.act(step, "settle", outcome="happened", body="garbled"))
+        self.assertEqual(self.check_out(config, "SO-1001"), ([], "stopped"))
+        self.assert_refused(self.api.act(step, "settle", outcome="happened", body="null"), 409, "stale")
+        self.visit(f"records/{step['id']}")
+        self.click("button", "Correct")
+        self.paste("dialog [name=body]", "null")
+        self.confirm("a typing error")
+        self.find("td", "Correct a step")
         self.assertEqual(self.check_out(config, "SO-1001"), (["points"], "done"))
+
+    def test_an_operator_accepts_a_difference(self) -> None:
+        config = self.write_shop("shop.yaml", SQLITE, defaults="0.5")
+        self.stop_request(config, "SO-1001")
+        self.api = self.start_dashboard("--config", config)
+        self.visit("records?unfinished=true")
+        self.find("tbody .badge", "Stopped")
+        self.click("tbody .row-link")
+        self.find("tr", "The last attempt skipped it")
+        self.click("button", "Purge")
+        self.find("dialog .notice", "with new keys")
+        self.click("dialog button", "Cancel")
+        self.click("button", "Accept the difference")
+        self.find("dialog .notice", "a second charge")
+        self.confirm("refunded the charge")
+        self.find("td", "Accept a difference")
+        self.assertEqual(self.check_out(config, "SO-1001", variant="transfer"), (["transfer", "points"], "done"))
 
 
 if __name__ == "__main__":

@@ -25,6 +25,11 @@ class Outcomes(GatewayTest):
                 headers = {"Idempotency-Outcome": value, "Location": "/orders"}
                 self.assertEqual(self.retry_after(status, headers), result, (status, value))
 
+    def test_retry_of_an_unfinished_request_reaches_the_service(self) -> None:
+        self.start(routes={"orders": route(keep_statuses="503")})
+        for status in (409, 503):
+            self.assertEqual(self.retry_after(status, {"Idempotency-Unfinished": "true"}), "ran", status)
+
     def test_refusal_with_retry_after(self) -> None:
         for top, refusal in ((OLDEST, "replayed"), (NEW, "ran")):
             self.start(top=top)

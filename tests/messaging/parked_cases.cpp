@@ -89,6 +89,25 @@ TEST_F(ParkedMessages, a_message_with_steps_resumes_when_its_unknown_step_is_set
     EXPECT_THAT(effects_.all(), testing::UnorderedElementsAre("reserve", "charge", "points"));
 }
 
+TEST_F(ParkedMessages, a_stopped_message_resumes_when_its_difference_is_accepted) {
+    policy_.defaults = DefaultsVersion::v0_5;
+    policy_.steps = {"charge"};
+    const auto charge = engine_.step(policy_, {.operation = "charge"}, [this] { effects_.add("charge"); });
+    const Running running(consumer([&](const Message&, Execution& request) {
+        if (!broken_.exchange(false)) return;
+        charge(request);
+        throw NotExecuted("busy");
+    }));
+    publish({points("o1")});
+    ASSERT_TRUE(lists(1));
+    EXPECT_EQ(listed()[0].reason, "stopped");
+    const std::string record = listed()[0].record_id;
+    cli("records accept --yes --reason checked " + record);
+    ASSERT_TRUE(lists(0));
+    EXPECT_EQ(Admin(engine_).show(record).value().record.status, RecordStatus::success);
+    EXPECT_THAT(effects_.all(), ElementsAre("charge"));
+}
+
 TEST_F(ParkedMessages, an_operator_lists_resends_and_discards) {
     policy_.defaults = DefaultsVersion::v0_2;
     publish({points("o1"), {.body = "no key"}});

@@ -63,7 +63,7 @@ admin::ParkedEntry entry_of(const admin::ParkedIndex& index, const Message& copy
     message.position = base::valid_text(copy.header(position_header), 512);
     message.parked_at = base::parse_number<StoreMillis>(copy.header(parked_at_header)).value_or(unix_millis());
     message.record_id = record_id_of(trace_id);
-    if (message.reason == "outcome-unknown") entry.trace_id = trace_id;
+    if (admin::waits_for_record(message)) entry.trace_id = trace_id;
     return entry;
 }
 

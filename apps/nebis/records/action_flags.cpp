@@ -43,6 +43,8 @@ void add_settle_flags(CLI::App& command, ActionFlags& flags) {
     command.add_option("--refused-status", flags.refusal.status,
                        "For the rows whose outcome is refused (default: 422)");
     command.add_option("--refused-body", flags.refusal.body, "Their body");
+    command.add_option("--exception-type", flags.exception_type,
+                       "The full name of the exception that a refusal throws");
 }
 
 Result<void> check_action_flags(bulk::Verb verb, const ActionFlags& flags) {
@@ -64,6 +66,8 @@ Result<void> check_action_flags(bulk::Verb verb, const ActionFlags& flags) {
     if (verb == bulk::Verb::settle && !one_outcome && !flags.from)
         return bad_action_flags("an outcome is required", "pass --happened, --refused or --did-not-happen");
     if (flags.did_not_happen && flags.response.any()) return bad_action_flags("--did-not-happen takes no response");
+    if (one_outcome && !flags.refused && !flags.exception_type.empty())
+        return bad_action_flags("--exception-type needs --refused or an outcome column");
     if (one_outcome && flags.refusal.any())
         return bad_action_flags("--refused-status and --refused-body need an outcome column",
                                 "use --status and --body");
@@ -155,6 +159,11 @@ Result<bulk::Request> request_of(bulk::Verb verb, const ActionFlags& flags) {
                           .refusal = {flags.refusal.status, flags.refusal.body, {}},
                           .again = flags.again,
                           .free_unmentioned = flags.free_unmentioned};
+    if (!flags.exception_type.empty()) {
+        auto type = exception_type_header(flags.exception_type);
+        if (!type) return std::move(type).error();
+        (flags.refused ? request.response : request.refusal).headers.push_back(*std::move(type));
+    }
     for (const std::string& id : flags.ids) {
         request.selection.push_back({id, flags.version, {}});
         if (!filter->statuses.empty()) request.selection.back().status = filter->statuses.front();

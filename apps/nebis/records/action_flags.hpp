@@ -19,14 +19,14 @@ struct ResponseFlags {
     bool any() const noexcept { return body || !status.empty() || !body_file.empty() || !headers.empty(); }
 };
 
-/// The flags of `records settle`, `ask` and `purge`.
+/// The flags of `records settle`, `ask`, `accept` and `purge`.
 struct ActionFlags : OperatorFlags {
     std::vector<std::string> ids;
     FilterFlags filter;  ///< with ids, its status is the one that the operator saw
     std::optional<std::uint64_t> version;
     std::optional<std::string> from;
     std::vector<std::string> match, meanings;
-    std::string outcome_column, encoding, delimiter, sheet, reason;
+    std::string outcome_column, encoding, delimiter, sheet, reason, exception_type;
     ResponseFlags response, refusal;
     std::optional<std::size_t> confirm, confirm_free;
     bool happened = false, refused = false, did_not_happen = false;

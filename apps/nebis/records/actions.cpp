@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `nebis records settle`, `ask` and `purge`, and how they act on one record.
+// `nebis records settle`, `ask`, `accept` and `purge`, and how they act on one record.
 #include "records/action_flags.hpp"
 
 #include <cstdio>
@@ -10,6 +10,17 @@ namespace nebis::app {
 namespace {
 
 using Perform = std::function<Result<ActionResult>(const Action&)>;
+
+enum class RecordAction : std::uint8_t { settle, purge, ask, accept };
+
+constexpr const char* new_keys_warning =
+    "A retry runs all its steps again with new keys, so other systems cannot drop them as repeats.";
+
+/// A script that names a version means the unknown record that it has listed, which a colleague may have settled.
+bool corrects(const RecordView& view, const ActionFlags& flags) {
+    if (!view.parent || !is_final(view.record.status)) return false;
+    return flags.again || (view.parent->correctable && !flags.version);
+}
 
 bool confirmed(const RecordView& view, const std::string& consequence, const ActionFlags& flags) {
     if (flags.yes || flags.dry_run) return true;
@@ -28,8 +39,11 @@ bool confirmed(const RecordView& view, const std::string& consequence, const Act
     return false;
 }
 
-std::string describe_result(const std::optional<RecordView>& current, bool purged) {
-    if (purged || !current) return "is purged; the next retry runs again";
+std::string describe_result(RecordAction verb, const RecordView& before, const std::optional<RecordView>& current) {
+    if (verb == RecordAction::accept) return "may differ as its last attempt did; the next retry continues it";
+    if (verb == RecordAction::purge || !current) return "is purged; the next retry runs again";
+    if (before.parent && is_final(before.record.status)) return "is corrected; retry its request with the same key";
+    if (before.parent) return "is settled; retry its request with the same key";
     switch (current->record.status) {
         case RecordStatus::success: return "is settled; the request is recorded as done";
         case RecordStatus::rejected: return "is settled; retries get the refusal";
@@ -50,6 +64,9 @@ ExitCode report_stale(const Admin& admin, const Action& action, const ActionResu
                             : "the request is still running; if its instance has died, try again in " +
                                   std::to_string(left / 1000 + 1) + " s");
     }
+    if (now && !purging && now->parent && is_final(now->record.status))
+        print_note(action.seen_status ? "a step can be corrected only while its request is unfinished and not running"
+                                      : "to replace the value of a finished step, settle it with --again");
     const auto entries = admin.audit({.record_id = action.record_id});
     for (const AuditEntry& entry : entries ? *entries : std::vector<AuditEntry>()) {
         if (entry.result != "done") continue;
@@ -65,17 +82,17 @@ ExitCode report_stale(const Admin& admin, const Action& action, const ActionResu
 }
 
 /// Checks the action, asks for confirmation, and performs it on the version that was shown.
-ExitCode act(const Admin& admin, const bulk::Request& request, const ActionFlags& flags,
-             const std::function<std::string(const Record&)>& consequence_of, const Perform& perform) {
-    const bulk::Selected& seen = request.selection.front();
-    const bool purging = request.verb == bulk::Verb::purge;
+ExitCode act(const Admin& admin, RecordAction verb, const bulk::Selected& seen, const ActionFlags& flags,
+             const std::function<std::string(const RecordView&)>& consequence_of, const Perform& perform) {
+    const bool purging = verb == RecordAction::purge;
     const auto view = find_one(admin, seen.id, true);
     if (!view) return report(view.error());
-    const std::string consequence = consequence_of(view->record);
+    const std::string consequence = consequence_of(*view);
     // A version from an earlier listing says nothing about the status that was read just now.
     std::optional<RecordStatus> seen_status = seen.status;
     if (purging && !seen_status && (!flags.version || !is_final(view->record.status)))
         seen_status = view->record.status;
+    if (verb == RecordAction::settle && corrects(*view, flags)) seen_status = view->record.status;
     Action action{view->id, flags.version.value_or(view->record.version),    seen_status, operator_name(),
                   "cli",    flags.reason.empty() ? "dry run" : flags.reason, true};
     auto result = perform(action);
@@ -87,12 +104,18 @@ ExitCode act(const Admin& admin, const bulk::Request& request, const ActionFlags
     if (!result) return report(result.error());
     if (flags.json) print_line(to_json(*result));
     switch (result->kind) {
-        case ActionResult::Kind::stale: return report_stale(admin, action, *result, purging);
+        case ActionResult::Kind::stale:
+            if (verb == RecordAction::accept && !view->progress->stopped)
+                print_note("nebis: the request is not stopped");
+            return report_stale(admin, action, *result, purging);
         case ActionResult::Kind::undecided:
-            print_note("nebis: the resolver does not know the outcome");
+            print_note(view->progress ? "nebis: the callback has left the request unfinished"
+                                      : "nebis: the resolver does not know the outcome");
             return ExitCode::refused;
         case ActionResult::Kind::queued:
-            print_note("nebis: no instance with the resolver has answered; one may still do so within a minute");
+            print_note(view->progress
+                           ? "nebis: the callback has not answered yet; look at the request again in a minute"
+                           : "nebis: no instance with the resolver has answered; one may still do so within a minute");
             return ExitCode::unreachable;
         case ActionResult::Kind::done: break;
     }
@@ -100,8 +123,9 @@ ExitCode act(const Admin& admin, const bulk::Request& request, const ActionFlags
         print_note("dry run; nothing was changed. " + consequence);
         return ExitCode::done;
     }
+    if (purging && view->progress && view->progress->purge_changes_keys) print_note(new_keys_warning);
     wait_for_caches(result->cached_for);
-    if (!flags.json) print_line(view->id + " " + describe_result(result->current, purging));
+    if (!flags.json) print_line(view->id + " " + describe_result(verb, *view, result->current));
     return ExitCode::done;
 }
 
@@ -115,33 +139,80 @@ Result<Resolution> resolution_of(const bulk::ResponseTemplate& given, const Acti
     return Resolution{flags.refused ? Resolution::Kind::refused : Resolution::Kind::happened, *std::move(response)};
 }
 
+std::string consequence_for_step(const RecordView& step, const ActionFlags& flags) {
+    const std::string start = corrects(step, flags) ? "This replaces the step's stored result. " : "";
+    if (flags.did_not_happen)
+        return start + "The next retry runs the step again. Be sure that its first try cannot still happen.";
+    return start + "The next retry of its request continues with this " + (flags.refused ? "refusal." : "value.");
+}
+
 ExitCode settle_record(const Admin& admin, const bulk::Request& request, const ActionFlags& flags) {
     const auto resolution = resolution_of(request.response, flags);
     if (!resolution) return report(resolution.error());
     const Response& response = resolution->response;
-    const auto consequence = [&](const Record&) -> std::string {
+    const auto consequence = [&](const RecordView& view) -> std::string {
+        if (view.parent) return consequence_for_step(view, flags);
         if (flags.did_not_happen)
             return "The next retry runs the request again. Be sure that the first one cannot still happen.";
         if (response.tombstone) return "Retries learn that the request is done, but get no response.";
         return "Retries get status " + std::to_string(response.status) + " and a body of " +
                std::to_string(response.body.size()) + " bytes.";
     };
-    return act(admin, request, flags, consequence,
+    return act(admin, RecordAction::settle, request.selection.front(), flags, consequence,
                [&](const Action& action) { return admin.settle(action, *resolution); });
 }
 
 ExitCode purge_record(const Admin& admin, const bulk::Request& request, const ActionFlags& flags) {
-    const auto consequence = [](const Record& record) -> std::string {
-        return record.status == RecordStatus::fail
+    const auto consequence = [](const RecordView& view) -> std::string {
+        if (view.progress && view.progress->purge_changes_keys)
+            return std::string("The record is deleted. ") + new_keys_warning;
+        return view.record.status == RecordStatus::fail
                    ? "The record is deleted."
                    : "The record is deleted, so a retry runs again and may repeat the effect.";
     };
-    return act(admin, request, flags, consequence, [&](const Action& action) { return admin.purge(action); });
+    return act(admin, RecordAction::purge, request.selection.front(), flags, consequence,
+               [&](const Action& action) { return admin.purge(action); });
 }
 
 ExitCode ask_resolver(const Admin& admin, const bulk::Request& request, const ActionFlags& flags) {
-    const auto consequence = [](const Record&) -> std::string { return "The resolver's answer settles the record."; };
-    return act(admin, request, flags, consequence, [&](const Action& action) { return admin.ask_again(action); });
+    const auto consequence = [](const RecordView& view) -> std::string {
+        return view.progress ? "The callback for abandoned requests resumes it, undoes it, or waits."
+                             : "The resolver's answer settles the record.";
+    };
+    return act(admin, RecordAction::ask, request.selection.front(), flags, consequence,
+               [&](const Action& action) { return admin.ask_again(action); });
+}
+
+ExitCode accept_request_difference(const Admin& admin, const ActionFlags& flags) {
+    if (!flags.dry_run && flags.reason.empty())
+        return report(Error(ErrorKind::rejected_input, "--reason is required for the audit log").with_code("invalid"));
+    const auto consequence = [](const RecordView& view) {
+        std::string steps;
+        for (const StepView& step : view.progress.value_or(RequestProgress{}).steps)
+            if (!step.difference.empty()) steps += (steps.empty() ? "" : ", ") + escaped(step_label(step));
+        return "The next retry runs further steps, although these have run and are now skipped or called with other "
+               "arguments: " +
+               steps +
+               ". That can be a second charge. It is safer to restore the earlier flag or code and retry, or to finish "
+               "the work by hand and settle the request.";
+    };
+    return act(admin, RecordAction::accept, {flags.ids.front()}, flags, consequence,
+               [&](const Action& action) { return admin.accept_difference(action); });
+}
+
+void add_accept_action(CLI::App& records, ExitCode& code) {
+    const auto flags = std::make_shared<ActionFlags>();
+    CLI::App* const command =
+        add_admin_command(records, "accept", "Let a stopped request differ from its earlier attempts", flags,
+                          &accept_request_difference, code);
+    command->add_option("ID", flags->ids, "The request's record id")->required()->expected(1);
+    command->add_option("--reason", flags->reason, "Why; required for the audit log");
+    command->add_option("--version", flags->version, "Act only if the record still has this version");
+    command->add_flag("--dry-run", flags->dry_run, "Check everything, but change nothing");
+    command->add_flag("-y,--yes", flags->yes, "Do not ask for confirmation");
+    command->footer(
+        "Further steps then run although the skipped ones have finished. That can be a second charge.\n\n"
+        "Example:\n  nebis records accept 3fa9c1d2e4b5a697 --reason 'refunded the first charge'");
 }
 
 template <bulk::Verb verb>
@@ -172,6 +243,7 @@ void add_record_actions(CLI::App& records, ExitCode& code) {
                                    code);
     add_action<bulk::Verb::ask>(records, "ask", "Ask the resolver about unknown records",
                                 "--operation pay --reason 'the bank is reachable again'", code);
+    add_accept_action(records, code);
     add_action<bulk::Verb::purge>(records, "purge", "Delete records, so that their keys can run again",
                                   "--operation pay --response-status 5xx --since 2h --reason 'bad release'", code);
 }

@@ -73,25 +73,54 @@ std::string status_name(RecordStatus status) { return CLI::detail::to_lower(std:
 namespace {
 
 std::string shown_status(const RecordView& view) {
-    return view.is_unfinished() ? "unfinished" : status_name(view.record.status);
+    if (!view.is_unfinished()) return status_name(view.record.status);
+    if (view.progress->stopped) return "stopped";
+    return view.progress->undoing ? "being undone" : "unfinished";
+}
+
+std::string next_for_request(const RequestProgress& progress) {
+    if (progress.undoing) return "the callback for abandoned requests goes on undoing it, once no step is unknown";
+    if (progress.has_difference)
+        return "restore the earlier flag or code, and retry; or finish it by hand, and settle it; see also `nebis "
+               "records accept --help`";
+    if (progress.stopped) return "settle that step again with a usable value, or restore the earlier code; then retry";
+    if (!progress.resumable)
+        return "it is too old to resume, or its steps have changed; finish it by hand, and settle it";
+    if (progress.has_time_limit) return "a retry before " + format_time(progress.resume_until) + " continues it";
+    return "a retry continues it, once no step is unknown";
+}
+
+std::string step_remark(const StepView& step) {
+    if (step.difference == "skipped") return "the last attempt skipped it";
+    if (!step.difference.empty()) return "the last attempt had other arguments";
+    if (step.failure_is_final) return "its failure is replayed";
+    return step.started && step.record_id.empty() ? "it was started, and may have had its effect" : "";
 }
 
 }  // namespace
 
+std::string step_label(const StepView& step) {
+    return step.item.empty() ? step.name : step.name + "[" + step.item + "]";
+}
+
 void print_steps(const RequestProgress& progress) {
     std::vector<Row> rows{{"STEP", "STATUS", "ATTEMPTS", "STARTED", "UPDATED", "ID"}};
     for (const StepView& step : progress.steps) {
-        const std::string name = step.item.empty() ? step.name : step.name + "[" + step.item + "]";
+        const std::string name = step_label(step);
         if (step.record_id.empty())
             rows.push_back({name, "no record", "-", "-", "-", "-"});
         else
             rows.push_back({name, step.awaits_outcome ? "unknown" : status_name(step.status),
                             std::to_string(step.attempts), format_time(step.create_time), format_time(step.update_time),
                             step.record_id});
+        if (std::string remark = step_remark(step); !remark.empty()) {
+            rows.back().push_back(std::move(remark));
+            rows.front().resize(rows.back().size(), "NOTE");
+        }
     }
     print_line("");
     print_rows(rows);
-    if (progress.unfinished && !progress.resumable)
+    if (progress.unfinished && progress.has_time_limit && !progress.resumable)
         print_note("a step without a record may have run, because finished steps expire");
     if (progress.truncated) print_note("items may be missing; `nebis records list --operation PARENT.STEP` has all");
 }
@@ -124,15 +153,15 @@ std::vector<Row> record_rows(const RecordView& view) {
     add("id", view.id);
     add("operation", record.operation);
     add("status", shown_status(view) + (view.archived ? ", archived" : ""));
-    if (view.is_unfinished())
-        add("next", view.progress->resumable
-                        ? "a retry before " + format_time(view.progress->resume_until) + " continues it"
-                        : "it is too old to resume, or its steps have changed; finish it by hand, and settle it");
+    if (view.is_unfinished()) {
+        add("stopped", view.progress->stop_reason);
+        add("next", next_for_request(*view.progress));
+    }
     if (view.parent) {
         add("step of", view.parent->record_id);
         add("item", view.parent->item);
     }
-    if (const auto& cause = view.cause) {
+    if (const auto& cause = view.cause; cause && !(view.progress && view.progress->stopped)) {
         const bool open = view.awaits_outcome || view.is_unfinished() || record.status == RecordStatus::unknown;
         add(open ? "why" : view.progress ? "was stopped" : "was unknown", cause->summary());
         add("detail", cause->detail);

@@ -51,4 +51,7 @@ std::vector<Row> record_rows(const RecordView& view);
 
 void add_record_actions(CLI::App& records, ExitCode& code);
 
+/// Returns "charge", or "ship[item]".
+std::string step_label(const StepView& step);
+
 }  // namespace nebis::app

@@ -137,10 +137,10 @@ void nebis_delivery::after_failure(bool refused, std::string_view detail) {
     if (record && is_terminal(record->status)) return park_if(!own_handling, "rejected", detail);
     const auto left = messaging::Aftermath::of(record);
     const bool unknown = left.unknown;
-    if (resend_) return park_if(true, unknown ? "outcome-unknown" : "failed", detail);
+    if (resend_) return park_if(true, unknown ? left.reason() : "failed", detail);
 
     std::uint64_t flags = consumer_->flags | (own_handling ? std::uint64_t{NEBIS_OWN_ERROR_HANDLING} : 0);
-    if (refused) flags &= ~std::uint64_t{NEBIS_PAUSE_ON_OUTAGE};
+    if (refused || left.stopped) flags &= ~std::uint64_t{NEBIS_PAUSE_ON_OUTAGE};
     const auto verdict = consumer_->failures->failed(trace_id(), flags);
     const bool last_try = verdict.action == NEBIS_PASS_ON;
     if (last_try && own_handling) return decide(NEBIS_PASS_ON, "failed");
@@ -151,10 +151,11 @@ void nebis_delivery::after_failure(bool refused, std::string_view detail) {
 }
 
 void nebis_delivery::after_problem(std::string_view problem, std::string_view detail) {
+    if (problem == "unfinished") return after_failure(false, detail);
     const std::string_view reason = messaging::reason_for_problem(problem);
     if (reason.empty()) return decide(NEBIS_PASS_ON, problem == "in-progress" ? "in-progress" : "unavailable");
     if (reason == "outcome-unknown") return after_unknown(detail);
-    if (reason == "damaged") return park_if(parks_unknown(), reason, detail);
+    if (reason == "damaged" || reason == "stopped") return park_if(parks_unknown(), reason, detail);
     // A default error handler would drop a distinct message, so this one does not depend on `defaults`.
     if (reason == "mismatch") return park_if(!has(NEBIS_OWN_ERROR_HANDLING), reason, messaging::mismatch_text);
     park_if(handles_failures(), reason, detail);

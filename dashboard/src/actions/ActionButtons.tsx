@@ -1,10 +1,18 @@
-import type { Action, StoredRecord } from "../api/types";
+import type { Action, Progress, StoredRecord } from "../api/types";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
 
-export function settleActions(record: StoredRecord): Action[] {
+function requestActions({ resumable, has_difference }: Progress, hasCallback: boolean): Action[] {
   // Its steps are settled instead, as long as a retry can continue it.
-  if (record.progress?.unfinished && !record.progress.resumable) return ["happened"];
+  const actions: Action[] = resumable ? [] : ["happened", "refused"];
+  if (hasCallback) actions.push("ask");
+  if (has_difference) actions.push("accept-difference");
+  return actions;
+}
+
+export function settleActions(record: StoredRecord): Action[] {
+  if (record.progress?.unfinished) return requestActions(record.progress, record.has_resolver);
+  if (record.parent?.correctable) return [record.status === "rejected" ? "refused" : "happened"];
   if (!record.awaits_outcome) return [];
   return record.has_resolver ? ["happened", "did-not-happen", "ask"] : ["happened", "did-not-happen"];
 }
@@ -18,10 +26,10 @@ export function ActionButtons({ record, actions }: { record: StoredRecord; actio
       {actions.map((action) => (
         <button
           key={action}
-          class={action === "purge" ? "danger" : undefined}
+          class={action === "purge" || action === "accept-difference" ? "danger" : undefined}
           onClick={() => startAction(action, record)}
         >
-          {t.actions.buttons[action]}
+          {record.parent?.correctable && action !== "purge" ? t.steps.correct : t.actions.buttons[action]}
         </button>
       ))}
     </div>

@@ -1,9 +1,10 @@
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { type ApiError, asApiError, post } from "../api/client";
-import type { Action, ActionResult, StoredRecord } from "../api/types";
+import { type Action, type ActionResult, type Outcome, outcomes, type StoredRecord } from "../api/types";
 import { refreshAll } from "../api/useQuery";
 import { Dialog } from "../components/Dialog";
 import { ErrorNotice, explain, Notice } from "../components/States";
+import { Text } from "../components/Text";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
 import { duration } from "../lib/format";
@@ -23,16 +24,30 @@ function send(action: Action, record: StoredRecord, reason: string, draft: Respo
   const path = `records/${record.id}`;
   const common = { version: record.version, reason };
   if (action === "ask") return post(`${path}/ask`, common);
+  if (action === "accept-difference") return post(`${path}/accept`, common);
   if (action === "purge") return post(`${path}/purge`, { ...common, status: record.status });
   const response = takesResponse(action) && {
     status: draft.status ? Number(draft.status) : undefined,
     body: draft.body || undefined,
     content_type: (action === "happened" && draft.contentType.trim()) || undefined,
+    exception_type: (action === "refused" && draft.exceptionType.trim()) || undefined,
   };
-  return post(`${path}/settle`, { ...common, outcome: action, ...response });
+  const corrects = record.parent?.correctable ? record.status : undefined;
+  return post(`${path}/settle`, { ...common, outcome: action, corrects, ...response });
 }
 
-function describe(action: Action, { result, cached_for_millis }: ActionResult): string {
+const isOutcome = (action: Action): action is Outcome => outcomes.some((outcome) => outcome === action);
+
+function consequence(action: Action, { parent, progress }: StoredRecord): string {
+  if (parent && isOutcome(action)) return t.steps.follows[action];
+  if (progress && action === "ask") return t.steps.follows.ask;
+  if (progress?.purge_changes_keys && action === "purge") return `${t.actions.follows.purge} ${t.steps.newKeys}`;
+  return t.actions.follows[action];
+}
+
+function describe(action: Action, record: StoredRecord, { result, cached_for_millis }: ActionResult): string {
+  if (record.progress && action === "ask" && result !== "queued") return t.steps.asked[result];
+  if (record.parent && isOutcome(action)) return t.steps.settled;
   if (result !== "done") return t.actions[result];
   const cached = action === "purge" && cached_for_millis > 0 ? ` ${t.actions.cached(duration(cached_for_millis))}` : "";
   return t.actions.done[action] + cached;
@@ -60,7 +75,7 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
     setBusy(true);
     setError(undefined);
     try {
-      notify(describe(action, await send(action, record, reason.trim(), response)));
+      notify(describe(action, record, await send(action, record, reason.trim(), response)));
       onClose();
     } catch (failure) {
       const error = asApiError(failure);
@@ -79,12 +94,13 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
     );
   }
 
-  const settles = action !== "ask" && action !== "purge";
-  const risky = action === "purge" || action === "did-not-happen";
+  const settles = isOutcome(action);
+  const title = t.actions.titles[settles ? "settle" : action];
+  const risky = action === "purge" || action === "did-not-happen" || action === "accept-difference";
   const uncertain =
     error && (error.status === 0 || error.status >= 500) && error.problem.code !== "admin-tables-missing";
   return (
-    <Dialog title={t.actions.titles[settles ? "settle" : action]} onClose={onClose}>
+    <Dialog title={settles && record.parent?.correctable ? t.steps.correctTitle : title} onClose={onClose}>
       <form
         autocomplete="off"
         onSubmit={(event) => {
@@ -97,17 +113,26 @@ export function ActionDialog({ initial, record, onClose }: ActionDialogProps) {
           <Choice<Action>
             name="outcome"
             legend={t.actions.outcome}
-            options={outcomeOptions()}
+            options={outcomeOptions().filter(([outcome]) => !record.progress || outcome !== "did-not-happen")}
             value={action}
             onChange={setAction}
           />
         )}
+        {action === "accept-difference" && <Text value={record.progress?.stop_reason ?? ""} block />}
         <Notice tone={risky ? "warning" : "info"}>
-          {t.actions.follows[action]}{" "}
-          {record.status === "processing" && !record.awaits_outcome && t.actions.stillRunning}
+          {consequence(action, record)}{" "}
+          {record.status === "processing" &&
+            !record.awaits_outcome &&
+            !record.progress?.unfinished &&
+            t.actions.stillRunning}
         </Notice>
         {takesResponse(action) && (
-          <ResponseFields value={response} refusal={action === "refused"} onChange={setResponse} />
+          <ResponseFields
+            value={response}
+            refusal={action === "refused"}
+            step={record.parent !== null}
+            onChange={setResponse}
+          />
         )}
         <ReasonField value={reason} focused={!takesResponse(initial)} onChange={setReason} />
         {error && <ErrorNotice error={error} help={uncertain ? t.actions.uncertain : undefined} />}

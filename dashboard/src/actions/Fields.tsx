@@ -36,7 +36,7 @@ export function Choice<Value extends string>({ name, legend, value, options, onC
   );
 }
 
-export const emptyResponse = { status: "", contentType: "", body: "" };
+export const emptyResponse = { status: "", contentType: "", exceptionType: "", body: "" };
 export type ResponseDraft = typeof emptyResponse;
 
 function isBrokenJson(body: string): boolean {
@@ -54,10 +54,12 @@ interface ResponseProps {
   refusal: boolean;
   /** The status and the body may have placeholders such as {{order}}. */
   template?: boolean;
+  /** A step needs its value, and its refusal can have a type that the request catches. */
+  step?: boolean;
   onChange: (value: ResponseDraft) => void;
 }
 
-export function ResponseFields({ value, refusal, template, onChange }: ResponseProps) {
+export function ResponseFields({ value, refusal, template, step, onChange }: ResponseProps) {
   const bind = (name: keyof ResponseDraft) => ({
     name,
     value: value[name],
@@ -74,6 +76,12 @@ export function ResponseFields({ value, refusal, template, onChange }: ResponseP
           placeholder={refusal ? "422" : "200"}
         />
       </label>
+      {refusal && step && (
+        <label class="field">
+          <span>{t.steps.exceptionType}</span>
+          <input {...bind("exceptionType")} placeholder="com.shop.CardRefused" />
+        </label>
+      )}
       {!refusal && (
         <label class="field">
           <span>{t.actions.contentType}</span>
@@ -82,11 +90,13 @@ export function ResponseFields({ value, refusal, template, onChange }: ResponseP
       )}
       <label class="field">
         <span>
-          {refusal ? t.actions.message : t.actions.body} <span class="muted">{t.common.optional}</span>
+          {refusal ? t.actions.message : t.actions.body}{" "}
+          {(refusal || !step) && <span class="muted">{t.common.optional}</span>}
         </span>
         <textarea {...bind("body")} class="mono" rows={3} autocapitalize="off" />
         <small aria-live="polite">
-          {!refusal && !value.status && !value.body && t.actions.noResponse}
+          {!refusal && step && `${t.steps.valueHint} `}
+          {!refusal && !step && !value.status && !value.body && t.actions.noResponse}
           {!refusal && !template && isBrokenJson(value.body) && t.actions.notJson}
         </small>
       </label>

@@ -49,6 +49,9 @@ export interface Step {
   attempts: number;
   created: string | null;
   updated: string | null;
+  started: boolean;
+  failure_is_final: boolean;
+  difference: "skipped" | "arguments" | null;
 }
 
 export interface Progress {
@@ -56,6 +59,12 @@ export interface Progress {
   resumable: boolean;
   resume_until: string;
   steps: Step[];
+  has_time_limit: boolean;
+  stopped: boolean;
+  stop_reason: string;
+  has_difference: boolean;
+  undoing: boolean;
+  purge_changes_keys: boolean;
   truncated: boolean;
 }
 
@@ -91,7 +100,7 @@ export interface StoredRecord {
   /** Set for a request with steps. */
   progress: Progress | null;
   /** Set for a step. */
-  parent: { id: string; item: string } | null;
+  parent: { id: string; item: string; correctable: boolean } | null;
   cause: Cause | null;
   response: StoredResponse | null;
   request: StoredBody | null;
@@ -131,7 +140,7 @@ export interface SearchPage extends RecordPage {
 
 export const outcomes = ["happened", "did-not-happen", "refused"] as const;
 export type Outcome = (typeof outcomes)[number];
-export type Action = Outcome | "purge" | "ask";
+export type Action = Outcome | "purge" | "ask" | "accept-difference";
 
 export interface ActionResult {
   result: "done" | "undecided" | "queued";
@@ -144,7 +153,7 @@ export interface AuditEntry {
   time: string;
   actor: string;
   source: string;
-  action: Action | "accept-key-rule" | "resend" | "discard" | "copy" | "erase";
+  action: Action | "correct" | "accept-key-rule" | "resend" | "discard" | "copy" | "erase";
   operation: string;
   record_id: string;
   version: number;

@@ -71,7 +71,7 @@ export function SelectableRecords({ records, columns, filter }: SelectableProps)
             {t.bulk.clear}
           </button>
           {unknown.length > 0 && <button onClick={() => start("settle")}>{t.bulk.verbs.settle}</button>}
-          {unknown.some(({ has_resolver }) => has_resolver) && (
+          {selected.some((record) => record.has_resolver && (record.awaits_outcome || record.progress?.unfinished)) && (
             <button onClick={() => start("ask")}>{t.actions.buttons.ask}</button>
           )}
           <button class="danger" onClick={() => start("purge")}>

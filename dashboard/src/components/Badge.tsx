@@ -25,6 +25,8 @@ export const isAbandoned = (record: StoredRecord) => record.status === "processi
 
 export function StatusBadge({ record }: { record: StoredRecord }) {
   const { status, response_status: code } = record;
+  if (record.progress?.stopped) return <Badge tone="warning">{t.steps.stopped}</Badge>;
+  if (record.progress?.undoing) return <Badge tone="info">{t.steps.undoing}</Badge>;
   if (record.progress?.unfinished) return <Badge tone="info">{t.steps.unfinished}</Badge>;
   if (isAbandoned(record)) return <Badge tone="warning">{t.records.abandoned}</Badge>;
   if (code && storesError(record))

@@ -47,6 +47,10 @@ export const zhPhrases: [RegExp, string][] = [
   [/^line (\d+) of ('.*') (?:mentions|may be about) ('.*'); .*/, "$2 的第 $1 行可能涉及 $3。请查看该行，再单独裁定"],
 
   // Warnings of a plan
+  [
+    /^a purged request runs all its steps .*/,
+    "被清除的请求会用新的键重新执行所有步骤，其他系统无法把它们当作重复而丢弃",
+  ],
   [/^no response is given, .*/, "没有填写应答，重试只能得知请求已完成"],
   [/^there are no records to match the file with$/, "没有可与文件匹配的记录"],
   [/^requests whose lease has not ended are left out$/, "租约尚未到期的请求不在其中"],

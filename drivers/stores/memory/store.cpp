@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin_data.hpp"
 #include "nebis/memory.hpp"
+#include "protocol/record_rewriter.hpp"
 #include "table.hpp"
 
 #include <map>
@@ -69,7 +70,7 @@ private:
     std::shared_ptr<Table> table_;
 };
 
-class MemoryAdminSession final : public AdminSession {
+class MemoryAdminSession final : public AdminSession, public protocol::RecordRewriter {
 public:
     MemoryAdminSession(std::shared_ptr<Table> table, std::shared_ptr<AdminData> data)
         : table_(std::move(table)), data_(std::move(data)) {}
@@ -102,6 +103,19 @@ public:
         return guarded<std::vector<AuditEntry>>([&] { return data_->audit(query); });
     }
     Result<std::size_t> expire(std::size_t limit, Deadline) override { return data_->expire(limit, now()); }
+
+    Result<std::vector<Record>> get_records(RecordArea, std::span<const std::string> trace_ids, Deadline) override {
+        return guarded<std::vector<Record>>([&] {
+            std::vector<Record> records;
+            for (const std::string& trace_id : trace_ids)
+                if (auto found = table_->find({trace_id}); found && found->record)
+                    records.push_back(*std::move(found->record));
+            return records;
+        });
+    }
+    Result<bool> replace_record(const Record& seen, const Record& record, Deadline) override {
+        return guarded<bool>([&] { return table_->replace(seen, record); });
+    }
 
 private:
     template <class Step>

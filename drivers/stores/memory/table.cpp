@@ -271,6 +271,29 @@ bool Table::purge(std::string_view trace_id, std::uint64_t version) {
     return true;
 }
 
+bool Table::replace(const Record& seen, const Record& record) {
+    std::string response = record.response ? payload::encode_response(*record.response) : std::string();
+    auto extras = std::make_unique<Extras>(Extras{record.request_body, record.outcome_ref});
+    {
+        const Key key(seen.trace_id);
+        Shard& shard = shard_of(key);
+        const std::lock_guard lock(shard.mutex);
+        const auto at = shard.rows.find(key);
+        if (at == shard.rows.end()) return false;
+        Row& row = *at->row;
+        if (row.head.version != seen.version || row.head.status != seen.status ||
+            row.head.update_time != seen.update_time)
+            return false;
+        row.head = {record.status,       record.version,           record.owner,       record.attempts,
+                    record.request_hash, record.lease_expire_time, record.expire_time, record.update_time};
+        row.create_time = record.create_time;
+        row.response = std::move(response);
+        row.extras = std::move(extras);
+    }
+    changed();
+    return true;
+}
+
 std::string Table::key_rule(std::string_view operation, std::string_view digest, bool accept) {
     const std::lock_guard lock(rules_mutex_);
     const auto [at, fresh] = rules_.try_emplace(std::string(operation), digest);

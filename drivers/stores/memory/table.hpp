@@ -32,6 +32,8 @@ public:
     std::size_t clean(const CleanRequest& request);
     Backlog backlog();
     bool purge(std::string_view trace_id, std::uint64_t version);
+    /// See `TransferSession::replace_record`. The row keeps its operation and instance.
+    bool replace(const Record& seen, const Record& record);
     std::string key_rule(std::string_view operation, std::string_view digest, bool accept);
     std::optional<std::string> stored_key_rule(std::string_view operation);
     /// Reads every row, but locks one shard at a time.

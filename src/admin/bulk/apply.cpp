@@ -87,7 +87,8 @@ private:
     void decide(const std::function<Result<bool>(std::size_t, const Record&)>& work) {
         runtime::for_each_in_parallel(steps_.size(), runtime::batch_threads, [&](std::size_t i) {
             Record record = seen(i);
-            results_[i] = admin::ensure_unknown(target(i), record);
+            // A request with steps is only asked about, and its journal must not be rewritten.
+            results_[i] = steps_[i].view.progress ? Result(true) : admin::ensure_unknown(target(i), record);
             if (succeeded(i)) results_[i] = work(i, record);
         });
         std::vector<Note> causes;

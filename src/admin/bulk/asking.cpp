@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "admin/bulk/asking.hpp"
 
+#include "identify/body/canonical.hpp"
 #include "runtime/backend/parallel.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 
@@ -14,13 +15,19 @@ namespace {
 /// An instance writes its answers after at most five seconds of asking, once in each round.
 constexpr std::chrono::seconds answer_patience{15}, recheck_interval{6}, repost_interval{40};
 
+/// A request with steps is PROCESSING while its callback runs.
+bool is_decided(const Record& record) {
+    if (identify::has_steps_flag(record.request_hash.scheme)) return is_final(record.status);
+    return record.status != RecordStatus::unknown;
+}
+
 /// No instance answers a question whose record a retry or recovery has decided meanwhile.
 void add_decided_elsewhere(const admin::Table& table, const std::vector<runtime::Question>& open,
                            std::map<std::string, std::string>& answers) {
     std::vector<char> decided(open.size());
     runtime::for_each_in_parallel(open.size(), runtime::batch_threads, [&](std::size_t i) {
         const auto found = runtime::find_record(*table.shard.store, open[i].trace_id);
-        decided[i] = static_cast<char>(found && (!*found || (*found)->status != RecordStatus::unknown));
+        decided[i] = static_cast<char>(found && (!*found || is_decided(**found)));
     });
     for (std::size_t i = 0; i < open.size(); ++i)
         if (decided[i] != 0) answers.emplace(open[i].id, "stale");
@@ -45,7 +52,7 @@ Result<std::map<std::string, std::string>> ask_resolvers(Admin::State& state, co
             repost = now() + repost_interval;
         }
         if (const auto here = state.core.registry().find_stored(questions.front().operation);
-            here && here->rules.resolver)
+            here && here->answers_questions())
             (void)runtime::answer_questions(*state.core.context(), notes, [&](std::string_view name) {
                 return name == here->stored_name ? here : nullptr;
             });

@@ -12,6 +12,10 @@
 namespace nebis::bulk {
 namespace {
 
+bool asks_callback(const Request& request, const RecordView& view) {
+    return request.verb == Verb::ask && view.is_unfinished() && view.has_resolver;
+}
+
 bool has_condition(const RecordFilter& filter) {
     return !filter.operation.empty() || !filter.statuses.empty() || filter.from != 0 || filter.to != 0 ||
            !filter.caller.empty() || !filter.contains.empty() || !filter.fields.empty() ||
@@ -80,11 +84,12 @@ Result<void> plan_filter(Planner& planner) {
     const Outcome outcome = planner.request.outcome.value_or(Outcome::skip);
     for (const RecordView& view : planner.candidates.records()) {
         const Row row{.value = view.key, .record_id = view.id};
-        if (planner.request.verb != Verb::purge && view.is_unfinished())
+        const bool needs_unknown = planner.request.verb != Verb::purge && !asks_callback(planner.request, view);
+        if (needs_unknown && view.is_unfinished())
             planner.plan.rows.push_back(with_state(row, Row::State::unchanged, "has-steps",
                                                    "the request has steps; settle its unknown step instead"));
         // Requests in progress are normal in a service that is running.
-        else if (planner.request.verb != Verb::purge && !view.awaits_outcome)
+        else if (needs_unknown && !view.awaits_outcome)
             planner.plan.rows.push_back(
                 with_state(row, Row::State::unchanged, "skipped", "the request is still running"));
         else if (auto added = planner.consider(row, view, outcome, nullptr); !added)

@@ -101,8 +101,10 @@ std::optional<Row> Planner::obstacle(const Row& row, const RecordView& view, Out
             return with_state(row, Row::State::unchanged, "already-done", status + " already");
         return as_problem(row, "conflict", status + ", which contradicts '" + std::string(to_string(outcome)) + "'");
     }
-    if (view.progress) return as_problem(row, "has-steps", "the request has steps; settle its unknown step instead");
-    if (!view.awaits_outcome)
+    const bool asks_callback = request.verb == Verb::ask && operation(view).info.has_resolver;
+    if (view.progress && !asks_callback)
+        return as_problem(row, "has-steps", "the request has steps; settle its unknown step instead");
+    if (!view.awaits_outcome && !view.is_unfinished())
         return as_problem(row, "still-running",
                           record.lease_expire_time < record.now
                               ? "the request may still be running; a retry or recovery decides that"
@@ -214,6 +216,12 @@ void Planner::summarize(const Plan::Steps& steps) {
     }
     plan.digest = base::to_hex(digest.finish()).substr(0, 32);
     for (const auto& [kind, step] : first) plan.examples.push_back({step->row, step->resolution.response});
+    const auto changes_keys = [](const Step& step) {
+        return step.view.progress && step.view.progress->purge_changes_keys;
+    };
+    if (request.verb == Verb::purge && std::ranges::any_of(steps.all, changes_keys))
+        plan.warnings.emplace_back(
+            "a purged request runs all its steps again with new keys, so other systems cannot drop them as repeats");
     if (without_response > 0)
         plan.warnings.emplace_back("no response is given, so retries learn only that the request is done");
 

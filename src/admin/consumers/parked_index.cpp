@@ -95,7 +95,10 @@ Result<std::optional<RecordStatus>> ParkedIndex::settled_status(const ParkedEntr
     if (is_final((*record)->status)) status = (*record)->status;
     const auto can_continue = is_step_settled(engine_, operation_, **record);
     if (!can_continue) return can_continue.error();
-    if (*can_continue) status = RecordStatus::fail;
+    const auto mark = step_mark_of(**record);
+    const bool was_stopped = entry.message.reason == "stopped" || entry.message.last_result == "stopped";
+    const bool reopened = was_stopped && mark && mark->kind == StepMark::Kind::open;
+    if (*can_continue || reopened) status = RecordStatus::fail;
     return status;
 }
 

@@ -28,7 +28,7 @@ std::string parked_prefix(const ParkedMessage& message) {
 }
 
 std::string parked_name(const ParkedMessage& message) {
-    return parked_prefix(message) + (message.reason == "outcome-unknown" ? unknown_infix : "p.") + message.id;
+    return parked_prefix(message) + (waits_for_record(message) ? unknown_infix : "p.") + message.id;
 }
 
 Note parked_note(const ParkedEntry& entry) {

@@ -44,4 +44,9 @@ Result<void> visit_parked_notes(const Engine& engine, const char* topic, const s
 /// Writes up to `parked_page_size` entries.
 Result<void> put_parked_audits(const Engine& engine, std::span<const AuditEntry> entries);
 
+/// True if a consumer takes the message up again when an operator has dealt with its record.
+inline bool waits_for_record(const ParkedMessage& message) noexcept {
+    return message.reason == "outcome-unknown" || message.reason == "stopped";
+}
+
 }  // namespace nebis::admin

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Compares the records of two tables page by page, and writes the differences.
 #include "admin/copy/copy_job.hpp"
+#include "identify/body/canonical.hpp"
+#include "payload/record_details.hpp"
 #include "payload/spill_files.hpp"
 #include "runtime/reporting/canary.hpp"
 #include "runtime/reporting/record_notes.hpp"
@@ -76,6 +78,8 @@ public:
         const auto floor = transfer(*table_.to, &TransferSession::version_floor);
         if (!floor) return floor.error();
         floor_ = *floor;
+        for (const TablePair& table : job_.tables)
+            if (auto listed = add_open_requests(*table.from); !listed) return listed;
         auto scanned = scan_records(*table_.from, area_, [&](ScanPage<Record>& page) { return compare(page); });
         if (!scanned || !writes_) return scanned;
         const auto deleted = transfer(*table_.from, &TransferSession::version_floor);
@@ -129,10 +133,32 @@ private:
         return insert(missing);
     }
 
-    /// An expired record is copied only for the archive, or to replace an earlier state of itself.
+    Result<void> add_open_requests(runtime::AdminClient& table) {
+        RecordQuery query{.statuses = {RecordStatus::processing, RecordStatus::unknown}, .limit = 1'000};
+        for (;;) {
+            const auto page =
+                table.run([&](AdminSession& session, Deadline deadline) { return session.list(query, deadline); },
+                          transfer_deadline());
+            if (!page) return page.error();
+            for (const Record& record : *page)
+                if (identify::has_steps_flag(record.request_hash.scheme)) open_requests_.insert(record.trace_id);
+            if (page->size() < query.limit) return {};
+            query.after = {page->back().create_time, page->back().trace_id};
+        }
+    }
+
+    bool is_step_of_open_request(const Record& record) const {
+        if (open_requests_.empty()) return false;
+        Record opened = record;
+        return job_.target_sealer.open(opened) &&
+               open_requests_.contains(payload::read_details(opened).parent.trace_id);
+    }
+
+    /// An expired record is copied only for the archive, for an open request, or to replace an earlier state of itself.
     bool is_needed(const Record& record, const Record* old) const {
         if (record.operation == runtime::canary_operation) return false;
-        return !retention_has_ended(record) || table_.to_traits.archive || (old && !retention_has_ended(*old));
+        if (!retention_has_ended(record) || table_.to_traits.archive) return true;
+        return (old && !retention_has_ended(*old)) || is_step_of_open_request(record);
     }
 
     /// Counts what the operator must know, and gives the record the target's hold mark. False if it has none.
@@ -209,6 +235,7 @@ private:
     TablePair& table_;
     const RecordArea area_;
     const bool writes_;
+    std::set<std::string> open_requests_;  ///< the trace ids of those with steps
     std::uint64_t floor_ = 0, highest_ = 0;
     std::size_t running_ = 0, damaged_ = 0, held_ = 0, unopened_ = 0, spilled_ = 0, failures_ = 0;
     bool clocks_differ_ = false;

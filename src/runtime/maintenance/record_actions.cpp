@@ -107,19 +107,6 @@ Result<bool> delete_record(const RecordTarget& target, const Record& seen, std::
     return after_deletion(target, seen, reason, delete_rows(*target.store, {{seen.trace_id, seen.version}}), 0);
 }
 
-/// Returns whether the finish was applied. `owner` keeps its data alive.
-Result<bool> finish_as_operator(const RecordTarget& target, const FinishRequest& finish,
-                                std::shared_ptr<const void> owner) {
-    const auto job = std::make_shared<StoreJob>(finish, admin_deadline(), std::move(owner));
-    auto outcome = run_job<FinishOutcome>(*target.store, job);
-    if (!outcome && outcome.error().kind() == ErrorKind::maybe_applied) {
-        const auto now = find_record(*target.store, target.trace_id);
-        if (now && *now && (*now)->owner == *finish.new_owner) return true;
-    }
-    if (!outcome) return std::move(outcome).error();
-    return outcome->applied;
-}
-
 /// A store deletes by version, and an open record keeps its version when it finishes. So an open record first becomes
 /// FAIL, in a write that compares the status.
 Result<bool> release_if_open(const RecordTarget& target, const Record& seen) {
@@ -184,6 +171,23 @@ Result<std::optional<Record>> find_record(StoreClient& store, const std::string&
     return std::move(found->record);
 }
 
+Result<bool> finish_as_operator(const RecordTarget& target, const FinishRequest& finish,
+                                std::shared_ptr<const void> owner) {
+    const auto job = std::make_shared<StoreJob>(finish, admin_deadline(), std::move(owner));
+    auto outcome = run_job<FinishOutcome>(*target.store, job);
+    if (!outcome && outcome.error().kind() == ErrorKind::maybe_applied) {
+        const auto now = find_record(*target.store, target.trace_id);
+        if (now && *now && (*now)->owner == *finish.new_owner) return true;
+    }
+    if (!outcome) return std::move(outcome).error();
+    return outcome->applied;
+}
+
+RecordStatus settled_status(Resolution::Kind kind) noexcept {
+    if (kind == Resolution::Kind::happened) return RecordStatus::success;
+    return kind == Resolution::Kind::refused ? RecordStatus::rejected : RecordStatus::fail;
+}
+
 Error steps_would_run_again() {
     return Error(ErrorKind::rejected_input, "the request has steps, and the finished ones would run again", {},
                  "settle its unknown step, if it has one, and retry the request")
@@ -204,11 +208,7 @@ Result<bool> settle_record(const RecordTarget& target, const Record& seen, const
     finish.new_owner = base::new_owner_id();
     finish.from_processing = false;
     finish.retention_millis = target.retention.count();
-    switch (resolution.kind) {
-        case Resolution::Kind::happened: finish.status = RecordStatus::success; break;
-        case Resolution::Kind::refused: finish.status = RecordStatus::rejected; break;
-        default: finish.status = RecordStatus::fail; break;
-    }
+    finish.status = settled_status(resolution.kind);
     if (is_terminal(finish.status)) finish.response = &shared->second;
     if (auto applied = finish_as_operator(target, finish, shared); !applied || !*applied) return applied;
     target.engine.cache.drop(std::string_view(target.trace_id));

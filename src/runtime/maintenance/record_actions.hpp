@@ -38,6 +38,12 @@ Result<Outcome> run_job(StoreClient& store, const std::shared_ptr<StoreJob>& job
 
 Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id);
 
+/// Returns whether a finish with a `new_owner` was applied. `owner` keeps its data alive.
+Result<bool> finish_as_operator(const RecordTarget& target, const FinishRequest& finish,
+                                std::shared_ptr<const void> owner);
+
+RecordStatus settled_status(Resolution::Kind kind) noexcept;
+
 /// Why a request with steps cannot be settled as "did not happen".
 Error steps_would_run_again();
 

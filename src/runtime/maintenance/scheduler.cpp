@@ -6,6 +6,7 @@
 #include "runtime/attempt/coordinator.hpp"
 #include "runtime/backend/admin_client.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
+#include "runtime/maintenance/step_keeper.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -18,6 +19,7 @@ using std::chrono::milliseconds;
 constexpr auto pass_wait = std::chrono::seconds(5);
 constexpr auto cleanup_poll = milliseconds(10);
 constexpr auto longest_sleep = std::chrono::seconds(60);
+constexpr auto keeper_turn = milliseconds(100);
 constexpr auto error_pause = std::chrono::seconds(1);
 
 std::int64_t wall_millis() {
@@ -32,8 +34,15 @@ bool accepts_writes(StoreSession& session, Deadline deadline) {
 
 }  // namespace
 
-Scheduler::Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest)
-    : context_(std::move(context)), find_(std::move(find)), longest_(std::move(longest)) {}
+Scheduler::Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest,
+                     ListOperations list)
+    : context_(std::move(context)),
+      find_(std::move(find)),
+      longest_(std::move(longest)),
+      list_(std::move(list)),
+      keeper_(std::make_unique<StepKeeper>(*context_)) {}
+
+Scheduler::~Scheduler() { stop(); }
 
 void Scheduler::add(const Shard& shard) {
     const config::SchedulerSettings& settings = context_->settings.scheduler;
@@ -149,6 +158,10 @@ void Scheduler::resolve_hooked(StoreClient& store, const Record& record) {
 }
 
 Result<Scheduler::Cleaned> Scheduler::clean(StoreClient& store) {
+    if (auto outage = keeper_->obstacle(store)) {
+        store.reporter().failed("a store failed during clean-up", *outage);
+        return *std::move(outage);
+    }
     auto cleaned = std::make_shared<Result<Cleaned>>(Cleaned{});
     const CleanRequest request{context_->settings.scheduler.cleanup_batch};
     auto lost = store.with_session(
@@ -223,6 +236,30 @@ std::vector<std::shared_ptr<Scheduler::Table>> Scheduler::copy_tables() {
     return tables_;
 }
 
+void Scheduler::start_keeper() {
+    std::vector<Shard> shards;
+    for (const auto& table : copy_tables()) shards.push_back({table->store, nullptr, {}, table->admin});
+    keeper_->start(std::move(shards));
+}
+
+/// Gives the keeper a short turn if it has work. Returns false while its pass has not ended.
+bool Scheduler::run_keeper(bool before_cleanup) {
+    keeper_->set_operations(list_());
+    const bool due = before_cleanup ? !keeper_->is_recent() : keeper_->next() <= Clock::now();
+    if (due && !keeper_->is_running()) start_keeper();
+    keeper_->run(Clock::now() + keeper_turn);
+    return !keeper_->is_running();
+}
+
+void Scheduler::clean_on_schedule(Table& table) {
+    const auto start = Clock::now();
+    const auto cleaned = clean(*table.store);
+    if (!cleaned) return table.cleanup.failed(wall_millis());
+    const auto took = std::chrono::ceil<milliseconds>(Clock::now() - start);
+    const bool files = clean_spill_files();
+    table.cleanup.cleaned(wall_millis(), took.count(), cleaned->more || files);
+}
+
 Scheduler::Clock::time_point Scheduler::tick() {
     std::vector<std::shared_ptr<Table>> tables;
     if (context_->settings.scheduler.enabled) tables = copy_tables();
@@ -240,16 +277,7 @@ Scheduler::Clock::time_point Scheduler::tick() {
                 table->recovery.postponed(millis_of(Clock::now()));
             }
         }
-        if (table->cleanup.due(wall_millis())) {
-            const auto start = Clock::now();
-            if (const auto cleaned = clean(*table->store)) {
-                const auto took = std::chrono::ceil<milliseconds>(Clock::now() - start);
-                const bool files = clean_spill_files();
-                table->cleanup.cleaned(wall_millis(), took.count(), cleaned->more || files);
-            } else {
-                table->cleanup.failed(wall_millis());
-            }
-        }
+        if (table->cleanup.due(wall_millis()) && run_keeper(true)) clean_on_schedule(*table);
         if (Clock::now() >= table->next_count) {
             count(*table);
             table->next_count = Clock::now() + context_->settings.scheduler.interval;
@@ -259,7 +287,9 @@ Scheduler::Clock::time_point Scheduler::tick() {
         if (until_cleanup < std::chrono::milliseconds(longest_sleep).count())
             next = std::min(next, Clock::now() + milliseconds(until_cleanup));
     }
-    return next;
+    if (tables.empty()) return next;
+    run_keeper(false);
+    return std::min(next, std::max(keeper_->next(), Clock::now()));
 }
 
 Result<std::size_t> Scheduler::recover_now() {
@@ -283,8 +313,11 @@ Result<std::size_t> Scheduler::clean_now() {
     const auto tables = copy_tables();
     const std::lock_guard one_at_a_time(working_);
     std::size_t all = 0;
+    keeper_->set_operations(list_());
+    start_keeper();
     for (const auto& table : tables) {
         for (bool more = true; more;) {
+            if (!run_keeper(true)) continue;
             auto start = Clock::now();
             auto cleaned = clean(*table->store);
             // Another instance is cleaning. It pauses after each batch, so retry.

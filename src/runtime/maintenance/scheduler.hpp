@@ -21,6 +21,8 @@
 
 namespace nebis::runtime {
 
+class StepKeeper;
+
 /// Runs recovery and clean-up on every record table of the engine, on its own thread or through `tick`. `Recovery` and
 /// `Cleanup` decide when each is due. **Threads**: safe.
 class Scheduler {
@@ -28,10 +30,11 @@ public:
     using Clock = std::chrono::steady_clock;
     using FindOperation = std::function<std::shared_ptr<OperationState>(std::string_view name)>;
     using LongestLease = std::function<std::chrono::milliseconds(const StoreClient& store)>;
+    using ListOperations = std::function<std::vector<std::shared_ptr<OperationState>>()>;
 
     /// `find` gives the operation of a recovered record, or null; `longest` the longest lease in use on a store.
-    Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest);
-    ~Scheduler() { stop(); }
+    Scheduler(std::shared_ptr<EngineContext> context, FindOperation find, LongestLease longest, ListOperations list);
+    ~Scheduler();
 
     void add(const Shard& shard);
     /// Retries a failed eviction until it succeeds. Returns false if too many are pending.
@@ -70,6 +73,9 @@ private:
         bool more = false;  ///< the batch was full or ran out of time
     };
     Result<Cleaned> clean(StoreClient& store);
+    void start_keeper();
+    bool run_keeper(bool before_cleanup);
+    void clean_on_schedule(Table& table);
     bool clean_spill_files() const;
     void resolve_hooked(StoreClient& store, const Record& record);
     void count(Table& table);
@@ -78,7 +84,9 @@ private:
     const std::shared_ptr<EngineContext> context_;
     const FindOperation find_;
     const LongestLease longest_;
-    std::mutex working_;  ///< one pass at a time
+    const ListOperations list_;
+    const std::unique_ptr<StepKeeper> keeper_;  ///< under `working_`
+    std::mutex working_;                        ///< one pass at a time
     std::mutex mutex_;
     std::condition_variable changed_;
     std::vector<std::shared_ptr<Table>> tables_;

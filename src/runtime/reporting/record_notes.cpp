@@ -5,10 +5,13 @@
 #include "base/big_endian.hpp"
 #include "base/digest.hpp"
 #include "base/json_writer.hpp"
+#include "identify/body/canonical.hpp"
 #include "identify/identify.hpp"
 #include "identify/trace_id.hpp"
 #include "payload/record_details.hpp"
 #include "payload/response_format.hpp"
+#include "payload/step_journal.hpp"
+#include "payload/step_marks.hpp"
 #include "runtime/reporting/json_fields.hpp"
 #include "telemetry/log.hpp"
 
@@ -20,6 +23,29 @@ namespace {
 
 std::string cause_prefix(const std::string& record_id, std::uint64_t version) {
     return record_id + "/" + std::to_string(version) + "/";
+}
+
+/// The steps get only their names.
+RequestProgress progress_of(const Record& record, const payload::StoredSteps& stored, payload::StepJournal journal) {
+    constexpr StoreMillis end_of_year_9999 = 253'402'300'799'000;
+    RequestProgress progress{.run = stored.run};
+    progress.has_time_limit = is_final(record.status) ? !stored.journal_bytes : !journal.complete;
+    progress.resume_until = progress.has_time_limit ? record.create_time + stored.resume_millis : end_of_year_9999;
+    progress.purge_changes_keys = stored.keys_from_run;
+    progress.undoing = journal.undoing;
+    for (const std::string& name : stored.names) progress.steps.push_back({.name = name});
+    for (const payload::JournalEntry& entry : journal.entries) {
+        auto step = std::ranges::find(progress.steps, entry.name, &StepView::name);
+        if (step == progress.steps.end()) step = progress.steps.insert(step, {.name = entry.name});
+        step->started = true;
+    }
+    const auto mark = payload::StepMark::read(record.outcome_ref);
+    progress.stopped = record.status == RecordStatus::unknown && mark && mark->kind == payload::StepMark::Kind::stopped;
+    if (progress.stopped) {
+        progress.stop_reason = journal.stop_reason;
+        progress.has_difference = journal.accept_difference();
+    }
+    return progress;
 }
 
 }  // namespace
@@ -60,6 +86,9 @@ RecordView view_of(Record record, ViewFor reader) {
         base::next_piece(rest, '|');
     }
     if (view.readable) view.key = rest;  // the rows of an adopted table may have a bare key
+    const bool has_journal = identify::has_steps_flag(record.request_hash.scheme) && !is_final(record.status);
+    payload::StepJournal journal =
+        has_journal ? payload::read_journal(record) : payload::StepJournal{.complete = false};
     payload::RecordDetails details = payload::take_details(record);
     const bool is_step = !details.parent.trace_id.empty();  // its key alone identifies it
     if (!view.readable && !details.key.empty() &&
@@ -79,8 +108,7 @@ RecordView view_of(Record record, ViewFor reader) {
         view.parent = {telemetry::key_hash(details.parent.trace_id), std::move(details.parent.item),
                        details.parent.trace_id, std::move(details.parent.run)};
     if (!details.steps.run.empty()) {
-        view.progress = {.resume_until = record.create_time + details.steps.resume_millis, .run = details.steps.run};
-        for (std::string& name : details.steps.names) view.progress->steps.push_back({.name = std::move(name)});
+        view.progress = progress_of(record, details.steps, std::move(journal));
         record.outcome_ref.clear();  // it is no transaction id
     }
     if (record.response && record.response->status != payload::sealed_status)

@@ -132,8 +132,8 @@ enum class HandlerResult : std::uint8_t { none, succeeded, failed };
 struct Decision {
     Action action = Action::retry_later;
     /// Empty for `acknowledge`. For `retry_later`: "in-progress", "unavailable", "failed", "outcome-unknown" or
-    /// "order". For `dead_letter`: "key-missing", "invalid", "mismatch", "rejected", "outcome-unknown", "poison",
-    /// "delivery-limit", "expired" or "damaged".
+    /// "order". For `dead_letter`: "key-missing", "invalid", "mismatch", "rejected", "outcome-unknown", "stopped",
+    /// "poison", "delivery-limit", "expired" or "damaged".
     std::string_view reason = {};
     std::string detail = {};  ///< valid UTF-8 of at most 1,000 bytes; may hold the text of the handler's exception
     std::chrono::milliseconds delay{0};

@@ -15,6 +15,8 @@ import { CauseCard, Details, Timeline } from "./Details";
 import { Steps } from "./Steps";
 
 function meaningOf(record: StoredRecord) {
+  if (record.progress?.undoing) return t.steps.undoingHelp;
+  if (record.progress?.stopped) return record.progress.has_difference ? t.steps.differsHelp : t.steps.valueHelp;
   if (record.progress?.unfinished) return record.progress.resumable ? t.steps.resumable : t.steps.notResumable;
   if (storesError(record)) return t.record.storedError;
   return t.statusMeanings[record.awaits_outcome ? "unknown" : record.status];
@@ -75,6 +77,11 @@ export function RecordPage({ id }: { id: string }) {
   return (
     <>
       <Heading id={id} record={query.data} />
+      {query.data?.progress?.stop_reason && (
+        <Notice tone="warning">
+          <Text value={query.data.progress.stop_reason} block />
+        </Notice>
+      )}
       {query.data?.progress && <Steps progress={query.data.progress} />}
       {session.role !== "operator" && query.data?.awaits_outcome && <Notice tone="neutral">{t.actions.viewer}</Notice>}
       {query.error?.problem.code === "record-not-found" ? (
@@ -86,7 +93,9 @@ export function RecordPage({ id }: { id: string }) {
           {(record) => (
             <div class="columns">
               <div class="stack">
-                {record.cause && <CauseCard cause={record.cause} title={causeTitle(record)} />}
+                {record.cause && !record.progress?.stopped && (
+                  <CauseCard cause={record.cause} title={causeTitle(record)} />
+                )}
                 <Bodies key={`${record.version} ${record.status}`} record={record} />
                 <Timeline record={record} />
               </div>

@@ -14,6 +14,12 @@ function StepStatus({ step }: { step: Step }) {
   return <Badge tone={statusTones[status]}>{t.statuses[status]}</Badge>;
 }
 
+function remark(step: Step) {
+  if (step.difference) return t.steps.differences[step.difference];
+  if (step.failure_is_final) return t.steps.failureIsFinal;
+  return step.started && !step.id ? t.steps.recordLost : "";
+}
+
 export function Steps({ progress }: { progress: Progress }) {
   const columns: Column<Step>[] = [
     {
@@ -27,7 +33,8 @@ export function Steps({ progress }: { progress: Progress }) {
     { title: t.fields.created, cell: ({ created }) => created && <Timestamp time={created} /> },
     { title: t.fields.updated, cell: ({ updated }) => updated && <Timestamp time={updated} /> },
   ];
-  const until = progress.resumable && (
+  if (progress.steps.some(remark)) columns.splice(2, 0, { title: t.steps.note, cell: remark });
+  const until = progress.resumable && progress.has_time_limit && (
     <>
       {t.steps.resumeUntil} <Timestamp time={progress.resume_until} />
     </>

@@ -69,6 +69,24 @@ Seen ran(Reply reply, Answer answer = outcome(Outcome::fresh), Response* stored 
 }
 
 // B071, B074, C29, C30, C33
+TEST(HttpExchange, a_request_with_steps_that_has_not_ended_never_gets_its_handlers_success) {
+    for (const auto& [which, word, status, retry_after] : {std::tuple{Outcome::unavailable, "unfinished", 503, "1"},
+                                                           {Outcome::outcome_unknown, "stopped", 409, "-"},
+                                                           {Outcome::outcome_unknown, "outcome-unknown", 409, "-"}}) {
+        Answer answer = refused(word, ErrorKind::unavailable);
+        answer.outcome = which;
+        const Seen returned = ran({200, "paid", {}}, answer);
+        answer.outcome = Outcome::fresh;
+        answer.failure = std::make_exception_ptr(NotExecuted("declined"));
+        for (const Seen& seen : {returned, answered(answer)}) {
+            EXPECT_EQ(seen.word(), word);
+            EXPECT_EQ(seen.response.status, status);
+            EXPECT_EQ(seen.header("Retry-After"), retry_after);
+            EXPECT_EQ(seen.header("Idempotency-Unfinished"), "true");
+        }
+    }
+}
+
 TEST(HttpExchange, B074_first_caller_gets_all_headers_and_duplicates_the_kept_ones) {
     Response stored;
     const auto first = ran({201,
