@@ -120,6 +120,8 @@ private:
         }
     }
 
+    bool is_done(const std::string& logical) const { return key_.has_branches || done_.contains(logical); }
+
     void answers() {
         const Call* first = nullptr;  // the first recorded final answer
         const Call* whole = nullptr;  // the first of them that wasn't only told to be done
@@ -135,7 +137,7 @@ private:
                 !done_without_record_.contains(call.logical))
                 violation(2, "an answer to " + call.logical + " says that it ran unprotected, but nothing did");
             const bool forgotten = is_forgotten(call);
-            if (call.said == Said::success && !done_.contains(call.logical) && !forgotten)
+            if (call.said == Said::success && !is_done(call.logical) && !forgotten)
                 violation(2, "success was answered for " + call.logical + ", but its effect is nowhere");
             if (call.unprotected) continue;  // it knew nothing of the others, nor they of it
             // Who was told before it was forgotten, or by an attempt that has lost its notes, may be told otherwise.
@@ -247,6 +249,7 @@ private:
                 const bool begins = !change.before || change.before->version != now.version;
                 if (begins) {
                     begun = change.moment();
+                    note_step_claim(change);
                     if (now.version <= greatest)
                         violation(5, "version " + std::to_string(now.version) + " after " + std::to_string(greatest));
                     greatest = std::max(greatest, now.version);
@@ -261,7 +264,8 @@ private:
                 if (!fresh && owner->second != now.owner && !settles && !change.by_operator)
                     violation(7, "version " + std::to_string(now.version) + " is written by another owner");
                 // What comes once the lease is over explains nothing: the owner had failed before.
-                if (now.status == RecordStatus::unknown && key_.steps.empty() && !follows_a_long_rollback(change) &&
+                if (now.status == RecordStatus::unknown && needs_fault_to_be_unknown() &&
+                    !follows_a_long_rollback(change) &&
                     !struck(now.instance, begun, std::min(held_until(), change.latest())))
                     violation(11, "version " + std::to_string(now.version) + " became UNKNOWN without a fault");
                 conclusion(now);
@@ -271,14 +275,21 @@ private:
         }
     }
 
+    void note_step_claim(const RowChange& change) {
+        if (!key_.is_step) return;
+        restores_step_ = !change.before && &change != &key_.rows.front() && !tokens_.contains(change.after->version);
+        repeats_unknown_step_ = key_.at_least_once && change.before && !is_final(change.before->status);
+    }
+    bool needs_fault_to_be_unknown() const { return key_.steps.empty() && !restores_step_ && !repeats_unknown_step_; }
+
     /// What a final status says about the effect of its attempt.
     void conclusion(const RowState& now) {
-        if (now.status == RecordStatus::success) {
+        if (now.status == RecordStatus::success && !key_.has_branches) {
             // A resource that honours tokens may have done it before, for a run without one.
             if (key_.fenced ? key_.effects.empty() : !protected_effect_) {
                 violation(2, "the row says SUCCESS, but there is no effect");
             } else if ((key_.atomic || !key_.fenced) && key_.steps.empty() && !tokens_.empty() &&
-                       !tokens_.contains(now.version)) {
+                       !tokens_.contains(now.version) && !restores_step_) {
                 violation(7, "version " + std::to_string(now.version) +
                                  " is recorded as success, but the effect is that of version " +
                                  std::to_string(*tokens_.begin()));
@@ -427,6 +438,10 @@ private:
     std::set<std::uint64_t> tokens_;
     Micros held_until_ = 0;  ///< the last lease that was given
     bool protected_effect_ = false;
+    /// The current attempt runs nothing. It brings back the deleted record of a step as UNKNOWN, to be settled.
+    bool restores_step_ = false;
+    /// The current attempt leaves its step UNKNOWN even if it fails, because the one before may have had the effect.
+    bool repeats_unknown_step_ = false;
     std::vector<Violation> violations_;
 };
 

@@ -122,6 +122,8 @@ struct KeyHistory {
     bool marked = false;              ///< `mark`: begun as seen, never finished, nothing to replay
     bool fenced = false;              ///< the resource refuses a fencing token older than one it has seen
     std::vector<std::string> steps;   ///< each has one effect, and a retry resumes the request
+    bool is_step = false;             ///< this is the record of one step
+    bool has_branches = false;        ///< a success needs only some steps; the simulator's oracle checks which
     std::vector<Fault> faults;        ///< that struck this key alone: its upstream misbehaved, say
     std::vector<Call> calls;          ///< in order of `sent`
     std::vector<Effect> effects;      ///< in order of the ledger

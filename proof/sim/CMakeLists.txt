@@ -22,7 +22,9 @@ add_library(nebis_simulator STATIC
     bank.cpp child.cpp clients.cpp coordinator.cpp evidence.cpp gate_server.cpp instance.cpp interpose_chance.cpp
     interpose_threads.cpp interpose_time.cpp knobs.cpp marks.cpp model_gate.cpp model_runner.cpp model_store.cpp
     record_server.cpp run.cpp schedule.cpp settings.cpp shrink.cpp straw_run.cpp tally.cpp troubles.cpp wire.cpp
-    workloads/all.cpp workloads/bookings.cpp workloads/checkouts.cpp workloads/messages.cpp workloads/orders.cpp workloads/payments.cpp)
+    workloads/all.cpp workloads/bookings.cpp workloads/checkouts.cpp workloads/messages.cpp workloads/orders.cpp workloads/payments.cpp
+    workloads/generated.cpp workloads/step_evidence.cpp
+    programs/generator.cpp programs/handlers.cpp programs/oracle.cpp programs/program.cpp programs/request_log.cpp programs/shop.cpp)
 nebis_compile_alone(model_store.cpp settings.cpp straw_run.cpp)
 target_compile_definitions(nebis_simulator PRIVATE NEBIS_COVER_COUNT=${mark_count})
 target_include_directories(nebis_simulator PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" ${NEBIS_PRIVATE_INCLUDES}
@@ -32,6 +34,7 @@ target_link_libraries(nebis_simulator PRIVATE nebis_flags OpenSSL::Crypto
 
 nebis_program(nebis-sim SOURCES main.cpp LINK nebis_simulator CLI11::CLI11)
 
-nebis_test(simulator_test SOURCES flaws_test.cpp settings_test.cpp simulator_test.cpp LINK nebis_simulator LABELS unit TIMEOUT 120)
+nebis_test(simulator_test SOURCES flaws_test.cpp settings_test.cpp simulator_test.cpp programs/oracle_test.cpp programs/step_rules_test.cpp
+           LINK nebis_simulator LABELS unit TIMEOUT 120)
 nebis_script_test(sim.kept_seeds COMMAND nebis-sim --replay "${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt" --jobs 1
                   LABELS unit TIMEOUT 120)

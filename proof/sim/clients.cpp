@@ -148,6 +148,8 @@ void Clients::client(int number) {
             for (std::size_t more = dice.below(most_in_batch); more > 0; --more)
                 if (Wish& other = any_wish(dice); other.service == wishes.front()->service) wishes.push_back(&other);
         ask(wishes, dice, dice.between(1, world_.plan.patience) * milli, false);
+        if (must_still_end(*wishes.front()) && dice.percent(25))  // races with the retries of other clients
+            operator_looks(*wishes.front(), dice.below(fleet_.size()));
         schedule.sleep(nullptr, schedule.now() + dice.between(0, world_.plan.pause * 2) * milli);
     }
 }
@@ -242,11 +244,13 @@ void Clients::settle() {
         if (history.forgotten.at > 0) wish->answered = false;  // a retry is what makes it good
         threads.emplace_back([this, &wish = *wish, end] {
             Dice dice(world_.plan.seed, wish.key);
-            for (int tries = 1; !wish.answered && Schedule::the().now() < end; ++tries) {
+            if (world_.plan.has_callback() && must_still_end(wish) && dice.percent(50)) abandon(wish, end);
+            const auto is_done = [&] { return wish.answered && !must_still_end(wish); };
+            for (int tries = 1; !is_done() && Schedule::the().now() < end; ++tries) {
                 ask({&wish}, dice, 8 * second, true);
-                if (wish.answered) break;
+                if (is_done()) break;
                 if (tries % 3 == 0) operator_looks(wish);
-                Schedule::the().sleep(nullptr, Schedule::the().now() + dice.between(1, 200) * milli);
+                pause_after(tries, dice);
             }
         });
     }
@@ -254,10 +258,30 @@ void Clients::settle() {
     for (auto& [key, history] : world_.evidence.keys) std::ranges::stable_sort(history.calls, {}, &proof::Call::sent);
 }
 
+/// A retry of a generated program makes many calls to the store. Without a back-off, a slow one stays overloaded.
+void Clients::pause_after(int tries, Dice& dice) const {
+    const int factor = world_.plan.programs ? std::clamp(tries / 2, 1, 20) : 1;
+    Schedule::the().sleep(nullptr, Schedule::the().now() + factor * dice.between(1, 200) * milli);
+}
+
+bool Clients::must_still_end(const Wish& wish) const {
+    const auto& rows = world_.evidence.of(wish.trace_id).rows;
+    const bool open = !rows.empty() && rows.back().after && !is_final(rows.back().after->status);
+    return open && world_.services[wish.service].workload->attend;
+}
+
+void Clients::abandon(const Wish& wish, Nanos until) {
+    Schedule& schedule = Schedule::the();
+    for (int tries = 1; must_still_end(wish) && schedule.now() < until; ++tries) {
+        operator_looks(wish, world_.dice.below(fleet_.size()));
+        pause_after(tries, world_.dice);
+    }
+}
+
 // ---- operators
 
-void Clients::operator_looks(const Wish& wish) {
-    const auto instance = fleet_.at(0);
+void Clients::operator_looks(const Wish& wish, std::size_t place) {
+    const auto instance = fleet_.at(place);
     if (!instance->up()) return;
     const auto done = std::make_shared<bool>(false);
     instance->push([this, done, &wish](const Engine& engine, const Instance::Operations& operations) {
@@ -272,6 +296,8 @@ void Clients::operator_looks(const Wish& wish) {
             if (truth) {
                 const auto settled = engine.settle(operation, asked, *truth, "the bank says so");
                 if (settled && *settled) world_.evidence.struck(Trouble::settled);
+            } else if (workload.attend) {
+                workload.attend(world_, engine, operation, **record);
             }
         }
         *done = true;

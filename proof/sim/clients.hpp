@@ -38,7 +38,12 @@ private:
     void client(int number);
     void ask(const std::vector<Wish*>& wishes, Dice& dice, Nanos patience, bool settling);
     static Request request(const Wish& wish, const std::string& logical);
-    void operator_looks(const Wish& wish);
+    void operator_looks(const Wish& wish, std::size_t place = 0);
+    void pause_after(int tries, Dice& dice) const;
+    /// True for an open request of a workload in which every request must end.
+    bool must_still_end(const Wish& wish) const;
+    /// The client stays away, so only the callback for abandoned requests can end its request.
+    void abandon(const Wish& wish, Nanos until);
 
     World& world_;
     Fleet& fleet_;

@@ -77,7 +77,8 @@ struct Evidence {
         std::string request, name;
         std::map<std::uint64_t, std::uint64_t> tokens;  ///< of the request's attempt, by that of the step's
     };
-    std::map<std::string, Step> steps;  ///< by trace id
+    std::map<std::string, Step> steps;                 ///< by trace id
+    std::map<Node, std::int64_t> abandoned_questions;  ///< each makes a request, unless the record has changed
 
     proof::KeyHistory& of(std::string_view trace_id) { return keys[std::string(trace_id)]; }
     /// The deed is done. An attempt without a record has no token.

@@ -173,6 +173,10 @@ std::optional<Instance::Operations> Instance::operations_of(const Engine& engine
 }
 
 void Instance::serve(const Engine& engine, const Operations& operations) {
+    std::vector<std::shared_ptr<void>> watches;
+    for (std::size_t i = 0; i < operations.size(); ++i)
+        if (const auto watch = world_.services[i].workload->watch)
+            watches.push_back(watch(world_, engine, operations[i]));
     bool requests_over = false;
     const auto work = [&](bool tasks_alone) {
         for (;;) {
@@ -248,7 +252,10 @@ void Instance::last_words(const Engine& engine) {
     if (!at_rest_) return;
     compare_backlog(engine);
     for (const char* const name : gauges) world_.evidence.remains.figure(name, proof::sum_of(metrics, name), 0);
-    world_.evidence.remains.figure("nebis_requests_total", proof::requests_of(metrics), answers_);
+    const std::int64_t requests = proof::requests_of(metrics);
+    world_.evidence.remains.figure(
+        "nebis_requests_total", requests,
+        std::clamp(requests, answers_, answers_ + world_.evidence.abandoned_questions[node_]));
 }
 
 void Instance::push(Job job) {

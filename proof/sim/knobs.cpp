@@ -38,6 +38,13 @@ const std::vector<Row>& rows() {
         {KNOB(shape), {0, 0, 1, 2, 3, 3}},
         {KNOB(handler_time), {0, 1, 5, 20, 100, 400}},
 
+        {KNOB(programs), {0, 0, 0, 0, 0, 0, 0, 1}},
+        {KNOB(program_size), {2, 3, 4, 6}},
+        {KNOB(step_failures), {20, 6, 35}},
+        {KNOB(flag_changes), {0, 0, 40}},
+        {KNOB(abandoned), {0, 0, 1, 2}},
+        {KNOB(step_rules), {1}},
+
         {KNOB(interrupt_ppm), {1000, 100, 10'000, 50'000, 200'000}},
         {KNOB(nap_ppm), {0, 20, 200, 1000}, true},
         {KNOB(longest_nap), {10, 1, 100, 1500}},
@@ -90,7 +97,7 @@ const std::vector<Row>& rows() {
         {KNOB(breaker_failures), {5, 1, 20}, false, "breaker.failures"},
         {KNOB(breaker_open), {200, 10, 1000}, false, "breaker.open-millis"},
         {KNOB(mixed_schemes), {0, 0, 1}, false, "request-hash-scheme"},
-        {KNOB(defaults), {4, 4, 3, 2}, false, "defaults"},
+        {KNOB(defaults), {4, 5, 3, 2}, false, "defaults"},
         {KNOB(seals), {0, 0, 1, 2, 2, 3}},
         {KNOB(census), {0, 0, 1}},
         {KNOB(odd_settings), {0, 1, 1, 1}},

@@ -22,6 +22,15 @@ struct Plan {
     std::int64_t shape = 0;  ///< 0: callers block; 1: callbacks; 2: batches; 3: each as it likes
     std::int64_t handler_time = 0;
 
+    // generated programs
+    std::int64_t programs = 0;  ///< 1: they take the place of `workload`
+    std::int64_t program_size = 0;
+    std::int64_t step_failures = 0;  ///< percent of the tries of a step
+    std::int64_t flag_changes = 0;   ///< percent of the attempts of a request
+    std::int64_t abandoned = 0;      ///< 1: a callback resumes abandoned requests; 2: it also undoes them
+    std::int64_t step_rules = 0;     ///< 1: they have `defaults: "0.5"`; 0: "0.4", which must fail
+    bool has_callback() const noexcept { return abandoned != 0 && step_rules != 0; }
+
     // the threads
     std::int64_t interrupt_ppm = 0, nap_ppm = 0, longest_nap = 0, false_alarm_ppm = 0;
 

@@ -19,6 +19,19 @@ Error no_word(bool writes) {
                   : Error(ErrorKind::unavailable, "no reply from the model store");
 }
 
+bool may_write_journal(const BeginRequest& request) { return request.take_over_unknown; }
+bool may_write_journal(const FinishRequest& request) { return request.status == RecordStatus::processing; }
+bool may_write_journal(const auto&) { return false; }
+
+/// A second copy would replace a later journal of steps. The engine relies on its drivers not to resend such a write.
+template <class Request>
+Wire::Way way_for(const RecordServer& server, std::span<const Request> batch) {
+    const auto writes_journal = [&](const Request& one) {
+        return may_write_journal(one) && server.has_steps(one.trace_id);
+    };
+    return std::ranges::any_of(batch, writes_journal) ? Wire::Way::once : Wire::Way::repeatable;
+}
+
 class Session : public StoreSession {
 public:
     Session(Wire& wire, RecordServer& server, Nanos lock_wait) : wire_(wire), server_(server), lock_wait_(lock_wait) {}
@@ -45,7 +58,7 @@ public:
             [&server = server_, work](const auto& answer) {
                 finish_some(server, std::make_shared<Finishing>(*work), answer, Schedule::the().now());
             },
-            moment_of(deadline));
+            moment_of(deadline), way_for(server_, in));
         spread<true>(std::move(delivery), out);
     }
 
@@ -108,7 +121,7 @@ private:
                 for (const Request& request : kept->requests) outcomes.push_back(step(server, request));
                 answer(std::move(outcomes));
             },
-            moment_of(deadline));
+            moment_of(deadline), way_for(server_, in));
         spread<writes>(std::move(delivery), out);
     }
 

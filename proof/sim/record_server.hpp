@@ -45,6 +45,7 @@ public:
     /// When an open record came, went, or became something else.
     Nanos last_change() const noexcept { return last_change_; }
     bool locked(std::string_view trace_id) const { return locks_.contains(trace_id); }
+    bool has_steps(std::string_view trace_id) const { return !evidence_.of(trace_id).steps.empty(); }
 
     // ---- transactions of `atomic`
 

@@ -6,8 +6,10 @@
 #include "clients.hpp"
 #include "instance.hpp"
 #include "marks.hpp"
+#include "programs/shop.hpp"
 #include "settings.hpp"
 #include "troubles.hpp"
+#include "workloads/step_evidence.hpp"
 #include "world.hpp"
 
 #include <unistd.h>
@@ -98,9 +100,19 @@ void close_all(World& world, Fleet& fleet) {
     world.evidence.remains.resource("locks without an end", static_cast<std::int64_t>(world.locks.endless()));
 }
 
+void judge_programs(World& world, Report& report) {
+    for (const auto& [trace_id, log] : world.shop->requests()) {
+        if (has_lost_writes(world.evidence, trace_id)) continue;
+        ++report.programs;
+        if (const auto violation = programs::check_request(log, world.evidence.of(trace_id)))
+            convict(report, violation->invariant, trace_id + ": " + violation->what);
+    }
+}
+
 void judge(World& world, Report& report) {
     Evidence& evidence = world.evidence;
     for (const std::string& why : evidence.broken) convict(report, 0, why);
+    if (world.shop) judge_programs(world, report);
     // A step may run again if the store has forgotten its record, or that of its request.
     for (const auto& [trace_id, step] : evidence.steps)
         if (proof::KeyHistory& request = evidence.of(step.request);

@@ -157,7 +157,8 @@ TEST(Simulator, S57_two_record_formats_and_two_hash_schemes_share_a_table) {
 
 TEST(Simulator, S57_convicts_a_fleet_that_writes_a_format_before_all_can_read_it) {
     // Schedules differ between compilers. With this load, about nine seeds in ten replay across the two instances.
-    const Tally tally = rolling_upgrades({"seals=4", "workload=0", "second=0", "third=0", "calls=25", "clients=6"});
+    const Tally tally =
+        rolling_upgrades({"seals=4", "programs=0", "workload=0", "second=0", "third=0", "calls=25", "clients=6"});
     EXPECT_GE(tally.convicted.size(), 10U) << "of 20 seeds";
 }
 

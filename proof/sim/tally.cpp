@@ -27,6 +27,7 @@ void Tally::add(const Plan& plan, const Report& report) {
     calls += report.calls;
     effects += report.effects;
     commits += report.commits;
+    programs += report.programs;
     counted += report.counted;
     side_by_side += report.operations > 1 ? 1 : 0;
     two_releases += report.two_releases ? 1 : 0;
@@ -49,7 +50,8 @@ void Tally::print(std::ostream& out, double seconds) const {
         << " seeds_a_minute_and_core=" << pace() << " simulated_hours=" << std::setprecision(1)
         << static_cast<double>(simulated) / 3600 / second << " keys=" << keys << " calls=" << calls
         << " effects=" << effects << " commits=" << commits << " counted=" << counted
-        << " side_by_side=" << side_by_side << " two_releases=" << two_releases << " faults=";
+        << " side_by_side=" << side_by_side << " two_releases=" << two_releases << " programs=" << programs
+        << " faults=";
     list(out, troubles);
     out << " violations=" << convicted.size() << std::endl;
 }

@@ -15,6 +15,7 @@ struct Tally {
     Nanos simulated = 0;
     double processor_seconds = 0;
     std::uint64_t two_releases = 0;  ///< runs, as Report says
+    std::uint64_t programs = 0;
     Troubles troubles{};
     std::vector<Plan> convicted;
     bool marks[Report::most_marks] = {};

@@ -131,6 +131,7 @@ void heal(World& world, Fleet& fleet) {
     for (Wire* const wire : {&world.to_store, &world.to_gate, &world.to_bank}) wire->heal();
     for (std::size_t place = 0; place < fleet.size(); ++place) Schedule::the().halt(fleet.at(place)->node(), false);
     Schedule::the().no_more_naps();
+    world.healed = true;
     world.evidence.trouble_until = Schedule::the().now();
 }
 

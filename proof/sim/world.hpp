@@ -19,6 +19,9 @@
 namespace nebis::sim {
 
 struct World;
+namespace programs {
+class Shop;
+}
 
 /// One way to use the product: a policy, what the handler does, and what is promised for it. A file each.
 struct Workload {
@@ -32,6 +35,10 @@ struct Workload {
     /// For a policy with steps: completes the policy of one, and makes the handler in place of `handler`.
     void (*step_policy)(World&, Policy&) = nullptr;
     Handler (*handler_with_steps)(World&, const Engine&) = nullptr;
+    /// Registers a callback for abandoned requests. The instance keeps the result while it serves.
+    std::shared_ptr<void> (*watch)(World&, const Engine&, const Operation&) = nullptr;
+    /// What an operator does for an unfinished request. If it is set, every request must end.
+    void (*attend)(World&, const Engine&, const Operation&, const Record&) = nullptr;
 };
 std::span<const Workload> workloads();
 
@@ -68,6 +75,8 @@ struct World {
     Bank bank;
     Coordinator coordinator;
     Dice dice;
+    std::shared_ptr<programs::Shop> shop;  ///< null without generated programs
+    bool healed = false;                   ///< the faults have ended
 };
 
 /// The logical id inside a request.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "bookings.hpp"
 #include "checkouts.hpp"
+#include "generated.hpp"
 #include "messages.hpp"
 #include "orders.hpp"
 #include "payments.hpp"
@@ -19,7 +20,7 @@ std::vector<Service> services_of(const Plan& plan) {
     const auto named = [](std::int64_t number) {
         return &workloads()[static_cast<std::size_t>(number) % workloads().size()];
     };
-    std::vector<Service> all{{"work", named(plan.workload)}};
+    std::vector<Service> all{{"work", plan.programs ? &generated_programs : named(plan.workload)}};
     if (plan.second > 0) all.push_back({"second", named(plan.second - 1)});
     if (plan.third > 0) all.push_back({"third", named(plan.third - 1)});
     return all;

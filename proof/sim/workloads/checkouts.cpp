@@ -2,12 +2,10 @@
 // Three steps: one `atomic`, and two payments whose outcome the bank can tell.
 #include "checkouts.hpp"
 
-#include "identify/trace_id.hpp"
 #include "nebis/step.hpp"
 #include "orders.hpp"
 #include "payments.hpp"
-#include "runtime/attempt/execution_state.hpp"
-#include "runtime/attempt/step_run.hpp"
+#include "step_evidence.hpp"
 
 #include <algorithm>
 
@@ -40,19 +38,16 @@ Handler witnessed(const Handler& handler, Evidence::Step& step, std::uint64_t pa
 void run_step(World& world, const Engine& engine, const Request& request, const Execution& parent,
               const std::string& name) {
     const Workload& workload = workload_of_step(name);
-    const std::string trace_id = identify::make_step_trace_id(parent.state()->steps->stored().run, name, {});
-    world.evidence.of(trace_id).key = trace_id;
-    workload.promise(world.evidence.of(trace_id));
-    Evidence::Step& step =
-        world.evidence.steps.try_emplace(trace_id, Evidence::Step{parent.trace_id(), name, {}}).first->second;
+    proof::KeyHistory& history = add_step(world.evidence, parent, name);
+    workload.promise(history);
+    Evidence::Step& step = world.evidence.steps.at(history.key);
 
     Request asked = step_request(parent);
     asked.body = request.body;
     const Operation operation = engine.operation({.operation = parent.operation() + "." + name}).value();
     const Answer answer =
         engine.run(operation, asked, witnessed(workload.handler(world), step, parent.fencing_token()));
-    if (answer.failure || answer.rejected || (answer.outcome != Outcome::fresh && answer.outcome != Outcome::replayed))
-        throw_for(answer);
+    throw_unless_value(answer);
 }
 
 Handler check_out(World& world, const Engine& engine) {

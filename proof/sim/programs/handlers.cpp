@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "handlers.hpp"
+
+#include "shop.hpp"
+#include "workloads/step_evidence.hpp"
+
+#include <stdexcept>
+#include <thread>
+
+namespace nebis::sim::programs {
+namespace {
+
+StepResult result_of(const Answer& answer) try {
+    throw_unless_value(answer);
+    return {Exit::value, std::atoi(answer.response.body.c_str())};
+} catch (const NotExecuted&) {
+    return {Exit::not_executed, 0, std::current_exception()};
+} catch (const Rejected&) {
+    return {Exit::refused, 0, std::current_exception()};
+} catch (const std::out_of_range&) {
+    return {Exit::invalid, 0, std::current_exception()};
+} catch (const std::exception&) {
+    return {Exit::other, 0, std::current_exception()};
+}
+
+/// Runs the steps of one attempt on the engine.
+class EngineRun final : public Environment {
+public:
+    EngineRun(World& world, const Engine& engine, const Request& request, const Execution& parent)
+        : world_(world), engine_(engine), logical_(logical_of(request)), parent_(parent) {}
+
+    StepResult call(const Invocation& invocation) override {
+        for (int tries = 1;; ++tries) {
+            StepResult result = try_once(invocation);
+            if (tries == invocation.tries || result.exit == Exit::value || result.exit == Exit::refused) return result;
+        }
+    }
+
+    std::vector<StepResult> call_all(const std::vector<Invocation>& invocations) override {
+        if (world_.dice.percent(50)) return Environment::call_all(invocations);
+        std::vector<StepResult> results(invocations.size());
+        std::vector<std::thread> threads;
+        for (std::size_t i = 0; i < invocations.size(); ++i)
+            threads.emplace_back([&, i] { results[i] = call(invocations[i]); });
+        for (std::thread& thread : threads) thread.join();
+        return results;
+    }
+
+private:
+    StepResult try_once(const Invocation& invocation) {
+        const StepType& type = step_type(invocation.step);
+        const std::string name(type.name);
+        proof::KeyHistory& history = add_step(world_.evidence, parent_, name, invocation.item);
+        history.atomic = type.recovery == Recovery::atomic;
+        history.at_least_once = type.recovery == Recovery::repeated;
+        history.fenced = history.at_least_once && type.kind != StepKind::lookup;
+
+        Request request = step_request(parent_, invocation.item);
+        request.body = invocation.arguments;
+        const Operation operation = engine_.operation({.operation = parent_.operation() + "." + name}).value();
+        const Answer answer = engine_.run(operation, request, world_.shop->step_handler(parent_, logical_, invocation));
+        trace([&] {
+            return parent_.trace_id() + " called " + invocation.label() + " as " + history.key + ": " +
+                   std::string(to_string(answer.outcome)) + (answer.failure ? " failure " : " ") +
+                   (answer.error ? answer.error->text() : answer.response.body);
+        });
+        return result_of(answer);
+    }
+
+    World& world_;
+    const Engine& engine_;
+    const std::string logical_;
+    const Execution& parent_;
+};
+
+bool needs_undo(const StepState& step) {
+    const StepKind kind = step_type(step.name).kind;
+    const bool matters = kind == StepKind::ordered || kind == StepKind::independent;
+    return matters && step.status == StepState::Status::done && step.name != undo_step;
+}
+
+AbandonedAction undo_request(World& world, const Engine& engine, const AbandonedRequest& abandoned) {
+    EngineRun run(world, engine, abandoned.request, abandoned.undo());
+    for (const StepState& step : abandoned.steps) {
+        if (!needs_undo(step)) continue;
+        const StepResult result = run.call({undo_step, Invocation{step.name, step.item}.label()});
+        if (result.exception) std::rethrow_exception(result.exception);
+    }
+    world.shop->request(abandoned.execution.trace_id()).undone_by.insert(abandoned.execution.fencing_token());
+    return AbandonedAction::end;
+}
+
+}  // namespace
+
+Handler request_handler(World& world, const Engine& engine) {
+    return {[&world, &engine](const Request& request, Execution& execution) {
+        const AtWork here(world.evidence, execution);
+        RequestLog& log = world.shop->request(execution.trace_id());
+        if (!world.healed && world.dice.percent(static_cast<std::uint64_t>(world.plan.flag_changes)))
+            log.flag = !log.flag;
+        trace([&] { return execution.trace_id() + " runs" + (log.flag ? " with the flag" : ""); });
+        EngineRun run(world, engine, request, execution);
+        const auto [end, answer] = interpret(log.program, log.flag, run);
+        if (end.exception) std::rethrow_exception(end.exception);
+        if (end.exit == Exit::refused) throw Rejected("the order is refused");
+        if (end.exit != Exit::value) throw std::runtime_error("the order has failed");
+        return Response{201, {}, logical_of(request) + std::string(answer_prefix) + answer};
+    }};
+}
+
+AbandonedCallback abandoned_callback(World& world, const Engine& engine) {
+    return [&world, &engine](const AbandonedRequest& abandoned) {
+        const AtWork here(world.evidence, abandoned.execution);
+        trace([&] { return "CALLBACK for " + abandoned.execution.trace_id(); });
+        if (world.dice.percent(15)) return AbandonedAction::wait;
+        const bool undoes = !abandoned.can_resume || (world.plan.abandoned == 2 && world.dice.percent(50));
+        return undoes ? undo_request(world, engine, abandoned) : AbandonedAction::resume;
+    };
+}
+
+}  // namespace nebis::sim::programs

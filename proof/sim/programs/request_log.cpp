@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "request_log.hpp"
+
+#include <algorithm>
+
+namespace nebis::sim::programs {
+namespace {
+
+/// The attempts of one request. Its key serves a new request after a result or a purge.
+struct Attempts {
+    std::uint64_t first = 0, last = 0;
+    std::uint64_t last_freed = 0;  ///< the last one that left the key free
+    RecordStatus status = RecordStatus::processing;
+    bool purged = false;
+
+    bool contains(std::uint64_t attempt) const { return first <= attempt && attempt <= last; }
+    bool is_over() const { return purged || is_terminal(status); }
+};
+
+std::vector<Attempts> split_into_requests(const proof::KeyHistory& history) {
+    std::vector<Attempts> requests;
+    for (const proof::RowChange& change : history.rows) {
+        if (!change.after) {
+            if (change.by_operator) requests.back().purged = true;
+            continue;
+        }
+        const std::uint64_t version = change.after->version;
+        if (requests.empty() || (requests.back().is_over() && version != requests.back().last))
+            requests.push_back({.first = version});
+        requests.back().last = version;
+        requests.back().status = change.after->status;
+        if (change.after->status == RecordStatus::fail) requests.back().last_freed = version;
+    }
+    return requests;
+}
+
+Ledger ledger_of(const RequestLog& log, const Attempts& attempts) {
+    Ledger ledger;
+    for (const auto& [attempt, entry] : log.entries)
+        if (attempts.contains(attempt)) ledger.push_back(entry);
+    return ledger;
+}
+
+bool has_effect(const Ledger& ledger) { return std::ranges::any_of(ledger, &LedgerEntry::is_effect); }
+
+Ending ending_of(const RequestLog& log, std::uint64_t attempt, bool success) {
+    if (success) return Ending::returned;
+    if (log.cancelled.contains(attempt)) return Ending::open;
+    return log.undone_by.contains(attempt) ? Ending::undone : Ending::threw;
+}
+
+std::optional<std::string> answer_of(const proof::Call& call) {
+    if (call.told_only) return std::nullopt;
+    const std::size_t prefix = call.answer.find(answer_prefix);
+    return prefix == std::string::npos ? call.answer : call.answer.substr(prefix + answer_prefix.size());
+}
+
+std::optional<proof::Violation> check_attempts(const RequestLog& log, const proof::KeyHistory& history,
+                                               const Attempts& attempts) {
+    const Ledger ledger = ledger_of(log, attempts);
+    const auto violation = [&](int invariant, const std::string& what) {
+        return proof::Violation{invariant, history.key,
+                                what + "\n  program: " + describe(log.program) + "\n  ledger: " + describe(ledger)};
+    };
+    if (has_effect(ledger_of(log, {attempts.first, attempts.last_freed})))
+        return violation(9, "the key was freed after an effect");
+    if (!is_possible_run(log.program, ledger, Ending::open))
+        return violation(1, "no uninterrupted run has these effects");
+    const Ending recorded = ending_of(log, attempts.last, attempts.status == RecordStatus::success);
+    if (is_terminal(attempts.status) && !is_possible_run(log.program, ledger, recorded))
+        return violation(2,
+                         "no uninterrupted run with these effects ends as " + std::string(to_string(attempts.status)));
+    for (const proof::Call& call : history.calls) {
+        const bool success = call.said == proof::Said::success;
+        if (!attempts.contains(call.version) || (!success && call.said != proof::Said::rejected)) continue;
+        if (!is_possible_run(log.program, ledger, ending_of(log, call.version, success), answer_of(call)))
+            return violation(2, "no uninterrupted run with these effects answers '" + call.answer + "'" +
+                                    (call.recorded ? "" : ", which was not recorded"));
+    }
+    if (!attempts.is_over() && has_effect(ledger)) return violation(10, "the request never ended");
+    return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<proof::Violation> check_request(const RequestLog& log, const proof::KeyHistory& history) {
+    for (const Attempts& attempts : split_into_requests(history))
+        if (auto violation = check_attempts(log, history, attempts)) return violation;
+    return std::nullopt;
+}
+
+}  // namespace nebis::sim::programs
