@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Requests with steps whose process is killed, on every store, and what operators see and do."""
 import json
+import re
+import shlex
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -161,16 +163,20 @@ class Steps(Checkouts, StoresTest):
         self.assertEqual(self.request_of(config, "SO-1")["progress"], request["progress"])
         self.assertEqual(self.check_out(config, "SO-1", variant="card"), (["points"], "done"))
 
-    def test_a_step_of_a_crashed_request_is_corrected_to_a_refusal_with_a_type(self) -> None:
+    def test_the_troubleshooting_page_corrects_a_step_and_accepts_a_difference(self) -> None:
         config = self.write_shop("shop.yaml", SQLITE, defaults="0.5")
         self.check_out(config, "SO-2", "in charge", variant="card")
-        eventually(lambda: self.records(config, "--unfinished"), "the request's lease to end")
+        self.stop_request(config, "SO-1")
         step = eventually(lambda: self.records(config, "--unsettled"), "the step's lease to end")[0]["id"]
         self.nebis("records", "settle", step, "--did-not-happen", *REASON, "--config", config)
-        self.nebis("records", "settle", step, "--refused", "--exception-type", "shop.Refused", *REASON,
-                   "--config", config)
+        page = (ROOT / "docs/operate/troubleshoot.md").read_text()
+        commands = re.findall("^nebis (records .*_ID .*)", page, re.MULTILINE)
+        self.assertEqual(len(commands), 3)
+        ids = {"STEP_ID": step, "REQUEST_ID": self.request_of(config, "SO-1")["id"]}
+        for command in commands:
+            self.nebis(*(ids.get(word, word) for word in shlex.split(command)), "--yes", "--config", config)
         shown = self.nebis("records", "show", step, "--bodies", "--config", config)
-        self.assertIn({"name": "Nebis-Refusal-Type", "value": "shop.Refused"}, shown["response"]["headers"])
+        self.assertIn({"name": "Nebis-Refusal-Type", "value": "com.shop.CardRefused"}, shown["response"]["headers"])
 
     def test_an_operator_triggers_the_callback_for_abandoned_requests(self) -> None:
         config = self.write_shop("shop.yaml", SQLITE, defaults="0.5", analysis={"interval_millis": 200})

@@ -190,6 +190,7 @@ ExitCode accept_request_difference(const Admin& admin, const ActionFlags& flags)
         std::string steps;
         for (const StepView& step : view.progress.value_or(RequestProgress{}).steps)
             if (!step.difference.empty()) steps += (steps.empty() ? "" : ", ") + escaped(step_label(step));
+        if (steps.empty()) steps = "any that its record does not list";
         return "The next retry runs further steps, although these have run and are now skipped or called with other "
                "arguments: " +
                steps +

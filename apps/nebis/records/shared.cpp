@@ -79,6 +79,7 @@ std::string shown_status(const RecordView& view) {
 }
 
 std::string next_for_request(const RequestProgress& progress) {
+    if (progress.undoing && progress.stopped) return "undo the remaining work by hand, and settle it";
     if (progress.undoing) return "the callback for abandoned requests goes on undoing it, once no step is unknown";
     if (progress.has_difference)
         return "restore the earlier flag or code, and retry; or finish it by hand, and settle it; see also `nebis "

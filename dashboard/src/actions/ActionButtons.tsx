@@ -2,9 +2,9 @@ import type { Action, Progress, StoredRecord } from "../api/types";
 import { t } from "../i18n";
 import { useShell } from "../lib/context";
 
-function requestActions({ resumable, has_difference }: Progress, hasCallback: boolean): Action[] {
-  // Its steps are settled instead, as long as a retry can continue it.
-  const actions: Action[] = resumable ? [] : ["happened", "refused"];
+function requestActions({ has_difference }: Progress, hasCallback: boolean): Action[] {
+  // "Did not happen" would run its finished steps again.
+  const actions: Action[] = ["happened", "refused"];
   if (hasCallback) actions.push("ask");
   if (has_difference) actions.push("accept-difference");
   return actions;

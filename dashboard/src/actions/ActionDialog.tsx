@@ -40,6 +40,7 @@ const isOutcome = (action: Action): action is Outcome => outcomes.some((outcome)
 
 function consequence(action: Action, { parent, progress }: StoredRecord): string {
   if (parent && isOutcome(action)) return t.steps.follows[action];
+  if (progress && isOutcome(action)) return `${t.steps.endsRequest} ${t.actions.follows[action]}`;
   if (progress && action === "ask") return t.steps.follows.ask;
   if (progress?.purge_changes_keys && action === "purge") return `${t.actions.follows.purge} ${t.steps.newKeys}`;
   return t.actions.follows[action];

@@ -265,6 +265,9 @@ export const en = {
     differsHelp:
       "A retry differed from an earlier attempt. Restore the earlier flag or code, and retry. Or finish the work by hand, and settle the request.",
     valueHelp: "Open the step and correct its value, or restore the earlier code. Then retry the request.",
+    endByHand: "Undo the remaining work by hand, and settle the request.",
+    endsRequest: "No further step will run, so first do or undo the remaining work by hand.",
+    done: "This step is done. A retry of its request gets the stored value.",
     note: "Note",
     differences: { skipped: "The last attempt skipped it", arguments: "The last attempt had other arguments" },
     failureIsFinal: "Its failure is replayed",

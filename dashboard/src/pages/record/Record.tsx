@@ -15,7 +15,8 @@ import { CauseCard, Details, Timeline } from "./Details";
 import { Steps } from "./Steps";
 
 function meaningOf(record: StoredRecord) {
-  if (record.progress?.undoing) return t.steps.undoingHelp;
+  if (record.parent && record.status === "success") return t.steps.done;
+  if (record.progress?.undoing) return record.progress.stopped ? t.steps.endByHand : t.steps.undoingHelp;
   if (record.progress?.stopped) return record.progress.has_difference ? t.steps.differsHelp : t.steps.valueHelp;
   if (record.progress?.unfinished) return record.progress.resumable ? t.steps.resumable : t.steps.notResumable;
   if (storesError(record)) return t.record.storedError;
