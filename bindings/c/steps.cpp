@@ -57,6 +57,7 @@ nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebi
         bool known = report == NEBIS_STEP_INTERRUPTED;
         if (known) run.interrupt();
         if (report == NEBIS_STEP_WROTE_NOTHING) known = run.set_wrote_nothing(step_id);
+        if (report == NEBIS_STEP_NEEDS_NO_VALUE) known = run.set_needs_no_value(step_id);
         if (report == NEBIS_STEP_UNREADABLE) known = run.stop_at_unreadable_value(step_id).has_value();
         return known ? NEBIS_OK : api::misuse("nebis_report_step: pass the step_id of an answer, and a known report");
     });

@@ -83,8 +83,8 @@ void check_out_blocking(const nebis::Engine& engine) {
 
     // [abandoned]
     const auto watch = nebis::on_abandoned(checkout, [=](const nebis::AbandonedRequest& request) {
-        if (request.can_resume && request.age < std::chrono::hours(1)) return nebis::AbandonedAction::resume;
-        if (request.is_done("ship")) return nebis::AbandonedAction::resume;
+        if (request.age < std::chrono::hours(1) || request.is_done("ship"))
+            return request.can_resume ? nebis::AbandonedAction::resume : nebis::AbandonedAction::wait;
         for (const char* bank : {"bankA", "bankB"})
             if (request.is_done(bank)) refund(request.undo(), request.find(bank)->value<std::string>());
         if (request.is_done("reserve")) release(request.undo(), std::stol(request.request.text("/order").value()));

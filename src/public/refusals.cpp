@@ -100,6 +100,9 @@ std::exception_ptr runtime::replayed_failure(const Response& failure, const std:
     return std::make_exception_ptr(NotExecuted(failure.body));
 }
 
-bool runtime::can_replay_failure(std::string_view type) { return refusal_factory(type) || standard_failure(type, {}); }
+bool runtime::is_replayed_with_type(std::string_view type, bool is_refusal) {
+    if (refusal_factory(type)) return true;
+    return is_refusal ? type == "nebis::Rejected" : standard_failure(type, {}) != nullptr;
+}
 
 }  // namespace nebis

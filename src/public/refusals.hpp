@@ -21,6 +21,7 @@ std::string_view stored_type_of(const Response& refusal) noexcept;
 
 /// Makes a step's failure again, as the first of `types` that is registered or standard, or else as `NotExecuted`.
 std::exception_ptr replayed_failure(const Response& failure, const std::vector<std::string>& types);
-bool can_replay_failure(std::string_view type);
+/// Whether `replayed_refusal` or `replayed_failure` makes exactly this type.
+bool is_replayed_with_type(std::string_view type, bool is_refusal);
 
 }  // namespace nebis::runtime

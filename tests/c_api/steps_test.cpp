@@ -61,6 +61,17 @@ TEST_F(CSteps, a_value_that_may_not_end_its_request_is_not_fresh) {
     EXPECT_THAT(text(answer(retry).message), testing::HasSubstr("'charge' with other arguments"));
 }
 
+TEST_F(CSteps, a_missing_value_stops_the_request_unless_none_is_needed) {
+    nebis_result unstorable = result("");
+    unstorable.not_stored = 1;
+    finish(begin_step(charge_, begin(checkout_, "1")), unstorable);
+    for (const bool needs_value : {true, false}) {
+        const Call retry = begin(checkout_, "1"), charge = begin_step(charge_, retry);
+        if (!needs_value) must(nebis_report_step(retry.get(), answer(charge).step_id, NEBIS_STEP_NEEDS_NO_VALUE));
+        EXPECT_EQ(runs(begin_step(ship_, retry)), !needs_value);
+    }
+}
+
 TEST_F(CSteps, the_callback_undoes_an_abandoned_request) {
     const auto undo = [](void* refund, const nebis_abandoned* abandoned, nebis_call* given) {
         const Call call(given, nebis_free_call);

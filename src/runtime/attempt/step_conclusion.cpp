@@ -41,13 +41,20 @@ bool StepRun::has_effects() const {
     return false;
 }
 
+/// True if a C++ handler has got this step's exception as a base type, and so may have missed its `catch`.
+bool StepRun::has_lost_its_type(std::size_t index, const FailureDescription& thrown) const {
+    const Called& called = called_[index];
+    const std::string& type = called.ending.failure.type;
+    const bool replayed =
+        called.ending.seen == Seen::refusal ? !called.ending.thrown : called.state_before == State::failed_for_good;
+    return replayed && !thrown.own_types.empty() && !type.empty() &&
+           !is_replayed_with_type(type, called.ending.seen == Seen::refusal);
+}
+
 /// True if a step that matters is unknown, or can be tried again.
 bool StepRun::has_open_step(const FailureDescription& failure) const {
-    // A failure that was replayed as another type may have missed the `catch` that tries a failed step again.
-    const bool may_miss_catch = !failure.own_types.empty() && std::ranges::any_of(called_, [](const Called& called) {
-        const bool replayed = called.state_before == State::refused || called.state_before == State::failed_for_good;
-        return replayed && !called.ending.failure.type.empty() && !can_replay_failure(called.ending.failure.type);
-    });
+    bool may_miss_catch = false;
+    for (std::size_t i = 0; i < called_.size(); ++i) may_miss_catch = may_miss_catch || has_lost_its_type(i, failure);
     for (std::size_t i = 0; i < called_.size(); ++i) {
         const Entry& entry = journal_.entries[i];
         const bool has_result =
@@ -102,12 +109,17 @@ StepRun::Conclusion StepRun::classify_by_rules(const std::exception_ptr& thrown,
     if (undoes_) return {failure.is_rejection && !source ? std::move(listed) : Classification()};
     if (source && called_[*source].ending.seen == Seen::refusal) {
         if (has_open_step(failure)) return {{}, postpone("a step was refused, but another one has no result yet")};
+        if (called_[*source].changed_at == events_ && has_lost_its_type(*source, failure))
+            return {{},
+                    stop("the refusal of " + name_of(*source) +
+                         " may have missed its `catch`; call nebis::register_refusal for its type")};
         if (is_terminal(listed.status)) return {std::move(listed)};
         const bool is_foreign = failure.own_types.empty();
         return {{RecordStatus::rejected, is_foreign ? failure.refusal : called_[*source].ending.failure.refusal}};
     }
     if (is_terminal(listed.status)) return {std::move(listed)};
     if (has_open_step(failure) || interrupted_ || !has_effects()) return {};
+    if (!source && abandoned_record(request)) return {};  // nobody would hear of a wrong refusal
     const bool ends =
         source ? journal_.entries[*source].state == State::failed_for_good : repeats_after_final_failure(failure);
     return {ends ? refusal_after_failure(std::move(failure), request) : Classification()};
@@ -142,8 +154,7 @@ StepRun::Conclusion StepRun::conclude(const std::exception_ptr& thrown, const Re
     }
     const auto last = std::ranges::max_element(called_, {}, &Called::changed_at);
     if (last != called_.end() && last->ending.value_missing && journal_.stop_reason.empty())
-        journal_.stop_reason = "the stored value of " + name_of(static_cast<std::size_t>(last - called_.begin())) +
-                               " is missing or cannot be read";
+        journal_.stop_reason = missing_value_of(static_cast<std::size_t>(last - called_.begin()));
     const bool callback_waits = abandoned_record(request) && (!acted_ || undoes_ || !tracking_.may_resume);
     return {{has_effects() || callback_waits ? RecordStatus::unknown : RecordStatus::fail, {}}, std::move(obstacle)};
 }

@@ -50,6 +50,10 @@ void StepRun::track(Tracking tracking) {
 
 std::string StepRun::name_of(std::size_t index) const { return "the step '" + journal_.entries[index].name + "'"; }
 
+std::string StepRun::missing_value_of(std::size_t index) const {
+    return "the stored value of " + name_of(index) + " is missing or cannot be read";
+}
+
 Error StepRun::misuse(const std::string& step, const char* what, const char* hint, const char* code) const {
     return Error(ErrorKind::misconfigured, "the step '" + settings_.operation + "." + step + "' " + what, {}, hint)
         .with_code(code);
@@ -109,6 +113,7 @@ std::optional<Error> StepRun::check_uncertain_steps(const Entry* next) {
             return wait_for(i, " is running", "wait for it; steps that run in parallel need the kind `independent`");
         if (ending.seen == Seen::unknown || ending.seen == Seen::not_started || ending.unrecorded)
             return wait_for(i, " has no certain outcome", "");
+        if (ending.value_missing) return stop(missing_value_of(i));
     }
     return std::nullopt;
 }
@@ -273,10 +278,17 @@ bool StepRun::set_wrote_nothing(Id id) {
     return true;
 }
 
+bool StepRun::set_needs_no_value(Id id) {
+    const std::lock_guard lock(mutex_);
+    if (id == 0 || id > called_.size()) return false;
+    called_[id - 1].ending.value_missing = false;
+    return true;
+}
+
 std::optional<Error> StepRun::stop_at_unreadable_value(Id id) {
     const std::lock_guard lock(mutex_);
     if (id == 0 || id > called_.size()) return std::nullopt;
-    const std::string why = "the stored value of " + name_of(id - 1) + " is missing or cannot be read";
+    const std::string why = missing_value_of(id - 1);
     // The request may catch the error of an optional step, and go on.
     if (journal_.entries[id - 1].kind == StepKind::optional)
         called_[id - 1].ending.value_missing = true;
@@ -295,6 +307,7 @@ void StepRun::interrupt() {
 std::vector<std::pair<StepRun::Entry, StepRun::Found>> StepRun::earlier_steps() const {
     const std::lock_guard lock(mutex_);
     std::vector<std::pair<Entry, Found>> steps;
+    steps.reserve(called_.size());
     for (std::size_t i = 0; i < called_.size(); ++i) steps.emplace_back(journal_.entries[i], called_[i].found);
     return steps;
 }

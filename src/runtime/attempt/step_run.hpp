@@ -28,6 +28,7 @@ struct StepCall {
     std::string item;
     std::optional<std::string> arguments = {};  ///< compared in place of the request's body
     bool partial_arguments = false;
+    bool checks_value = false;  ///< the caller reports a missing value if it needs one
 };
 
 /// What `Request::saved` points to.
@@ -133,6 +134,7 @@ public:
 
     /// These return false or nothing if there is no such step.
     bool set_wrote_nothing(Id id);
+    bool set_needs_no_value(Id id);
     std::optional<Error> stop_at_unreadable_value(Id id);
     /// A step's result has not reached the handler.
     void interrupt();
@@ -169,6 +171,7 @@ private:
     // All of these need `mutex_`, and take an index of `called_` and of the journal's entries.
     Error misuse(const std::string& step, const char* what, const char* hint, const char* code) const;
     std::string name_of(std::size_t index) const;
+    std::string missing_value_of(std::size_t index) const;
     std::optional<Error> check_repeat(std::size_t index, const std::string& arguments) const;
     std::optional<Error> check_call(std::size_t index);
     std::optional<Error> check_attempt();
@@ -186,6 +189,7 @@ private:
     Classification classify_by_earlier_rules(const std::exception_ptr& thrown) const;
     Conclusion classify_by_rules(const std::exception_ptr& thrown, const Request* request);
     bool repeats_after_final_failure(const FailureDescription& failure);
+    bool has_lost_its_type(std::size_t index, const FailureDescription& thrown) const;
     bool has_effects() const;
     bool has_open_step(const FailureDescription& failure) const;
     bool enforces() const noexcept { return stored_.enforced && tracking_.write; }

@@ -55,19 +55,6 @@ void hide_body_parts(std::string& text, std::string_view body) {
     text = std::move(hidden);
 }
 
-/// Names an exception of another language by its own type.
-base::Thrown describe_any(const std::exception_ptr& failure) {
-    base::Thrown thrown = base::describe(failure);
-    try {
-        std::rethrow_exception(failure);
-    } catch (const ForeignException& foreign) {
-        thrown.type = foreign.types.empty() ? std::string() : foreign.types.front();
-        return thrown;
-    } catch (...) {
-        return thrown;
-    }
-}
-
 bool is_callback_waiting(const std::exception_ptr& failure) {
     try {
         std::rethrow_exception(failure);
@@ -93,6 +80,11 @@ public:
                                .outcome = to_string(result.thrown_as())};
         if (result.thrown_as() == RecordStatus::unknown && !unknown) event.outcome = "UNFINISHED";
         if (result.thrown_as() == RecordStatus::rejected) event.level = telemetry::Level::info;
+        if (result.thrown_as() == RecordStatus::rejected && ctx_.execution.steps &&
+            classify(ctx_.settings(), failure).status == RecordStatus::unknown)
+            event = {.level = telemetry::Level::warn,
+                     .message = "a request has ended as refused after one of its steps failed",
+                     .outcome = event.outcome};
         if (result.overruled()) event.message = "the result of a handler was withheld, and its request has not ended";
         if (!(unknown ? ctx_.operation->unknown_exception_lines : ctx_.operation->exception_lines).admit(event)) return;
         base::Thrown thrown = describe_any(failure);
@@ -144,6 +136,18 @@ private:
 };
 
 }  // namespace
+
+base::Thrown describe_any(const std::exception_ptr& failure) {
+    base::Thrown thrown = base::describe(failure);
+    try {
+        std::rethrow_exception(failure);
+    } catch (const ForeignException& foreign) {
+        thrown.type = foreign.types.empty() ? std::string() : foreign.types.front();
+        return thrown;
+    } catch (...) {
+        return thrown;
+    }
+}
 
 void hide_secrets(const CallContext& context, std::string& text) {
     const Request* const request = context.request;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "base/exception_info.hpp"
 #include "runtime/call/parts/answer_builder.hpp"
 
 #include <string>
@@ -8,6 +9,8 @@
 /// The log lines about single requests.
 namespace nebis::runtime {
 
+/// Names an exception of another language by its own type.
+base::Thrown describe_any(const std::exception_ptr& failure);
 /// Replaces the call's key, credentials and body in an exception's text.
 void hide_secrets(const CallContext& context, std::string& text);
 

@@ -23,7 +23,7 @@ void report_unknown(const CallContext& context, const AttemptResult& result, con
         unknown.path = context.request->path;
     }
     if (answer.handler_ran && result.thrown()) {
-        base::Thrown thrown = base::describe(result.thrown());
+        base::Thrown thrown = describe_any(result.thrown());
         // The gateway reports its upstream's failures with these words.
         const bool upstream = thrown.type == "nebis::OutcomeUnknown" && thrown.text.starts_with("the upstream ");
         unknown.kind = upstream ? "upstream-failure" : "exception";

@@ -12,7 +12,7 @@ Request step_request(const Execution& parent, std::string item) {
 
 Request detail::step_request_with(const runtime::StepCall& call, StepArguments arguments) {
     return {.step = std::make_shared<const runtime::StepCall>(
-                runtime::StepCall{call.parent, call.item, std::move(arguments.bytes), arguments.partial})};
+                runtime::StepCall{call.parent, call.item, std::move(arguments.bytes), arguments.partial, true})};
 }
 
 void detail::report_unreadable_value(const runtime::StepCall& call, Answer& answer) noexcept {

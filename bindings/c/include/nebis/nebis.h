@@ -546,7 +546,9 @@ nebis_status nebis_resolve(nebis_resolution* resolution, const nebis_result* res
 typedef enum nebis_step_report {
     NEBIS_STEP_WROTE_NOTHING = 0,  ///< the step's value is stored, but it alone does not keep a failed request open
     NEBIS_STEP_UNREADABLE = 1,     ///< you cannot use its replayed result; the request stops until that is corrected
-    NEBIS_STEP_INTERRUPTED = 2     ///< a step's result did not reach your handler; only a retry continues the request
+    NEBIS_STEP_INTERRUPTED = 2,    ///< a step's result did not reach your handler; only a retry continues the request
+    NEBIS_STEP_NEEDS_NO_VALUE =
+        3  ///< the step returns nothing, so a replay with `not_stored` does not stop the request
 } nebis_step_report;
 
 /// Tells a running request about one of its steps. NEBIS_STEP_INTERRUPTED also takes a `step_id` of 0. Several threads

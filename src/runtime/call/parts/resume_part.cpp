@@ -13,6 +13,7 @@
 #include "runtime/maintenance/step_lookup.hpp"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 namespace nebis::runtime {
@@ -47,6 +48,19 @@ bool rule_out_commit(const OperationState& step, const Record& record, Deadline 
     const auto released =
         run_job<FinishOutcome>(*step.shards.of(*key).store, std::make_shared<StoreJob>(release, deadline, key));
     return released && released->applied;
+}
+
+/// A renewal or a duplicate may hold the row for a moment. Only a write that was certainly not applied is repeated.
+Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, Deadline deadline,
+                                       const std::shared_ptr<const void>& owner) {
+    constexpr std::chrono::milliseconds max_pause{128};
+    for (std::chrono::milliseconds pause{2};; pause *= 2) {
+        auto outcome = run_job<FinishOutcome>(store, std::make_shared<StoreJob>(request, deadline, owner));
+        if (outcome || pause > max_pause || CallContext::Clock::now() + pause >= deadline) return outcome;
+        const ErrorKind kind = outcome.error().kind();
+        if (kind != ErrorKind::unavailable && kind != ErrorKind::overloaded) return outcome;
+        std::this_thread::sleep_for(pause);
+    }
 }
 
 }  // namespace
@@ -212,8 +226,7 @@ Result<void> ResumePart::write_journal(Response journal) const noexcept try {
     note.from_unknown = false;
     note.response = &kept->second;
     note.retention_millis = ctx_.settings().retention.count();
-    const auto written = run_job<FinishOutcome>(
-        ctx_.store(), std::make_shared<StoreJob>(note, CallContext::Clock::now() + ctx_.settings().budget, kept));
+    const auto written = finish_patiently(ctx_.store(), note, CallContext::Clock::now() + ctx_.settings().budget, kept);
     if (!written)
         return Error(ErrorKind::unavailable,
                      "the step did not start, because its request's record could not be written",

@@ -212,10 +212,12 @@ StepRun::Ending StepPart::ending_of(const AttemptResult& result, const Answer& a
     if (replayed || (fresh && (!answer.failure || answer.rejected))) {
         StepRun::Ending ending{
             .seen = Seen::value, .unrecorded = !answer.recorded && !answer.unprotected, .thrown = answer.failure};
-        ending.value_missing = replayed && answer.response.tombstone && !payload::is_spilled(answer.response);
+        const bool is_missing = replayed && answer.response.tombstone && !payload::is_spilled(answer.response);
+        ending.value_missing = is_missing && (answer.rejected || !ctx_.request->step->checks_value);
         if (!answer.rejected) return ending;
         ending.seen = replayed && answer.failure ? Seen::failure : Seen::refusal;
         ending.failure = {answer.response, std::string(stored_type_of(answer.response))};
+        if (fresh) ending.failure.own_types = describe_failure(ctx_.settings(), answer.failure).own_types;
         return ending;
     }
     if (fresh && result.thrown() && result.thrown_as() == RecordStatus::fail && !repeats_unknown_try_)
@@ -242,12 +244,13 @@ void StepPart::report(const AttemptResult& result, Answer& answer) noexcept try 
     StepRun::Ending ending = ending_of(result, answer);
     answer.step_id = id_;
     StepRun& run = *parent_->steps;
-    const bool loses_type = !ending.failure.own_types.empty() && !can_replay_failure(ending.failure.type);
+    const bool loses_type =
+        !ending.failure.own_types.empty() && !is_replayed_with_type(ending.failure.own_types.front(), answer.rejected);
     if (loses_type && run.stored().enforced && !ctx_.operation->warned_of_failure_type.exchange(true))
         warn_of_step(*ctx_.engine, *ctx_.operation,
                      {.message = "a retry would get this failure of a step as one of its base types",
                       .error_kind = ending.failure.type,
-                      .hint = "if the request catches this type, call nebis::register_refusal for it"});
+                      .hint = "call nebis::register_refusal for this type"});
     const bool has_result = ending.seen == StepRun::Seen::value || ending.seen == StepRun::Seen::refusal;
     run.leave(id_, std::move(ending));
     if (!has_result || !ctx_.operation->take_fault(fakes::StepFault::after)) return;

@@ -81,6 +81,17 @@ TEST_F(Abandoned, a_refused_refund_keeps_it_open) {
     for (int question = 0; question < 3; ++question) EXPECT_EQ(ask(), RecordStatus::unknown);
 }
 
+TEST_F(Abandoned, an_unrelated_exception_does_not_refuse_a_paid_request) {
+    const Program failing = [this](const Execution& request) -> std::string {
+        if (!succeeds("bankA", request)) call("bankB", request);
+        throw std::runtime_error("no database");
+    };
+    watch_ = on_abandoned(engine_, checkout_, handler_of(failing), [](const auto&) { return AbandonedAction::resume; });
+    fail_once("bankA");
+    run(failing);
+    for (int question = 0; question < 3; ++question) EXPECT_EQ(ask(), RecordStatus::unknown);
+}
+
 TEST_F(Abandoned, a_redacted_request_is_never_run) {
     deploy("defaults: 0.5, store-request: true, redact: [/card]");
     abandon([](const AbandonedRequest& request) {

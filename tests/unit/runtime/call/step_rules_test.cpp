@@ -92,6 +92,18 @@ TEST_F(StepRules, a_failure_that_loses_its_type_does_not_skip_the_refund) {
     EXPECT_TRUE(test::eventually([&] { return log_.hold("call nebis::register_refusal"); }));
 }
 
+TEST_F(StepRules, a_refusal_that_loses_its_type_does_not_skip_the_refund) {
+    struct NoSuchAddress : Rejected {
+        using Rejected::Rejected;
+    };
+    fail_once<NoSuchAddress>("ship");
+    interrupt("refund", StepFault::before);
+    EXPECT_EQ(run(refunding<NoSuchAddress>()), "unfinished");
+    EXPECT_EQ(run(refunding<NoSuchAddress>()), "stopped");
+    EXPECT_EQ(run(refunding<Rejected>()), "refused");
+    EXPECT_THAT(effects_, ElementsAre("bankA", "refund"));
+}
+
 TEST_F(StepRules, refund_and_rethrow_ends_once_the_refund_is_done) {
     fail_once("ship");
     fail_once("refund");
@@ -268,7 +280,8 @@ TEST_F(StepRules, no_step_starts_without_its_journal_entry) {
     faulty->next("finish", Fault::lose_reply);
     EXPECT_EQ(run(fallback<std::exception>()), "failed");
     EXPECT_THAT(effects_, ElementsAre());
-    EXPECT_EQ(run(fallback<std::exception>()), "bankA");
+    faulty->next("finish", Fault::busy);
+    EXPECT_EQ(run(fallback<std::exception>()), "bankA") << "a locked row only delays the step";
 }
 
 TEST_F(StepRules, a_fallback_without_a_journal_does_not_pay_twice_after_the_upgrade) {

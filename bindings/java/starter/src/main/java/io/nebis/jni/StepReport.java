@@ -8,5 +8,7 @@ public enum StepReport {
     /** Its replayed result cannot be used. */
     UNREADABLE,
     /** Its result did not reach the request's method. */
-    INTERRUPTED
+    INTERRUPTED,
+    /** It returns nothing, so its replay needs no stored value. */
+    NEEDS_NO_VALUE
 }

@@ -26,6 +26,7 @@ record StepReplay(ProtectedMethod method, StepCall call, Answer answer) {
         steps.noteReplay();
         if (answer.notStored()) {
             if (method.values().isVoid() && !answer.rejected()) {
+                call.report(StepReport.NEEDS_NO_VALUE);
                 return null;
             }
             throw unreadable("its result was not stored", null);
