@@ -2,6 +2,7 @@
 #include "clients.hpp"
 
 #include "identify/trace_id.hpp"
+#include "programs/shop.hpp"
 #include "settings.hpp"
 
 #include <algorithm>
@@ -273,6 +274,7 @@ bool Clients::must_still_end(const Wish& wish) const {
 void Clients::abandon(const Wish& wish, Nanos until) {
     Schedule& schedule = Schedule::the();
     for (int tries = 1; must_still_end(wish) && schedule.now() < until; ++tries) {
+        if (world_.shop->request(wish.trace_id).needs_client) return;
         operator_looks(wish, world_.dice.below(fleet_.size()));
         pause_after(tries, world_.dice);
     }

@@ -41,6 +41,7 @@ proof::Said meaning(const shop::CallReply& reply, bool order) {
     if (word == "mismatch") return Said::mismatch;
     if (word == "in-progress") return Said::in_progress;
     if (word == "outcome-unknown" || word == "upstream-failed" || word == "upstream-timeout") return Said::unknown;
+    if (word == "unfinished" && !order) return Said::unknown;  // some of its steps may have had their effects
     if (word == "not-executed" || word == "upstream-unreachable") return Said::not_executed;
     if (word == "unavailable" || word == "overloaded" || word == "fenced-off") return Said::unavailable;
     // An order whose transaction failed was rolled back; it may be tried again.

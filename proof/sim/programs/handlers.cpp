@@ -103,7 +103,10 @@ Handler request_handler(World& world, const Engine& engine) {
         const auto [end, answer] = interpret(log.program, log.flag, run);
         if (end.exception) std::rethrow_exception(end.exception);
         if (end.exit == Exit::refused) throw Rejected("the order is refused");
-        if (end.exit != Exit::value) throw std::runtime_error("the order has failed");
+        if (end.exit != Exit::value) {
+            log.needs_client = true;
+            throw std::runtime_error("the order has failed");
+        }
         return Response{201, {}, logical_of(request) + std::string(answer_prefix) + answer};
     }};
 }

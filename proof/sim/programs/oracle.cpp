@@ -126,9 +126,12 @@ bool is_possible_run(const Block& program, const Ledger& ledger, Ending ending,
                      const std::optional<std::string>& answer) {
     if (has_repeated_effect(ledger) || !is_undo_consistent(ledger, ending)) return false;
     const bool has_flag = reads_flag(program);
-    // An optional step neither has to be replayed, nor waits for independent steps. So its effect may be left behind
-    // if the flag changes, or if a failed parcel succeeds later.
-    const bool ignores_optional = has_flag || has_parcels(program);
+    // An optional step need not be replayed, and makes no failure final. So its effect may be left behind if the flag
+    // changes, or if a failed step or an uncertain parcel succeeds later.
+    const bool ignores_optional =
+        has_flag || has_parcels(program) || std::ranges::any_of(ledger, [](const LedgerEntry& entry) {
+            return entry.exit != Exit::value && !is_optional(entry);
+        });
     Ledger compared = ledger;
     std::erase_if(compared, [&](const LedgerEntry& entry) {
         return entry.invocation.step == undo_step || (ignores_optional && is_optional(entry));

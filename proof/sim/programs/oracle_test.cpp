@@ -72,11 +72,12 @@ TEST(ProgramOracle, parcels_have_any_order_but_precede_the_next_step) {
     EXPECT_FALSE(is_possible_run(program, {two, done("charge"), one}, Ending::open));
 }
 
-TEST(ProgramOracle, an_optional_effect_may_be_missing_or_late_but_not_on_another_path) {
+TEST(ProgramOracle, an_optional_effect_may_be_missing_or_late_but_needs_its_cause) {
     const Block program{try_catch({step("charge")}, Exit::other, {step("mail"), step("transfer")})};
     EXPECT_TRUE(is_possible_run(program, {failed("charge"), done("transfer")}, Ending::returned));
     EXPECT_TRUE(is_possible_run(program, {failed("charge"), done("transfer"), done("mail")}, Ending::returned));
-    EXPECT_FALSE(is_possible_run(program, {failed("charge"), done("mail"), done("charge")}, Ending::open));
+    EXPECT_TRUE(is_possible_run(program, {failed("charge"), done("mail"), done("charge")}, Ending::open));
+    EXPECT_FALSE(is_possible_run(program, {done("charge"), done("mail")}, Ending::open));
 }
 
 TEST(ProgramOracle, an_undone_request_keeps_no_effect_and_gets_no_new_one) {

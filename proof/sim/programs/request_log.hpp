@@ -13,6 +13,9 @@ namespace nebis::sim::programs {
 struct RequestLog {
     Block program;
     bool flag = false;
+    /// It has thrown an exception of its own after a failed step. A client's retry ends it, but the callback's does
+    /// not.
+    bool needs_client = false;
     std::vector<std::pair<std::uint64_t, LedgerEntry>> entries = {};  ///< each with the attempt that called the step
     std::set<std::uint64_t> undone_by = {};                           ///< the attempts whose callback asked to end it
     std::set<std::uint64_t> cancelled = {};                           ///< those after which an operator ended it
