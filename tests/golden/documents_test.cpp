@@ -73,8 +73,10 @@ TEST(Documents, shipped_configurations_set_the_current_defaults) {
     for (const fs::path& file : files) {
         if (file.extension() == ".png" || file.extension() == ".json") continue;
         const std::string text = text_of(file);
+        const bool has_steps = file.lexically_relative(root).string().find("steps") != std::string::npos;
+        const std::string defaults = has_steps ? "defaults: \"0.5\"" : "defaults: \"0.4\"";
         for (std::sregex_iterator at(text.begin(), text.end(), section), end; at != end; ++at, ++sections)
-            EXPECT_TRUE((*at)[1].str().starts_with("defaults: \"0.4\"")) << file << " must first set the defaults";
+            EXPECT_TRUE((*at)[1].str().starts_with(defaults)) << file << " must first set the defaults";
         EXPECT_FALSE(std::regex_search(text, flow_section)) << file << " must first set the defaults";
         if (file.extension() == ".md" || file.filename() == "Dockerfile") {
             const std::string starts = std::regex_replace(text, std::regex("init gateway"), "init");

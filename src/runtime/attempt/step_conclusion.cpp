@@ -68,7 +68,8 @@ bool StepRun::has_open_step(const FailureDescription& failure) const {
 /// Returns the step whose failure or refusal the handler has passed on: itself, a copy, or nested in another exception.
 std::optional<std::size_t> StepRun::source_of(const std::exception_ptr& thrown,
                                               const FailureDescription& failure) const {
-    if (failure.step_id > 0 && failure.step_id <= called_.size()) return failure.step_id - 1;
+    if (failure.step_id > called_.size()) return std::nullopt;
+    if (failure.step_id > 0) return failure.step_id - 1;
     std::exception_ptr inner = thrown;
     for (std::size_t depth = 0; inner && depth < max_nested_exceptions; ++depth) {
         const FailureDescription described = describe_failure(settings_, inner);

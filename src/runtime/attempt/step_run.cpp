@@ -84,7 +84,8 @@ std::optional<Error> StepRun::check_repeat(std::size_t index, const std::string&
     if (seen == Seen::nothing) return std::nullopt;
     const bool has_failed = seen == Seen::failure || seen == Seen::unknown || seen == Seen::not_started;
     const bool is_same_call = stored_.enforced ? arguments == called_[index].arguments : !entry.item.empty();
-    if (has_failed && is_same_call) return std::nullopt;
+    const bool replays_refusal = seen == Seen::refusal && enforces();
+    if ((has_failed || replays_refusal) && is_same_call) return std::nullopt;
     return misuse(entry.name, entry.item.empty() ? "was called twice in one request" : "was called twice for one item",
                   "give each call of a loop its own item, and the tries of one call the same item and arguments",
                   "step-repeated");
@@ -211,7 +212,9 @@ Result<void> StepRun::note_start(std::size_t index) {
     Entry& entry = journal_.entries[index];
     // An unknown step has been settled as not executed. Under earlier rules, the request may have gone on without it.
     if (auto error = journal_.complete ? check_skipped_steps(&entry) : std::nullopt) return *std::move(error);
-    for (std::size_t i = 0; enforces() && i < called_.size(); ++i) {
+    // A notice of a delay must not keep the failed step from being tried again.
+    const bool commits_failures = enforces() && entry.kind != StepKind::optional;
+    for (std::size_t i = 0; commits_failures && i < called_.size(); ++i) {
         Entry& other = journal_.entries[i];
         const Called& called = called_[i];
         const bool failed_before = called.ending.seen == Seen::failure && called.changed_at < called_[index].changed_at;

@@ -192,6 +192,28 @@ TEST_F(StepRules, nothing_waits_for_an_optional_step) {
     EXPECT_THAT(effects_, ElementsAre("mail", "bankA"));
 }
 
+TEST_F(StepRules, a_notice_of_a_delay_does_not_make_the_failure_final) {
+    fail_once("ship");
+    const Program program = [&](const Execution& request) {
+        call("bankA", request);
+        try {
+            return call("ship", request);
+        } catch (const NotExecuted&) {
+            call("mail", request);
+            throw;
+        }
+    };
+    EXPECT_EQ(run(program), "unfinished");
+    EXPECT_EQ(run(program), "ship");
+}
+
+TEST_F(StepRules, another_try_of_a_refused_step_gets_the_refusal) {
+    fail_once<Rejected>("bankA");
+    EXPECT_EQ(run([&](const Execution& request) { return succeeds("bankA", request) ? "" : call("bankA", request); }),
+              "refused");
+    EXPECT_THAT(effects_, ElementsAre());
+}
+
 TEST_F(StepRules, independent_steps_run_in_parallel_and_a_failed_one_is_tried_again) {
     std::latch both(2);
     before_["parcel2"] = before_["parcel3"] = [&] { both.arrive_and_wait(); };

@@ -14,6 +14,9 @@ import java.util.List;
  */
 public record Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes,
                      int failedStep) {
+    /** With 0, the engine would take an exception with the type and text of a step's for that one. */
+    private static final int NO_STEP = -1;
+
     /** Creates a result that no step has caused. */
     public Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes) {
         this(certainty, response, notStored, exceptionTypes, 0);
@@ -43,6 +46,6 @@ public record Result(Certainty certainty, Response response, boolean notStored, 
     byte[] pack() {
         return new Packer(128 + response.body().length).number(certainty.ordinal()).number(response.status())
                 .headers(response.headers()).bytes(response.body()).flag(notStored).names(exceptionTypes)
-                .number(failedStep).array();
+                .number(failedStep == 0 ? NO_STEP : failedStep).array();
     }
 }

@@ -80,7 +80,10 @@ final class Answers {
             own.initHttpResponse(call.httpResponse());
         }
         if (!method.steps().isEmpty() && UnfinishedRequest.isOpen(call.answer())) {
-            invocation.leftUnfinished(new UnfinishedRequest(call.answer(), call.httpResponse(), failure));
+            boolean mayStillSucceed = method.has(Behaviour.ENFORCES_STEP_RULES)
+                    && (method.abandoned().isPresent() || !"unfinished".equals(call.answer().problem()));
+            invocation.leftUnfinished(
+                    new UnfinishedRequest(call.answer(), call.httpResponse(), failure, mayStillSucceed));
         }
     }
 

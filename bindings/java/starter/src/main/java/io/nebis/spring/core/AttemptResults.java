@@ -64,7 +64,11 @@ final class AttemptResults {
 
     /** The method itself starts. Throws if it must not. */
     void starting() {
-        earlierEffect |= ran && method.effects() == DeclaredEffects.EXTERNAL && !lastRunHadNoEffect();
+        boolean mayRepeatEffect = ran && method.effects() == DeclaredEffects.EXTERNAL && !lastRunHadNoEffect();
+        if (mayRepeatEffect && stepCall != null) {
+            stepCall.checkRepeat(thrown);
+        }
+        earlierEffect |= mayRepeatEffect;
         ran = true;
         markedNotExecuted = false;
         thrown = null;

@@ -31,7 +31,8 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
             case DATABASE -> new EffectsContract(policy.effects(), new DatabaseRules(method.isStep()), true);
             // The watch shows whether a rollback of the caller's transaction would lose rows of this method.
             case EXTERNAL -> new EffectsContract(policy.effects(),
-                    policy.steps().isEmpty() ? new ExternalRules() : new StepRequestRules(),
+                    policy.steps().isEmpty() ? new ExternalRules()
+                            : new StepRequestRules(policy.has(Behaviour.ENFORCES_STEP_RULES)),
                     obstacle(method, shared) == null);
             case UNDECLARED -> guessed(method, policy, shared);
         };

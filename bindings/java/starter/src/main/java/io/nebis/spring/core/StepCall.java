@@ -7,6 +7,7 @@ import io.nebis.jni.Certainty;
 import io.nebis.jni.Result;
 import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Writes;
@@ -41,6 +42,22 @@ final class StepCall {
     void starting() {
         method.reach(StepFault.BEFORE);
         caller.beforeStep();
+    }
+
+    /**
+     * Retry advice calls the method again after a run that was refused or may have had its effect. It gets that run's
+     * exception, which is null after a value, unless the step may be repeated.
+     */
+    @SuppressWarnings("unchecked")
+    <T extends Throwable> void checkRepeat(Throwable earlier) throws T {
+        if ("retry".equals(method.operation().setting("on-unknown"))) {
+            return;
+        }
+        String problem = "advice has called the step '" + method.name() + "' again after a possible effect";
+        if (method.has(Behaviour.ENFORCES_STEP_RULES)) {
+            throw (T) (earlier != null ? earlier : new OutcomeUnknownException(problem));
+        }
+        method.operation().reportUnenforced(Behaviour.ENFORCES_STEP_RULES, problem);
     }
 
     /** Call it in the step's transaction, after its method. Throws if that has changed an entity in vain. */

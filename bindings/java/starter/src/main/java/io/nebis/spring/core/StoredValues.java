@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
@@ -25,6 +26,7 @@ final class StoredValues {
     private final Method method;
     private final boolean storesValues;
     private final boolean storesResponses;
+    private final boolean needsExactReplay;
     private final int maxResponseBytes;
     private final int maxCapturedBytes;
     private final ValueCodec codec;
@@ -38,6 +40,7 @@ final class StoredValues {
         storesValues = !"mark".equals(owner.mode()) && !"0".equals(operation.setting("max-response-bytes"));
         storesResponses = storesValues && controller && owner.requests().seesHttp() && !policy.writesOldFormats()
                 && CHECKS_OF_VALUES.stream().noneMatch(owner::hasAnnotation);
+        needsExactReplay = owner.isStep() && policy.has(Behaviour.ENFORCES_STEP_RULES);
         maxResponseBytes = Math.max(bytes(operation, "max-response-bytes"), bytes(operation, "max-spilled-bytes"));
         maxCapturedBytes = owner.needsAcceptance() ? Integer.MAX_VALUE : maxResponseBytes;
         if (storesValues && !(storesResponses && "execute".equals(owner.mode()))) {
@@ -74,6 +77,11 @@ final class StoredValues {
         }
         try {
             Response response = codec.encode(value);
+            if (needsExactReplay && codec.losesComparator(value, response)) {
+                warnOnce("has a comparator, which cannot be stored, so a retry of its request will be stopped; return "
+                        + "a list or a LinkedHashMap", null);
+                return Result.doneNotStored();
+            }
             if (!readBack && value != null) {
                 readBack = true;
                 checkReplay(value, response);

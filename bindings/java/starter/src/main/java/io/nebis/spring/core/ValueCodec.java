@@ -124,6 +124,12 @@ final class ValueCodec {
         return JsonComparison.equalInAnyOrder(expected, actual);
     }
 
+    /** Returns whether a replay would have a sorted map or set without its comparator. */
+    boolean losesComparator(Object value, Response stored) {
+        Object body = HttpValues.bodyOf(value);
+        return body != null && !FieldJson.wrote(stored.body()) && fields.hasComparator(body, maxFieldBytes);
+    }
+
     Object decode(Response stored) throws IOException {
         if (isVoid()) {
             return null;

@@ -2,6 +2,7 @@
 package io.nebis.spring.effects;
 
 import io.nebis.jni.Certainty;
+import io.nebis.jni.Response;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.support.Causes;
 import java.util.Set;
@@ -16,6 +17,19 @@ public final class StepRequestRules extends ExternalRules {
             "org.springframework.dao.DataAccessResourceFailureException",
             "org.springframework.transaction.TransactionException",
             "org.springframework.web.client.HttpServerErrorException", "io.nebis.spring.IdempotentException");
+
+    private final boolean retriesByStatus;
+
+    /** With {@code retriesByStatus}, a response that asks its client to retry does not end the request. */
+    public StepRequestRules(boolean retriesByStatus) {
+        this.retriesByStatus = retriesByStatus;
+    }
+
+    @Override
+    public Verdict ofValue(Object value, Response stored, boolean replacesFailure) {
+        boolean asksForRetry = retriesByStatus && (stored.status() == 429 || stored.status() == 503);
+        return asksForRetry ? Verdict.always(Certainty.NOT_EXECUTED) : super.ofValue(value, stored, replacesFailure);
+    }
 
     @Override
     public Verdict ofFailure(Throwable failure, boolean nested) {

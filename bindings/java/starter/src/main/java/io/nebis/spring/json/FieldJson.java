@@ -84,6 +84,17 @@ public final class FieldJson {
             return write(value, maxBytes, false);
         }
 
+        /** Returns whether {@link #write} fails at a sorted map or set with a comparator. */
+        public boolean hasComparator(Object value, long maxBytes) {
+            try (ByteArrayBuilder bytes = new ByteArrayBuilder();
+                 JsonGenerator out = JSON.getFactory().createGenerator(bytes)) {
+                new FieldWriter(allowed, out, () -> bytes.size() > maxBytes, true).write(value, root, chosenByRecord);
+                return false;
+            } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError e) {
+                return e instanceof UnsupportedValueException.HasComparator;
+            }
+        }
+
         /** Restores a value from the result of {@link #write}. */
         public Object read(byte[] stored) throws IOException {
             JsonNode tree = TREES.readValue(stored, PREFIX.length, stored.length - PREFIX.length);

@@ -139,7 +139,7 @@ final class FieldWriter {
             throws IOException, ReflectiveOperationException {
         if (value instanceof SortedMap<?, ?> sorted && sorted.comparator() != null
                 || value instanceof SortedSet<?> set && set.comparator() != null) {
-            throw new UnsupportedValueException(value.getClass(), "has a comparator");
+            throw new UnsupportedValueException.HasComparator(value.getClass());
         }
         out.writeStartArray();
         if (value instanceof Map<?, ?> map) {

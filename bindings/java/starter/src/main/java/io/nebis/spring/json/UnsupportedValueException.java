@@ -4,8 +4,17 @@ package io.nebis.spring.json;
 import java.io.IOException;
 
 /** A value that the field format does not allow. It may occur in every call, so it has no stack trace. */
-final class UnsupportedValueException extends IOException {
+class UnsupportedValueException extends IOException {
     private static final long serialVersionUID = 1L;
+
+    /** A sorted map or set whose order no format keeps. */
+    static final class HasComparator extends UnsupportedValueException {
+        private static final long serialVersionUID = 1L;
+
+        HasComparator(Class<?> type) {
+            super(type, "has a comparator");
+        }
+    }
 
     UnsupportedValueException(Class<?> type, String reason) {
         super("a " + type.getName() + " " + reason);

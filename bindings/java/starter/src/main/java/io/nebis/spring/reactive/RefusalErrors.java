@@ -38,7 +38,7 @@ final class RefusalErrors {
             return null;
         }
         Response problem = refusal.getHttpResponse();
-        if (!handled) {
+        if (!handled || UnfinishedRequest.overridesHandlers(refusal)) {
             UnfinishedRequest.logHiddenFailure(refusal);
             return problem;
         }

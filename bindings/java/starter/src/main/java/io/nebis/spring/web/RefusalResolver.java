@@ -52,7 +52,7 @@ public final class RefusalResolver implements HandlerExceptionResolver, Ordered 
         if (!UnfinishedRequest.decidesStatus(refusal, exception, handled)) {
             return null;
         }
-        if (!handled) {
+        if (!handled || UnfinishedRequest.overridesHandlers(refusal)) {
             UnfinishedRequest.logHiddenFailure(refusal);
             return new ProblemResolver().resolveException(request, response, handler, refusal);
         }

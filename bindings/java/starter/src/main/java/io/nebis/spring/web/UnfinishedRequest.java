@@ -22,9 +22,21 @@ public final class UnfinishedRequest extends IdempotentException {
     private static final Log LOG = LogFactory.getLog(UnfinishedRequest.class);
     private static final Set<String> PROBLEMS = Set.of("unfinished", "outcome-unknown", "stopped");
 
-    /** Takes the request's answer and its problem document. */
-    public UnfinishedRequest(Answer answer, Response problem, Throwable failure) {
+    private final boolean mayStillSucceed;
+
+    /**
+     * Takes the request's answer and its problem document. {@code mayStillSucceed} says that it may take effect without
+     * a retry, so no handler may tell its client that it has failed.
+     */
+    public UnfinishedRequest(Answer answer, Response problem, Throwable failure, boolean mayStillSucceed) {
         super(answer.problem(), answer.message(), answer.retryAfterMillis(), problem, failure);
+        this.mayStillSucceed = mayStillSucceed;
+    }
+
+    /** Returns whether the refusal is sent even if the application has a handler or a status for its own exception. */
+    public static boolean overridesHandlers(IdempotentException refusal) {
+        return refusal instanceof UnfinishedRequest open && open.mayStillSucceed
+                && !(open.getCause() instanceof IdempotentException);
     }
 
     /** Returns whether the answer of a request with steps says that it has not ended. */
@@ -38,7 +50,7 @@ public final class UnfinishedRequest extends IdempotentException {
         if (Causes.of(thrown).noneMatch(subject::equals)) {
             return false;
         }
-        return subject instanceof IdempotentException
+        return subject instanceof IdempotentException || overridesHandlers(refusal)
                 || !hasOwnHandler && Causes.of(thrown).noneMatch(UnfinishedRequest::hasOwnStatus);
     }
 

@@ -57,7 +57,7 @@ class AbandonedRequestsTest {
 
         @PostMapping("/checkout")
         @Idempotent(bizType = "web", keyFromHeader = "Idempotency-Key", onAbandoned = "callback",
-                steps = {"reserve", "charge", "backup", "undo", "mail", "id", "pack", "insert"})
+                steps = {"reserve", "charge", "backup", "undo", "mail", "id", "pack", "insert", "tiers"})
         public ResponseEntity<Cart> overHttp(@RequestBody Cart cart) {
             return ResponseEntity.status(201).body(new Cart(pack(cart), null));
         }

@@ -3,8 +3,10 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentStep;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -83,6 +85,13 @@ class ScriptedSteps {
     @IdempotentStep(value = "id", kind = "lookup")
     public String newId() {
         return UUID.randomUUID().toString();
+    }
+
+    @IdempotentStep(value = "tiers", kind = "lookup")
+    public TreeMap<Integer, String> tiers() {
+        TreeMap<Integer, String> tiers = new TreeMap<>(Comparator.reverseOrder());
+        tiers.putAll(Map.of(1, "low", 2, "high"));
+        return tiers;
     }
 
     @IdempotentStep(value = "pack", kind = "independent", item = "#parcel")

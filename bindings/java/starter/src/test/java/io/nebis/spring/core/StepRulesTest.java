@@ -34,6 +34,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,6 +42,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.Advised;
 import org.springframework.http.HttpStatus;
 import org.springframework.http.ResponseEntity;
 import org.springframework.kafka.annotation.KafkaListener;
@@ -64,7 +68,7 @@ class StepRulesTest {
     static class Shop {
         @PostMapping("/checkout")
         @Idempotent(bizType = "checkout", keyExpression = "#order", scope = "public",
-                steps = {"reserve", "charge", "backup", "undo", "mail", "id", "pack", "insert"})
+                steps = {"reserve", "charge", "backup", "undo", "mail", "id", "pack", "insert", "tiers"})
         public String checkout(@RequestBody String order) {
             return body.get();
         }
@@ -72,6 +76,16 @@ class StepRulesTest {
         @Idempotent(bizType = "deliver", keyExpression = "#order", scope = "public", steps = "ship")
         public Mono<String> deliver(String order, Mono<String> work) {
             return work;
+        }
+
+        @PostMapping("/careful")
+        @Idempotent(bizType = "careful", keyExpression = "#order", scope = "public", steps = {"reserve", "charge"})
+        public ResponseEntity<String> careful(@RequestBody String order) {
+            try {
+                return ResponseEntity.ok(body.get());
+            } catch (RuntimeException e) {
+                return ResponseEntity.status(503).body("try again");
+            }
         }
 
         @KafkaListener(topics = "orders")
@@ -235,6 +249,66 @@ class StepRulesTest {
         interruptAfter("charge");
         assertThat(checkout()).isEqualTo("charge78{id=9}");
         assertThat(EFFECTS).containsExactly("insert", "charge");
+    }
+
+    @Test
+    void aResponseThatAsksForARetryDoesNotEndTheRequest() {
+        body = () -> steps.reserve() + steps.charge(1);
+        for (String step : List.of("reserve", "charge")) {
+            failOnce(step, new NotExecutedException("down"));
+            assertThat(application.post("/careful", "order", "Accept", "*/*").statusCode()).isEqualTo(503);
+        }
+        assertThat(application.post("/careful", "order", "Accept", "*/*").body()).isEqualTo("reservecharge");
+        assertThat(EFFECTS).containsExactly("reserve", "charge");
+    }
+
+    @Test
+    void noHandlerReportsAFailureWhileAStepIsUnknown() {
+        body = () -> orElse(() -> steps.charge(1), failure -> {
+            throw new Closed(1);
+        });
+        failOnce("charge", new IllegalStateException("timed out"));
+        assertResponse(409, "problem:outcome-unknown");
+    }
+
+    @Test
+    void anEqualExceptionIsNoRethrow() {
+        body = () -> orElse(() -> steps.charge(1), failure -> {
+            steps.backup(1, 0);
+            throw new NotExecutedException("down");
+        });
+        failOnce("charge", new NotExecutedException("down"));
+        assertResponse(503, "problem:unfinished");
+    }
+
+    @Test
+    void aSortedMapIsNotReplayedInAnotherOrder() {
+        body = () -> steps.reserve() + steps.charge(steps.tiers().firstKey());
+        interruptAfter("tiers");
+        assertResponse(409, "problem:stopped");
+        assertThat(EFFECTS).containsExactly("reserve");
+    }
+
+    @Test
+    void adviceRepeatsAStepOnlyIfItWasNotExecuted() {
+        MethodInterceptor retry = call -> {
+            try {
+                return ((ProxyMethodInvocation) call).invocableClone().proceed();
+            } catch (RuntimeException e) {
+                return call.proceed();
+            }
+        };
+        Advised proxy = (Advised) steps;
+        proxy.addAdvice(proxy.indexOf((Advisor) application.context().getBean(OuterAdvisor.class)) + 1, retry);
+        try {
+            body = () -> steps.reserve() + steps.charge(1);
+            failOnce("reserve", new NotExecutedException("down"));
+            failOnce("charge", new IllegalStateException("timed out"));
+            assertResponse(409, "problem:outcome-unknown");
+            assertThat(EFFECTS).containsExactly("reserve");
+        } finally {
+            proxy.removeAdvice(retry);
+        }
     }
 
     @Test
