@@ -40,6 +40,7 @@ public:
         if (world_.dice.percent(50)) return Environment::call_all(invocations);
         std::vector<StepResult> results(invocations.size());
         std::vector<std::thread> threads;
+        threads.reserve(invocations.size());
         for (std::size_t i = 0; i < invocations.size(); ++i)
             threads.emplace_back([&, i] { results[i] = call(invocations[i]); });
         for (std::thread& thread : threads) thread.join();

@@ -61,7 +61,7 @@ private:
     Jump call_step(const Statement& statement, const Context& context) {
         Invocation invocation = invocation_of(statement, context.item_suffix);
         invocation.tries = statement.count;
-        const StepResult result = environment_.call(invocation);
+        StepResult result = environment_.call(invocation);
         if (step_type(statement.step).kind == StepKind::optional) return std::nullopt;
         add_to_answer(invocation, result);
         if (result.exit != Exit::value) return result;
@@ -71,6 +71,7 @@ private:
 
     Jump call_parcels(const Statement& statement, const Context& context) {
         std::vector<Invocation> invocations;
+        invocations.reserve(static_cast<std::size_t>(statement.count));
         for (int i = 0; i < statement.count; ++i)
             invocations.push_back(invocation_of(statement, context.item_suffix + "#" + std::to_string(i)));
         const std::vector<StepResult> results = environment_.call_all(invocations);
@@ -156,6 +157,7 @@ bool reads_flag(const Block& program) {
 
 std::vector<StepResult> Environment::call_all(const std::vector<Invocation>& invocations) {
     std::vector<StepResult> results;
+    results.reserve(invocations.size());
     for (const Invocation& invocation : invocations) results.push_back(call(invocation));
     return results;
 }

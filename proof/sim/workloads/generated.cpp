@@ -34,6 +34,7 @@ private:
 
 std::vector<std::string> program_step_names() {
     std::vector<std::string> names;
+    names.reserve(programs::step_types.size());
     for (const programs::StepType& type : programs::step_types) names.emplace_back(type.name);
     return names;
 }
