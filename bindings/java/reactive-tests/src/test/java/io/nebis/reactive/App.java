@@ -15,8 +15,11 @@ import org.springframework.boot.Banner;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
+import org.springframework.http.client.ReactorResourceFactory;
 import org.springframework.r2dbc.core.DatabaseClient;
+import reactor.netty.resources.LoopResources;
 
 /** One application on Netty and PostgreSQL for all tests, and a client for it. */
 final class App {
@@ -30,7 +33,16 @@ final class App {
     private App() { }
 
     @EnableAutoConfiguration
-    static class Defaults { }
+    static class Defaults {
+        /** With the global event loops, a test that closes its own application would stop the shared server. */
+        @Bean
+        ReactorResourceFactory reactorResourceFactory() {
+            ReactorResourceFactory resources = new ReactorResourceFactory();
+            resources.setUseGlobalResources(false);
+            resources.setLoopResourcesSupplier(() -> LoopResources.create("reactor-http"));
+            return resources;
+        }
+    }
 
     static SpringApplicationBuilder builder(Class<?>... beans) {
         System.setProperty("reactor.netty.ioWorkerCount", "1");
