@@ -66,7 +66,10 @@ final class Answers {
         if (isOpen && kind == MethodKind.CONTROLLER) {
             invocation.request().setHeader(UnfinishedRequest.HEADER, "true"); // also for the application's handlers
         }
-        if (invocation.unfinished() != null) {
+        // Under earlier defaults, a step whose resolver does not know yet keeps its own 409, which has Retry-After.
+        boolean keepsAnswerOfStep = !method.has(Behaviour.ENFORCES_STEP_RULES)
+                && failure instanceof RepeatSubmitException ofStep && "outcome-unknown".equals(ofStep.getProblem());
+        if (invocation.unfinished() != null && !keepsAnswerOfStep) {
             invocation.request().protectStatus(invocation.unfinished());
         } else if (method.usesDeclaredRepeatRules() && failure instanceof IdempotentException refusal
                 && refusal.getHttpResponse() != null) {
