@@ -327,6 +327,25 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
      .after = "Caught failures are replayed, an unknown step holds the request, and a retry that differs is stopped. "
               "A new request has new step keys.",
      .to_override = "a step's [kind and arguments](../guide/steps.md#kinds-of-steps)"},
+    {.flag = NEBIS_FLAG(requires_failure_expression),
+     .subject = "Spring: a `\"database\"` method without `failureExpression`",
+     .level = DefaultChange::Level::operation,
+     .before = "A result without a visible write frees the key, and start-up logs a warning.",
+     .after = "`void` is final. A method that returns a value stops the start until it [says which values are "
+              "failures](../guide/spring.md#effects).",
+     .to_override = "`failure-expression`"},
+    {.flag = NEBIS_FLAG(holds_doubtful_failures),
+     .subject = "Spring: a failure after a query that may have written",
+     .level = DefaultChange::Level::operation,
+     .before = "A retry runs.",
+     .after = "The outcome is unknown.",
+     .to_override = "[read-only functions](../guide/spring-writes.md)"},
+    {.flag = NEBIS_FLAG(refuses_calls_outside_steps),
+     .subject = "Spring Cloud: a call with a key from a plain `\"database\"` method",
+     .level = DefaultChange::Level::operation,
+     .before = "It is sent. After a failure, the retry may send it with another key.",
+     .after = "It is refused before it is sent. It belongs in [a step](../guide/spring-cloud.md).",
+     .to_override = "mark the call as a read"},
 });
 static_assert(changes_of_0_5.size() <= 8, "each row is a behaviour that must be tested both ways for good");
 

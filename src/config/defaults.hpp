@@ -87,6 +87,7 @@ struct OperationSettings {
 
     // failures
     Effects effects = Effects::undeclared;
+    std::string failure_expression;  ///< only the Spring starter acts on it
     Unlisted unlisted = Unlisted::unknown;
     std::vector<std::string> retryable_exceptions;
     std::vector<std::string> final_exceptions;

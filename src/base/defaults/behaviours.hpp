@@ -64,6 +64,9 @@ struct Behaviours {
 
     // "0.5"
     bool enforces_step_rules = false;
+    bool requires_failure_expression = false;
+    bool holds_doubtful_failures = false;
+    bool refuses_calls_outside_steps = false;
 };
 
 using BehaviourFlag = bool Behaviours::*;

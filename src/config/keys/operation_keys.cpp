@@ -381,8 +381,17 @@ std::vector<Row> operation_rows() {
          .kind = Kind::choice,
          .choices = {"undeclared", "database", "external"},
          .about = "Only for Spring: what an `@Idempotent` method changes. `database`: nothing but rows, through the "
-                  "application's data sources and on its own thread. Its result is kept if it committed a write, and "
-                  "otherwise a retry runs. `external`: anything, so it runs at most once. See docs/guide/spring.md."},
+                  "application's data sources and on its own thread. A retry runs after a rollback, or after a "
+                  "failure without a write. `external`: anything, so it runs at most once. See docs/guide/spring.md."},
+        {.path = "failure-expression",
+         .field = [](T& t) -> Field { return &t.operation.failure_expression; },
+         .kind = Kind::text,
+         .min = 1,
+         .max = 1024,
+         .unset = "required under `defaults: \"0.5\"` for a method that returns a value",
+         .about = "Only for Spring's `database` methods: a SpEL expression that is true for a returned failure, such "
+                  "as `#result.code != 200`. `none`: failures are never returned. Every other value is final. The "
+                  "general setting applies to the methods whose return type it fits."},
         {.path = "unlisted",
          .field = [](T& t) -> Field { return choice(t.operation.unlisted); },
          .kind = Kind::choice,

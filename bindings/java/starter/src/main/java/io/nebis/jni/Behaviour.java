@@ -25,7 +25,10 @@ public enum Behaviour {
     REQUIRES_EFFECTS(Defaults.V0_4),
     USES_DECLARED_REPEAT_RULES(Defaults.V0_4),
     REQUIRES_STORE_CHOICE(Defaults.V0_4),
-    ENFORCES_STEP_RULES(Defaults.V0_5);
+    ENFORCES_STEP_RULES(Defaults.V0_5),
+    REQUIRES_FAILURE_EXPRESSION(Defaults.V0_5),
+    HOLDS_DOUBTFUL_FAILURES(Defaults.V0_5),
+    REFUSES_CALLS_OUTSIDE_STEPS(Defaults.V0_5);
 
     private final Defaults since;
 
