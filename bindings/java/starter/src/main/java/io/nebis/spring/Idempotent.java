@@ -23,10 +23,22 @@ public @interface Idempotent {
 
     /**
      * What the method changes. With "database", it changes only rows, through the application's data sources and on its
-     * own thread. Its value or exception is then replayed if it committed a write, and otherwise a retry runs. With
+     * own thread. A retry then runs only after a rollback, or after a failure that committed no write. With
      * "external", it may change anything. Its value is then replayed, and an exception leaves the outcome unknown.
      */
     String effects() default "";
+
+    /**
+     * For a "database" method: a SpEL condition that is true if the returned value is a failure, such as
+     * {@code #result.code != 200}, or "none" if failures are never returned. Every other value is final.
+     */
+    String failureExpression() default "";
+
+    /**
+     * For an "external" method: promises that it changes only rows until it calls
+     * {@link IdempotentContext#markEffectStart}. A failure before that frees the key, unless a write has committed.
+     */
+    boolean marksEffectStart() default false;
 
     /**
      * The names of the {@link IdempotentStep} methods that have all of this method's effects. A retry runs the method

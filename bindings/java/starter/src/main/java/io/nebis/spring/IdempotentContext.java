@@ -38,6 +38,12 @@ public interface IdempotentContext {
     default void markNotExecuted() { }
 
     /**
+     * Says that an effect outside the database may follow, for a method with {@link Idempotent#marksEffectStart}. It
+     * throws if the attempt has already failed and freed its key.
+     */
+    default void markEffectStart() { }
+
+    /**
      * Returns an executor whose tasks may call this request's steps. Wait for them before the request's method returns.
      * Steps that run at the same time need {@code kind = "independent"}.
      */

@@ -11,8 +11,10 @@ import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.effects.BeforeEffectRules;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.ResultRules;
+import io.nebis.spring.effects.Returned;
 import io.nebis.spring.effects.Verdict;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.web.ControllerExchange;
@@ -33,10 +35,13 @@ import java.util.function.Supplier;
 final class AttemptResults {
     private static final Verdict NOT_EXECUTED = Verdict.always(Certainty.NOT_EXECUTED);
 
-    private record Provisional(Result result, Verdict verdict) { }
+    private static final ResultRules BEFORE_EFFECT = new BeforeEffectRules();
+
+    /** With {@code beforeEffect}, the verdict holds only as long as the method's outside effect has not started. */
+    private record Provisional(Result result, Verdict verdict, boolean beforeEffect) { }
 
     private final ProtectedMethod method;
-    private final ResultRules rules;
+    private final OutsideEffects outside;
     private final Invocation invocation;
     private final Supplier<Writes> writes;
     /** Null unless the method is a step. */
@@ -57,7 +62,7 @@ final class AttemptResults {
         this.method = method;
         this.invocation = invocation;
         this.writes = method.contract().watchesWrites() ? writes : () -> Writes.UNWATCHED;
-        rules = method.contract().rules();
+        outside = new OutsideEffects(method);
         stepCall = invocation.stepCall();
         steps = method.steps().isEmpty() ? null : new CalledSteps();
     }
@@ -90,6 +95,15 @@ final class AttemptResults {
     /** An exception leaves a protected method that this one called. */
     void nestedCallFailed(Throwable failure) {
         nestedFailure = failure;
+    }
+
+    OutsideEffects outsideEffects() {
+        return outside;
+    }
+
+    /** Returns whether a value may be final although the attempt has written nothing. */
+    boolean maySucceed(Object value) {
+        return !markedNotExecuted && method.successRule().maySucceed(value, invocation, outside.hasSuccessfulCall());
     }
 
     CalledSteps calledSteps() {
@@ -153,12 +167,25 @@ final class AttemptResults {
 
     /** Decides about a value that the caller gets, and which {@code success} encodes. */
     Result ofValue(Object value, Result success) {
+        return ofValue(value, success, false);
+    }
+
+    /** {@code rolledBack} says that the method has rolled its own transaction back. */
+    Result ofValue(Object value, Result success, boolean rolledBack) {
         Throwable hidden = thrown;
         if (hidden != null && decidesWhenHidden(hidden)) {
             return ofFailure(hidden, () -> success);
         }
-        boolean replacesFailure = hidden != null && method.classifier().allowsRelease(hidden, isNested(hidden));
-        return decide(success, rules.ofValue(value, success.response(), replacesFailure));
+        Returned returned;
+        if (hidden != null && method.classifier().allowsRelease(hidden, isNested(hidden))) {
+            returned = Returned.FALLBACK;
+        } else if (rolledBack) {
+            returned = Returned.AFTER_ROLLBACK;
+        } else {
+            returned = method.successRule().isSuccess(value, success.response(), invocation,
+                    outside.hasSuccessfulCall()) ? Returned.SUCCESS : Returned.POSSIBLE_FAILURE;
+        }
+        return decide(success, rules -> rules.ofValue(value, success.response(), returned));
     }
 
     Result ofFailure(Throwable failure) {
@@ -177,13 +204,14 @@ final class AttemptResults {
         }
         Result result = new Result(Certainty.UNLISTED, stamp(method.exceptions().encode(failure)), false,
                 FailureClassifier.typeNames(deciding), failedStep);
+        Verdict own = chosen == null ? null : Verdict.always(chosen);
         return decide(carrying(result, replacement),
-                chosen != null ? Verdict.always(chosen) : rules.ofFailure(deciding, isNested(deciding)));
+                rules -> own != null ? own : rules.ofFailure(deciding, isNested(deciding)));
     }
 
     Result ofCommittedFailure(Throwable failure) {
         return decide(Result.done(stamp(method.exceptions().encode(failure))),
-                chosen(failure) != null ? Verdict.always(Certainty.DONE) : rules.ofCommittedFailure(failure));
+                rules -> chosen(failure) != null ? Verdict.always(Certainty.DONE) : rules.ofCommittedFailure(failure));
     }
 
     /** The caller gets a value, but the transaction was rolled back. */
@@ -191,12 +219,12 @@ final class AttemptResults {
         Throwable hidden = thrown;
         return hidden != null && decidesWhenHidden(hidden) ? ofFailure(hidden, success)
                 : decide(carrying(Result.failed(unwatched, "the transaction was rolled back"), success),
-                        rules.ofRollback(unwatched));
+                        rules -> rules.ofRollback(unwatched));
     }
 
     Result ofUndecidedTransaction() {
         return decide(Result.failed(Certainty.UNKNOWN, "it is not known whether the transaction committed"),
-                rules.ofUndecidedTransaction());
+                ResultRules::ofUndecidedTransaction);
     }
 
     /** Advice, such as an open circuit breaker, has answered with the exception or, if that is null, with the value. */
@@ -211,7 +239,7 @@ final class AttemptResults {
     /** Returns the final form of a result, by what the attempt has written until now. */
     Result review(Result result) {
         Provisional made = provisional.get(result);
-        Result reviewed = made == null ? result : with(made.verdict().given(writes.get()), made.result());
+        Result reviewed = made == null ? result : with(certaintyOf(made), made.result());
         if (stepCall != null) {
             stepCall.recording(reviewed);
         }
@@ -223,13 +251,21 @@ final class AttemptResults {
         return stepCall == null || success == null ? failure : CarriedValue.attach(failure, success.get());
     }
 
-    private Result decide(Result result, Verdict byRules) {
-        Verdict verdict = markedNotExecuted ? NOT_EXECUTED : byRules;
+    private Certainty certaintyOf(Provisional made) {
+        Certainty certainty = made.verdict().given(writes.get());
+        boolean hasStartedSince = certainty == Certainty.NOT_EXECUTED && made.beforeEffect() && !outside.ruleOut();
+        return hasStartedSince ? Certainty.UNKNOWN : certainty;
+    }
+
+    private Result decide(Result result, Function<ResultRules, Verdict> byRules) {
+        boolean beforeEffect = outside.isBeforeEffect();
+        Verdict verdict = markedNotExecuted ? NOT_EXECUTED
+                : byRules.apply(beforeEffect ? BEFORE_EFFECT : method.contract().rules());
         if (earlierEffect && lastRunHadNoEffect()) {
             verdict = Verdict.always(Certainty.UNKNOWN);
         }
         Result made = with(verdict.unwatched(), result);
-        provisional.put(made, new Provisional(result, verdict));
+        provisional.put(made, new Provisional(result, verdict, beforeEffect));
         return made;
     }
 
@@ -239,7 +275,7 @@ final class AttemptResults {
     }
 
     private boolean decidesWhenHidden(Throwable failure) {
-        return rules.decidesWhenHidden(failure, chosen(failure) != null);
+        return method.contract().rules().decidesWhenHidden(failure, chosen(failure) != null);
     }
 
     private Certainty chosen(Throwable failure) {

@@ -24,6 +24,9 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
             throw new IllegalArgumentException("it has effects = \"database\", but its writes cannot be watched: "
                     + obstacle + ". Change that, or use effects = \"external\"");
         }
+        if (method.annotation().marksEffectStart()) {
+            checkMark(method, shared);
+        }
     }
 
     static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
@@ -36,6 +39,18 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
                     obstacle(method, shared) == null);
             case UNDECLARED -> guessed(method, policy, shared);
         };
+    }
+
+    private static void checkMark(IdempotentMethod method, Collaborators shared) {
+        if (method.effects() != DeclaredEffects.EXTERNAL || method.annotation().steps().length > 0) {
+            throw new IllegalArgumentException("marksEffectStart is only for a method with effects = \"external\"; "
+                    + "remove it");
+        }
+        String obstacle = obstacle(method, shared);
+        if (obstacle != null) {
+            throw new IllegalArgumentException("it has marksEffectStart, but its writes before the mark cannot be "
+                    + "watched: " + obstacle + ". Change that, or remove marksEffectStart");
+        }
     }
 
     private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {

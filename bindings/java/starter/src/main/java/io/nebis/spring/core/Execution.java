@@ -35,6 +35,14 @@ public interface Execution {
     /** Like {@link #success}, but the method's rules may make the value a failure. */
     Result resultOf(Object value);
 
+    /** Returns whether a value may be final although the attempt has written nothing. */
+    default boolean maySucceed(Object value) {
+        return false;
+    }
+
+    /** Says that the method has rolled its own transaction back. Call it before its value becomes a result. */
+    default void noteOwnRollback() { }
+
     /** Like {@link #resultOf}, but only for {@link #finish}, which waits for a controller's rendered response. */
     default Result resultToFinish(Object value) {
         return resultOf(value);

@@ -13,7 +13,9 @@ import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.ReactiveEffects;
+import io.nebis.spring.effects.Writes;
 import io.nebis.spring.reactive.ReactiveTransactions;
+import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.web.ControllerExchange;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +31,7 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A subscription that has claimed its key. It runs the method's Mono to its end, even if the subscriber cancels. */
-final class MonoAttempt implements IdempotentContext, StepCaller {
+final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt {
     private static final Log LOG = LogFactory.getLog(MonoAttempt.class);
 
     private final MonoCall subscription;
@@ -124,6 +126,21 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
         results.markNotExecuted();
     }
 
+    @Override
+    public void markEffectStart() {
+        results.outsideEffects().markStart();
+    }
+
+    @Override
+    public void beforeKeyedCall(String destination) {
+        results.outsideEffects().beforeKeyedCall(destination);
+    }
+
+    @Override
+    public void keyedCallSucceeded() {
+        results.outsideEffects().keyedCallSucceeded();
+    }
+
     private Mono<Object> proceed() {
         if (subscription.cancelled().isDone()) {
             call.cancel(); // the cancelling thread may not have told the engine yet
@@ -150,6 +167,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
         return Mono.defer(() -> {
             running.incrementAndGet();
             subscribed = true;
+            results.outsideEffects().enteredFrom(subscription.context().getOrDefault(IdempotentContext.class, null));
             results.starting();
             return ended ? late : watchTransaction().then(work).doOnSuccess(value -> method.reach(StepFault.IN));
         }).doOnError(results::threw).doOnTerminate(running::decrementAndGet)
@@ -172,7 +190,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
         savepointRollbacks = effects.savepointRollbacks();
         Mono<Object> own = failure == null ? Mono.justOrEmpty(value) : Mono.error(failure);
         ownsTransaction = transaction.isDone();
-        if (!ownsTransaction && !isIndependentOfCaller()) {
+        if (!ownsTransaction && !isIndependentOfCaller(failure == null && results.maySucceed(value))) {
             // The caller may change the value before its transaction ends.
             Result success = failure == null ? results.success(value) : null;
             awaitsTransaction = true;
@@ -189,11 +207,12 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
         }
     }
 
-    /** A declared method that has no open write does not wait for its caller's transaction. */
-    private boolean isIndependentOfCaller() {
+    /** Without an open write, only a success that has committed nothing waits, because a rollback frees its key. */
+    private boolean isIndependentOfCaller(boolean maySucceed) {
         boolean hasNoOpenWrite =
                 method.effects().isDeclared() && method.contract().watchesWrites() && !effects.hasOpenWrites();
-        if (hasNoOpenWrite || method.needsAcceptance()) {
+        boolean dependsOnRollback = maySucceed && effects.writes() != Writes.COMMITTED;
+        if (hasNoOpenWrite && !dependsOnRollback || method.needsAcceptance()) {
             transaction = CompletableFuture.completedFuture(Ending.COMMITTED);
         }
         return transaction.isDone();
@@ -240,7 +259,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
             return Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono");
         }
         Ending ending = transaction.getNow(Ending.UNDECIDED);
-        if (ending == Ending.UNDECIDED) {
+        boolean succeedsWithoutWrites = failure == null && effects.writes() == Writes.NONE && results.maySucceed(value);
+        if (ending == Ending.UNDECIDED && !succeedsWithoutWrites) {
             return results.ofUndecidedTransaction();
         }
         if (failure != null) {
@@ -251,6 +271,6 @@ final class MonoAttempt implements IdempotentContext, StepCaller {
         if (!subscribed || undone || effects.savepointRollbacks() != savepointRollbacks) {
             return results.ofRollback(Certainty.UNLISTED, success);
         }
-        return results.ofValue(value, success.get());
+        return results.ofValue(value, success.get(), ending == Ending.ROLLED_BACK);
     }
 }

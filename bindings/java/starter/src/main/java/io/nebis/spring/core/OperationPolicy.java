@@ -56,6 +56,7 @@ final class OperationPolicy {
         put("lock-expire-millis", annotation.lockExpireMillis());
         put("record-expire-hours", annotation.recordExpireHours());
         put(EFFECTS, annotation.effects());
+        put(FailureExpression.SETTING, annotation.failureExpression());
         put("scope", annotation.scope());
         put("mode", annotation.mode());
         put("duplicate-handler", annotation.duplicateHandler());
@@ -219,10 +220,7 @@ final class OperationPolicy {
             return yieldTo("unlisted");
         }
         if (chosen == DeclaredEffects.DATABASE) {
-            // Nothing is kept of a request that wrote nothing, so its key is free for a corrected one.
-            if ("automatic".equals(Objects.toString(requested("corrected-requests"), "automatic"))) {
-                annotated.put("corrected-requests", "allow");
-            }
+            allowCorrectedRequests();
             return chosen;
         }
         if (isOwn("claim") && "inside".equalsIgnoreCase(requested("claim"))) {
@@ -231,7 +229,18 @@ final class OperationPolicy {
         if (!isOwn("mode") && !mode.equals("mark")) {
             annotated.put("mode", "execute");
         }
+        // The failed repeat of an unknown attempt does not show that the first one had no effect.
+        if (parent == null && !"retry".equalsIgnoreCase(requested("on-unknown"))) {
+            allowCorrectedRequests();
+        }
         return chosen;
+    }
+
+    /** A request that had no effect leaves its key free for a corrected one. */
+    private void allowCorrectedRequests() {
+        if ("automatic".equals(Objects.toString(requested("corrected-requests"), "automatic"))) {
+            annotated.put("corrected-requests", "allow");
+        }
     }
 
     /** The engine decides what a failure means, by what the steps have done. */

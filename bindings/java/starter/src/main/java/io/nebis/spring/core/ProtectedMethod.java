@@ -54,6 +54,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     private final String mode;
     private final StoredValues stored;
     private final EffectsContract contract;
+    private final SuccessRule successRule;
     private final ReplayRules replayRules;
     private final ExceptionCodec exceptions;
     private final FailureClassifier classifier;
@@ -77,6 +78,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
                 shared.beans()::resolveEmbeddedValue, step == null ? null : step.parent().policy);
         StepChecks.check(this, shared.beans());
         EffectsContract.check(this, shared);
+        successRule = new SuccessRule(this, policy, shared.beans());
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
         requests = new RequestBuilder(this, MethodKind.forKeys(method), policy, shared);
         resolverName = BeanResolver.nameOf(annotation, policy, shared);
@@ -258,6 +260,10 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     EffectsContract contract() {
         return contract;
+    }
+
+    SuccessRule successRule() {
+        return successRule;
     }
 
     boolean needsEffects() {

@@ -5,7 +5,6 @@ import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentStep;
-import io.nebis.spring.boot.NebisStartupException;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -15,10 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.commons.logging.Log;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
@@ -29,8 +25,6 @@ import org.springframework.util.ClassUtils;
 
 /** Registers each method once. It looks up the engine and other beans only when it needs them. */
 final class ProtectedMethods {
-    private static final Log LOG = LogFactory.getLog(ProtectedMethods.class);
-
     private final ConfigurableListableBeanFactory beans;
     private final Map<MethodClassKey, AdvisedMethod> methods = new ConcurrentHashMap<>();
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
@@ -116,7 +110,7 @@ final class ProtectedMethods {
     /** Is called when start-up has registered all the methods that it can find. */
     void started() {
         registerSteps();
-        checkDeclared(all());
+        Declarations.check(all());
         started = true;
     }
 
@@ -128,7 +122,7 @@ final class ProtectedMethods {
             ProtectedMethod created = new ProtectedMethod(method, targetClass, shared, step);
             checkSharing(created, byName.putIfAbsent(created.name(), created));
             if (started) {
-                checkDeclared(List.of(created));
+                Declarations.check(List.of(created));
             }
             return created;
         } catch (IllegalArgumentException | NativeException e) {
@@ -149,25 +143,6 @@ final class ProtectedMethods {
                         + "'; add it to the steps of its request", null);
             }
         }
-    }
-
-    private static void checkDeclared(List<ProtectedMethod> registered) {
-        List<ProtectedMethod> undeclared = registered.stream().filter(ProtectedMethod::needsEffects).toList();
-        if (undeclared.isEmpty()) {
-            return;
-        }
-        String problem = "These @Idempotent methods do not say what they change: " + undeclared.stream()
-                .map(method -> StartupChecks.describe(method.method())).distinct().sorted()
-                .collect(Collectors.joining(", ")) + ".";
-        String remedy = "Set effects = \"database\" on a method that changes only rows, through the application's data "
-                + "sources and on its own thread. Set effects = \"external\" on any other; it then runs at most once. "
-                + "nebis.idempotent.effects sets one of them for all methods.";
-        if (undeclared.stream().anyMatch(method -> method.has(Behaviour.REQUIRES_EFFECTS))) {
-            throw new NebisStartupException(problem, remedy);
-        }
-        LOG.warn(problem + " Nebis has to guess, and may repeat an effect or replay a failure. " + remedy + " "
-                + Behaviour.REQUIRES_EFFECTS.howToEnforce());
-        undeclared.forEach(method -> method.operation().countUnenforced(Behaviour.REQUIRES_EFFECTS));
     }
 
     private static void checkSharing(ProtectedMethod method, ProtectedMethod other) {

@@ -11,6 +11,7 @@ import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.Effects;
+import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.ControllerExchange;
 import java.lang.ref.Cleaner;
@@ -24,7 +25,7 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.aop.ProxyMethodInvocation;
 
 /** A call that has claimed its key: runs the method through its plan, and ends the call. */
-final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
+final class RunningAttempt implements Execution, IdempotentContext, StepCaller, CallingAttempt {
     private static final String ATTRIBUTE = RunningAttempt.class.getName();
     /** Stands for a controller's response until Spring has rendered it. */
     private static final Result NOT_RENDERED = Result.doneNotStored();
@@ -46,6 +47,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
     private final MethodInvocation inner;
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private volatile Object returned;
+    private volatile boolean ownRollback;
     private volatile Function<Response, Result> afterRendering;
     private Response renderedEarly;
     private boolean started;
@@ -160,7 +162,18 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
 
     @Override
     public Result resultOf(Object value) {
-        return giveUpUnlessStarted() ? results.notStarted(value, null) : results.ofValue(value, success(value));
+        return giveUpUnlessStarted() ? results.notStarted(value, null)
+                : results.ofValue(value, success(value), ownRollback);
+    }
+
+    @Override
+    public boolean maySucceed(Object value) {
+        return results.maySucceed(value);
+    }
+
+    @Override
+    public void noteOwnRollback() {
+        ownRollback = true;
     }
 
     @Override
@@ -331,6 +344,21 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
         results.markNotExecuted();
     }
 
+    @Override
+    public void markEffectStart() {
+        results.outsideEffects().markStart();
+    }
+
+    @Override
+    public void beforeKeyedCall(String destination) {
+        results.outsideEffects().beforeKeyedCall(destination);
+    }
+
+    @Override
+    public void keyedCallSucceeded() {
+        results.outsideEffects().keyedCallSucceeded();
+    }
+
     private Object enter(MethodInvocation target) throws Throwable {
         if (!start()) {
             // An interceptor has answered the caller and runs the method later, so the key is claimed again.
@@ -346,6 +374,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
         Object outer = CurrentAttempt.get();
         CurrentAttempt.set(this);
         try {
+            results.outsideEffects().enteredFrom(outer);
             results.starting();
             Object value = method.plan().runInside(this, target);
             Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::checkEntities);
@@ -369,7 +398,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller {
 
     private void finishWithResponse(Response sent) {
         try (call) {
-            call.finish(review(results.ofValue(returned, afterRendering.apply(sent))));
+            call.finish(review(results.ofValue(returned, afterRendering.apply(sent), ownRollback)));
             if (sent != null && sent.body() != null) {
                 method.answers().inPlaceOf(sent, call, results.isAccepted(call.answer(), null))
                         .ifPresent(exchange::respondWith);

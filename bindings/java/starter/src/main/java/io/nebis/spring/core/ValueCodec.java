@@ -202,7 +202,8 @@ final class ValueCodec {
                 && !type.getName().startsWith("org.springframework.data.") && !Enum.class.isAssignableFrom(bodyClass);
     }
 
-    private static Type valueType(Method method, Class<?> targetClass) {
+    /** Returns the declared type without a future around it. */
+    static Type valueType(Method method, Class<?> targetClass) {
         Type declared = GenericTypeResolver.resolveType(method.getGenericReturnType(), targetClass);
         boolean mono = "reactor.core.publisher.Mono".equals(method.getReturnType().getName());
         return mono || returnsFuture(method) ? content(declared) : declared;

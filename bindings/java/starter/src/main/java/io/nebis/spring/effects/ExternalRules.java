@@ -5,12 +5,12 @@ import io.nebis.jni.Certainty;
 import io.nebis.jni.Response;
 
 /** {@code effects = "external"}: a value is final, and an exception leaves the outcome unknown. */
-public sealed class ExternalRules implements ResultRules permits StepRequestRules {
+public sealed class ExternalRules implements ResultRules permits BeforeEffectRules, StepRequestRules {
     private static final Verdict FINAL = Verdict.always(Certainty.DONE);
     private static final Verdict UNKNOWN = Verdict.always(Certainty.UNKNOWN);
 
     @Override
-    public Verdict ofValue(Object value, Response stored, boolean replacesFailure) {
+    public Verdict ofValue(Object value, Response stored, Returned returned) {
         return FINAL;
     }
 

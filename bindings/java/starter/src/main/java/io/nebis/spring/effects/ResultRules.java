@@ -7,8 +7,8 @@ import io.nebis.spring.RejectedException;
 
 /** Decides the results that neither the application's exception lists nor its classifier decide. */
 public interface ResultRules {
-    /** {@code replacesFailure} says that advice, such as a fallback, returned the value for a failure of the method. */
-    Verdict ofValue(Object value, Response stored, boolean replacesFailure);
+    /** {@code stored} is the rendered response or the encoded value. */
+    Verdict ofValue(Object value, Response stored, Returned returned);
 
     /** A {@code nested} exception comes from another protected method, and says nothing about this one's effects. */
     Verdict ofFailure(Throwable failure, boolean nested);

@@ -26,9 +26,9 @@ public final class StepRequestRules extends ExternalRules {
     }
 
     @Override
-    public Verdict ofValue(Object value, Response stored, boolean replacesFailure) {
+    public Verdict ofValue(Object value, Response stored, Returned returned) {
         boolean asksForRetry = retriesByStatus && (stored.status() == 429 || stored.status() == 503);
-        return asksForRetry ? Verdict.always(Certainty.NOT_EXECUTED) : super.ofValue(value, stored, replacesFailure);
+        return asksForRetry ? Verdict.always(Certainty.NOT_EXECUTED) : super.ofValue(value, stored, returned);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.nebis.jni.NativeOperation;
 import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
 import io.nebis.spring.effects.ResultRules;
+import io.nebis.spring.effects.Returned;
 import io.nebis.spring.effects.Verdict;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.listener.ListenerResults;
@@ -30,10 +31,10 @@ public final class GuessedRules implements ResultRules {
     }
 
     @Override
-    public Verdict ofValue(Object value, Response stored, boolean replacesFailure) {
+    public Verdict ofValue(Object value, Response stored, Returned returned) {
         Certainty certainty = stored.status() == 200 ? Certainty.DONE
                 : NativeRules.httpCertainty(stored.status(), stored.headers());
-        boolean failed = replacesFailure || stored.status() >= 400 || watchesEffects
+        boolean failed = returned == Returned.FALLBACK || stored.status() >= 400 || watchesEffects
                 && (Envelopes.isFailure(HttpValues.bodyOf(value)) || ListenerResults.asksForRedelivery(value));
         return failed && certainty != Certainty.UNKNOWN ? Verdict.ifWritten(certainty, Certainty.DONE, Certainty.DONE)
                 : Verdict.always(certainty);

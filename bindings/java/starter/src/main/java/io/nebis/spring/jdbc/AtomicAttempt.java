@@ -14,6 +14,7 @@ import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.transaction.TransactionDefinition;
@@ -145,11 +146,11 @@ final class AtomicAttempt {
                 // A transaction manager can be set to ignore the failure of a method that joined a transaction.
                 rollBack(status);
             } else if (!execution.isRetryable(failure)) {
-                finishRecord(status, () -> execution.committedFailure(failure));
+                finishRecord(status, () -> false, () -> execution.committedFailure(failure));
             }
             throw failure;
         }
-        finishRecord(status, () -> {
+        finishRecord(status, () -> execution.maySucceed(value), () -> {
             Result result = execution.resultOf(value);
             return result.certainty() == Certainty.UNKNOWN ? execution.success(value) : result;
         });
@@ -187,7 +188,7 @@ final class AtomicAttempt {
         }
     }
 
-    private void finishRecord(TransactionStatus status, Supplier<Result> result) {
+    private void finishRecord(TransactionStatus status, BooleanSupplier maySucceed, Supplier<Result> result) {
         if (status.isRollbackOnly()) {
             noteRollback(status);
             return;
@@ -195,7 +196,7 @@ final class AtomicAttempt {
         try {
             // JPA assigns ids and versions when it flushes, and they belong in the stored response.
             status.flush();
-            if (declared && !keepsRecordInTransaction()) {
+            if (declared && !keepsRecordInTransaction(maySucceed)) {
                 return;
             }
             Result stored = execution.review(result.get());
@@ -210,9 +211,10 @@ final class AtomicAttempt {
     }
 
     /** It asks for the connection only after the method, because a lazy one is routed by its first statement. */
-    private boolean keepsRecordInTransaction() {
+    private boolean keepsRecordInTransaction(BooleanSupplier maySucceed) {
         DeferredWrites.flush();
-        if (execution.effects().orElseThrow().writes() == Writes.NONE && !execution.method().isStep()) {
+        if (execution.effects().orElseThrow().writes() == Writes.NONE && !execution.method().isStep()
+                && !maySucceed.getAsBoolean()) {
             return false;
         }
         if (claim != null || database.isInCurrentTransaction()) {

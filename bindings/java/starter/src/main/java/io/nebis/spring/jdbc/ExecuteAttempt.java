@@ -6,6 +6,7 @@ import io.nebis.jni.Ending;
 import io.nebis.jni.Result;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.Effects;
+import io.nebis.spring.effects.Writes;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.aopalliance.intercept.MethodInvocation;
@@ -24,6 +25,8 @@ final class ExecuteAttempt {
     /** Retry advice ran the method again after a transaction that was not rolled back. */
     private boolean ranBefore;
     private boolean returned;
+    /** The method has succeeded without a write, so only a certain rollback of its caller frees the key. */
+    private boolean waitsForRollback;
     private Object returnedValue;
 
     ExecuteAttempt(Execution execution, boolean transactional, boolean rollbackUndoesEffect) {
@@ -89,7 +92,12 @@ final class ExecuteAttempt {
 
     /** Returns what the caller gets. */
     Object endWithValue(Object value) {
-        leaveCallersTransaction();
+        waitsForRollback = watch != null && watch.ending() != Ending.COMMITTED
+                && execution.effects().filter(effects -> effects.writes() == Writes.NONE).isPresent()
+                && execution.maySucceed(value);
+        if (!waitsForRollback) {
+            leaveCallersTransaction();
+        }
         if (execution.method().returnsFuture() && value instanceof CompletionStage<?> stage) {
             if (watch == null || watch.ending() == Ending.COMMITTED) {
                 return execution.finishLater(stage);
@@ -98,9 +106,12 @@ final class ExecuteAttempt {
             execution.detach();
             return stage.whenComplete(this::completed);
         }
-        Result result = execution.resultToFinish(value);
         // A declared method that rolls its own transaction back has still chosen its value.
         boolean keepsValue = execution.method().effects().isDeclared() && watch != null && watch.ending() != null;
+        if (keepsValue && watch.ending() == Ending.ROLLED_BACK) {
+            execution.noteOwnRollback();
+        }
+        Result result = execution.resultToFinish(value);
         finish(result, keepsValue ? result : rolledBack(value));
         return value;
     }
@@ -181,7 +192,7 @@ final class ExecuteAttempt {
     }
 
     private Result choose(Ending ending, Result ifCommitted, Result ifRolledBack) {
-        if (ending == Ending.COMMITTED) {
+        if (ending == Ending.COMMITTED || ending == Ending.UNDECIDED && waitsForRollback) {
             return ifCommitted;
         }
         execution.effects().ifPresent(Effects::joinedTransactionRollsBack);

@@ -25,6 +25,11 @@ public interface ControllerExchange {
     /** Returns false if a validator has refused the request, which may then only be answered from its record. */
     boolean mayRun();
 
+    /** Returns the status that the method has set on the response or by an annotation, or 0. */
+    default int status() {
+        return 0;
+    }
+
     /** Returns whether the application has advice that can change a response's body. */
     default boolean hasResponseAdvice() {
         return false;

@@ -9,6 +9,7 @@ import java.util.List;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.http.HttpEntity;
 import org.springframework.http.HttpStatusCode;
+import org.springframework.http.ProblemDetail;
 import org.springframework.http.ResponseEntity;
 import org.springframework.util.ClassUtils;
 import org.springframework.web.ErrorResponse;
@@ -48,6 +49,11 @@ public final class HttpValues {
     /** Returns the status that Spring MVC would send for an exception, or 0. */
     public static int statusOf(Throwable failure) {
         return AVAILABLE ? Web.statusOf(failure) : 0;
+    }
+
+    /** Returns the status that a ResponseEntity, a ProblemDetail or an ErrorResponse carries, and otherwise 0. */
+    public static int statusOfValue(Object value) {
+        return AVAILABLE ? Web.statusOfValue(value) : 0;
     }
 
     /** Returns whether a class is an ErrorResponse, such as ResponseStatusException. */
@@ -95,6 +101,16 @@ public final class HttpValues {
             ResponseStatus declared =
                     AnnotatedElementUtils.findMergedAnnotation(failure.getClass(), ResponseStatus.class);
             return declared == null ? 0 : declared.code().value();
+        }
+
+        static int statusOfValue(Object value) {
+            if (value instanceof ResponseEntity<?> entity) {
+                return entity.getStatusCode().value();
+            }
+            if (value instanceof ErrorResponse error) {
+                return error.getStatusCode().value();
+            }
+            return value instanceof ProblemDetail problem ? problem.getStatus() : 0;
         }
 
         static boolean isErrorResponse(Class<?> type) {

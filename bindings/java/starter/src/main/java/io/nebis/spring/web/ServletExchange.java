@@ -160,6 +160,12 @@ final class ServletExchange implements ControllerExchange {
     }
 
     @Override
+    public int status() {
+        ResponseStatus declared = annotation(ResponseStatus.class);
+        return declared != null ? declared.code().value() : response.getStatus();
+    }
+
+    @Override
     public boolean hasResponseAdvice() {
         return advice.onResponses();
     }

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Behaviour;
+import io.nebis.spring.boot.NebisStartupException;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+
+/** Asks for what only a method's author knows, in one message for all the methods that lack it. */
+final class Declarations {
+    private static final Log LOG = LogFactory.getLog(ProtectedMethods.class);
+
+    private Declarations() { }
+
+    /** Throws if the defaults require a missing declaration, and otherwise warns of it. */
+    static void check(List<ProtectedMethod> methods) {
+        checkEffects(methods.stream().filter(ProtectedMethod::needsEffects).toList());
+        checkFailures(methods.stream().filter(method -> method.successRule().needsExpression()).toList());
+    }
+
+    private static void checkEffects(List<ProtectedMethod> undeclared) {
+        String problem = "These @Idempotent methods do not say what they change: " + undeclared.stream()
+                .map(method -> StartupChecks.describe(method.method())).distinct().sorted()
+                .collect(Collectors.joining(", ")) + ".";
+        String remedy = "Set effects = \"database\" on a method that changes only rows, through the application's data "
+                + "sources and on its own thread. Set effects = \"external\" on any other; it then runs at most once. "
+                + "nebis.idempotent.effects sets one of them for all methods.";
+        report(undeclared, Behaviour.REQUIRES_EFFECTS, problem,
+                "Nebis has to guess, and may repeat an effect or replay a failure.", remedy);
+    }
+
+    private static void checkFailures(List<ProtectedMethod> undeclared) {
+        String problem = "These \"database\" methods do not say which of their results are failures: " + undeclared
+                .stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
+                .collect(Collectors.joining(", ")) + ".";
+        String remedy = "If they report failures only by exceptions, HTTP statuses or a form's errors, add the line "
+                + "nebis.idempotent.failure-expression=none. If they return failures, give that property a condition "
+                + "that is true for them, such as #result.code != 200. A method can also have its own, for example: "
+                + undeclared.stream().map(method -> method.successRule().advice() + " on "
+                        + StartupChecks.describe(method.method())).distinct().sorted()
+                .collect(Collectors.joining("; ")) + ".";
+        report(undeclared, Behaviour.REQUIRES_FAILURE_EXPRESSION, problem,
+                "A success runs again if Nebis has seen no write.", remedy);
+    }
+
+    private static void report(List<ProtectedMethod> undeclared, Behaviour rule, String problem, String risk,
+                               String remedy) {
+        if (undeclared.isEmpty()) {
+            return;
+        }
+        if (undeclared.stream().anyMatch(method -> method.has(rule))) {
+            throw new NebisStartupException(problem, remedy);
+        }
+        LOG.warn(problem + " " + risk + " " + remedy + " " + rule.howToEnforce());
+        undeclared.forEach(method -> method.operation().countUnenforced(rule));
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.spring.web.HttpValues;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.expression.EvaluationContext;
+import org.springframework.expression.ParseException;
+import org.springframework.expression.spel.standard.SpelExpression;
+import org.springframework.expression.spel.standard.SpelExpressionParser;
+import org.springframework.expression.spel.support.StandardEvaluationContext;
+
+/** The setting {@code failure-expression}, as it applies to one method's return type. */
+final class FailureExpression {
+    static final String SETTING = "failure-expression";
+    static final String NONE = "none";
+
+    private static final Log LOG = LogFactory.getLog(FailureExpression.class);
+    private static final SpelExpressionParser PARSER = new SpelExpressionParser();
+
+    private final String operation;
+    private final SpelExpression expression;
+    private final EvaluationContext shared;
+    /** {@code #result} is an entity's body, unless the expression reads the entity itself. */
+    private final boolean readsBody;
+    private final ExpressionFit fit;
+    private final AtomicBoolean warned = new AtomicBoolean();
+
+    /** Throws if the text is not SpEL. {@code type} is the declared type without a future around it. */
+    FailureExpression(String text, ResolvableType type, String operation, EvaluationContext shared) {
+        this.operation = operation;
+        this.shared = shared;
+        expression = parse(text);
+        ExpressionFit onBody = new ExpressionFit(expression.getAST(), bodyOf(type));
+        ExpressionFit onValue = new ExpressionFit(expression.getAST(), type);
+        readsBody = onBody.isCertain() || !onValue.isCertain();
+        fit = readsBody ? onBody : onValue;
+    }
+
+    static ResolvableType bodyOf(ResolvableType type) {
+        return HttpValues.isEntity(type.toClass()) ? type.getGeneric() : type;
+    }
+
+    /** Returns a likely expression for a type, for a message. */
+    static String example(ResolvableType type) {
+        return Stream.of("!#result", "!#result.success", "#result.code != 200", "#result.code != '200'")
+                .filter(text -> new ExpressionFit(parse(text).getAST(), bodyOf(type)).isCertain())
+                .findFirst().orElse(NONE);
+    }
+
+    ExpressionFit fit() {
+        return fit;
+    }
+
+    /** A value that the expression cannot judge is no failure, so it never runs again. */
+    boolean isFailure(Object value) {
+        Object result = readsBody ? HttpValues.bodyOf(value) : value;
+        StandardEvaluationContext context = new StandardEvaluationContext();
+        context.setPropertyAccessors(shared.getPropertyAccessors());
+        context.setMethodResolvers(shared.getMethodResolvers());
+        context.setTypeLocator(shared.getTypeLocator());
+        context.setBeanResolver(shared.getBeanResolver());
+        context.setVariable("result", result);
+        try {
+            return Boolean.TRUE.equals(expression.getValue(context, Boolean.class));
+        } catch (RuntimeException e) {
+            // The exception's message may quote the value.
+            if (result != null && !warned.getAndSet(true)) {
+                LOG.warn("Operation '" + operation + "': the failure expression " + expression.getExpressionString()
+                        + " cannot be evaluated on a " + result.getClass().getName() + " ("
+                        + e.getClass().getSimpleName() + "), so such a value is replayed as a success.");
+            }
+            return false;
+        }
+    }
+
+    private static SpelExpression parse(String text) {
+        try {
+            return PARSER.parseRaw(text);
+        } catch (ParseException e) {
+            throw new IllegalArgumentException("the failure expression " + text + " is not valid SpEL ("
+                    + e.getSimpleMessage() + "); write a condition such as #result.code != 200, or none", e);
+        }
+    }
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Behaviour;
+import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.support.CallingAttempt;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** What one attempt has done outside its databases, as far as it has said. It also counts for the calling attempt. */
+final class OutsideEffects implements CallingAttempt {
+    private enum Start { PENDING, STARTED, RULED_OUT }
+
+    private final ProtectedMethod method;
+    private final AtomicReference<Start> start;
+    private volatile boolean callSucceeded;
+    private volatile Object caller;
+
+    OutsideEffects(ProtectedMethod method) {
+        this.method = method;
+        start = new AtomicReference<>(method.annotation().marksEffectStart() ? Start.PENDING : Start.STARTED);
+    }
+
+    /** The method starts. {@code outer} is the attempt of the protected method that calls it, or null. */
+    void enteredFrom(Object outer) {
+        caller = outer;
+        if (method.effects() != DeclaredEffects.DATABASE && !isBeforeEffect()) {
+            markStart();
+        }
+    }
+
+    void markStart() {
+        if (start.compareAndExchange(Start.PENDING, Start.STARTED) == Start.RULED_OUT) {
+            throw new IllegalStateException("operation '" + method.name() + "' has failed and freed its key, so its "
+                    + "effect must not start. Call markEffectStart() before you pass the work to another thread.");
+        }
+        if (caller instanceof IdempotentContext outer) {
+            outer.markEffectStart();
+        }
+    }
+
+    /** Returns whether the method marks the start of its effect, and has not reached that mark. */
+    boolean isBeforeEffect() {
+        return start.get() != Start.STARTED;
+    }
+
+    /** Forbids the effect from now on. Returns false if it has started. */
+    boolean ruleOut() {
+        return start.compareAndExchange(Start.PENDING, Start.RULED_OUT) != Start.STARTED;
+    }
+
+    boolean hasSuccessfulCall() {
+        return callSucceeded;
+    }
+
+    @Override
+    public void beforeKeyedCall(String destination) {
+        // The rollback of a global transaction also undoes the call.
+        if (method.effects() == DeclaredEffects.DATABASE && !method.isStep() && !"hooked".equals(method.mode())) {
+            String problem = StartupChecks.describe(method.method()) + " has effects = \"database\", but calls "
+                    + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep, or set "
+                    + "effects = \"external\". If the call changes nothing, send it with the header "
+                    + "OutgoingCalls.READ.";
+            if (method.has(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS)) {
+                throw new IdempotentException("misconfigured", problem, 0, null, null);
+            }
+            method.operation().reportUnenforced(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS, problem);
+        }
+        markStart();
+    }
+
+    @Override
+    public void keyedCallSucceeded() {
+        callSucceeded = true;
+        if (caller instanceof CallingAttempt outer) {
+            outer.keyedCallSucceeded();
+        }
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.core;
+
+import io.nebis.jni.Behaviour;
+import io.nebis.jni.Response;
+import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.key.ExpressionContext;
+import io.nebis.spring.key.Parameters;
+import io.nebis.spring.listener.ListenerResults;
+import io.nebis.spring.web.ControllerExchange;
+import io.nebis.spring.web.HttpValues;
+import java.util.Arrays;
+import java.util.Set;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.validation.Errors;
+
+/** Says which values of a {@code "database"} method are successes. A success is final, with or without a write. */
+final class SuccessRule {
+    private static final Set<String> NO_VALUE = Set.of("void", "java.lang.Void", "kotlin.Unit");
+    private static final Set<String> OWN_RESPONSE = Set.of("jakarta.servlet.ServletResponse", "java.io.OutputStream",
+            "java.io.Writer", "org.springframework.http.server.reactive.ServerHttpResponse",
+            "org.springframework.web.server.ServerWebExchange");
+
+    /** Which values are successes, unless their status or a form's errors say otherwise. */
+    private enum Successes {
+        /** The method has other effects, or is a step. Its rules do not ask. */
+        NOT_ASKED,
+        /** The application has not said it, so only an empty response is known to be one. */
+        UNDECLARED,
+        /** All for which the expression, if there is one, is not true. */
+        DECLARED
+    }
+
+    private final ResolvableType type;
+    private final boolean isController;
+    private final boolean writesOwnResponse;
+    private final Successes successes;
+    /** Null unless it fits the method's type. */
+    private final FailureExpression expression;
+    /** Why the general expression does not apply, or null. */
+    private final String misfit;
+
+    SuccessRule(ProtectedMethod method, OperationPolicy policy, ConfigurableBeanFactory beans) {
+        type = ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass()));
+        isController = method.kind() == MethodKind.CONTROLLER;
+        writesOwnResponse = isController && new Parameters(method.method()).has(OWN_RESPONSE);
+        boolean applies = policy.effects() == DeclaredEffects.DATABASE && !method.isStep();
+        boolean isOwn = policy.isOwn(FailureExpression.SETTING);
+        if (isOwn && !applies) {
+            throw new IllegalArgumentException("failureExpression is only for a method with effects = \"database\" "
+                    + "that is no step; remove it, and call markNotExecuted() before you return a failure");
+        }
+        String text = applies ? policy.requested(FailureExpression.SETTING) : null;
+        FailureExpression parsed = text == null || FailureExpression.NONE.equalsIgnoreCase(text.strip()) ? null
+                : new FailureExpression(text, type, policy.name(), ExpressionContext.of(beans));
+        misfit = parsed == null ? null : misfit(parsed.fit(), isOwn);
+        if (isOwn && misfit != null) {
+            throw new IllegalArgumentException("its failureExpression " + text + " does not fit its return type: "
+                    + misfit + ". Correct it, or write \"none\" if the method never returns a failure");
+        }
+        expression = misfit == null ? parsed : null;
+        boolean hasSetting = text != null && misfit == null;
+        successes = !applies ? Successes.NOT_ASKED
+                : hasSetting || needsNoExpression(method, text != null) ? Successes.DECLARED : Successes.UNDECLARED;
+    }
+
+    /** Returns whether a success without a visible write would run again. */
+    boolean needsExpression() {
+        return successes == Successes.UNDECLARED && !(isController && returnsNothing() && !writesOwnResponse);
+    }
+
+    /** Returns the attribute that the method should get, with the reason if the general setting does not serve. */
+    String advice() {
+        return "failureExpression = \"" + FailureExpression.example(type) + "\""
+                + (misfit == null || returnsNothing() ? "" : " (the general expression does not fit: " + misfit + ")");
+    }
+
+    /** Judges a value before it is rendered. Only its response can still make it a failure. */
+    boolean maySucceed(Object value, Invocation invocation, boolean hasSuccessfulCall) {
+        boolean isKnown = switch (successes) {
+            case NOT_ASKED -> false;
+            case UNDECLARED -> hasSuccessfulCall || isController && isEmpty(value);
+            case DECLARED -> expression == null || !expression.isFailure(value);
+        };
+        return isKnown && !isFailureForEveryone(value, invocation);
+    }
+
+    /** {@code stored} is the rendered response or the encoded value. */
+    boolean isSuccess(Object value, Response stored, Invocation invocation, boolean hasSuccessfulCall) {
+        if (stored.status() >= 400 || !maySucceed(value, invocation, hasSuccessfulCall)) {
+            return false;
+        }
+        if (successes == Successes.DECLARED || hasSuccessfulCall) {
+            return true;
+        }
+        // Advice may wrap the missing value of a void method, which still has no way to report a failure.
+        boolean isRendered = stored.header(ControllerExchange.STORED_AS_HTTP) != null;
+        boolean isEmpty = isRendered ? stored.body().length == 0 || returnsNothing() && !writesOwnResponse
+                : !writesOwnResponse;
+        return isEmpty && Math.max(stored.status(), statusBeforeRendering(value, invocation)) < 300;
+    }
+
+    private String misfit(ExpressionFit fit, boolean isOwn) {
+        if (returnsNothing()) {
+            return "it returns no value";
+        }
+        return fit.problem() != null || isOwn || fit.isCertain() ? fit.problem()
+                : "the declared type does not show what a value contains";
+    }
+
+    private boolean needsNoExpression(ProtectedMethod method, boolean hasGeneralSetting) {
+        boolean isListener = method.kind() == MethodKind.LISTENER
+                || method.hasAnnotation("org.springframework.context.event.EventListener");
+        boolean usesNewRule = hasGeneralSetting || method.has(Behaviour.REQUIRES_FAILURE_EXPRESSION);
+        return returnsNothing() ? isListener || usesNewRule
+                : usesNewRule && ListenerResults.acknowledgment(type.toClass()) != null;
+    }
+
+    private boolean returnsNothing() {
+        return NO_VALUE.contains(FailureExpression.bodyOf(type).toClass().getName());
+    }
+
+    private boolean isEmpty(Object value) {
+        Object body = HttpValues.bodyOf(value);
+        return returnsNothing() || body == null || "".equals(body);
+    }
+
+    private static boolean isFailureForEveryone(Object value, Invocation invocation) {
+        return statusBeforeRendering(value, invocation) >= 400 || ListenerResults.asksForRedelivery(value)
+                || Arrays.stream(invocation.arguments()).anyMatch(one -> one instanceof Errors form && form.hasErrors());
+    }
+
+    private static int statusBeforeRendering(Object value, Invocation invocation) {
+        int own = HttpValues.statusOfValue(value);
+        return own != 0 || invocation.exchange() == null ? own : invocation.exchange().status();
+    }
+}
