@@ -2,6 +2,7 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.web.HttpValues;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.apache.commons.logging.Log;
@@ -47,6 +48,7 @@ final class FailureExpression {
     /** Returns a likely expression for a type, for a message. */
     static String example(ResolvableType type) {
         return Stream.of("!#result", "!#result.success", "#result.code != 200", "#result.code != '200'")
+                .filter(text -> !text.contains("success") || !Map.class.isAssignableFrom(bodyOf(type).toClass()))
                 .filter(text -> new ExpressionFit(parse(text).getAST(), bodyOf(type)).isCertain())
                 .findFirst().orElse(NONE);
     }

@@ -190,7 +190,7 @@ final class OperationPolicy {
             boolean replacedByBean = namesBean(key, requested(key))
                     || KEY_SOURCES.contains(key) && all.containsKey("own-key");
             if (!replacedByBean && !namesBean(key, value) && !key.startsWith(BusinessFields.PREFIX)
-                    && !key.equals(EFFECTS)) {
+                    && !key.equals(EFFECTS) && !key.equals(FailureExpression.SETTING)) {
                 all.put(key, key + "=" + value);
             }
         });
