@@ -245,7 +245,7 @@ Result<ActionResult> Admin::purge(const Action& action) const {
     if (!needed) return needed.error();
     if (*needed)
         return admin::invalid(admin::step_is_needed,
-                              "to correct its value, settle the step again; to end the request, settle the request");
+                              "to change its outcome or value, settle the step; to end the request, settle the request");
     runtime::RecordTarget target = change->target();
     if (auto added = admin::add_lock_service(*state_, change->fleet, change->operation, change->found.table, target);
         !added)

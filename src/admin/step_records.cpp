@@ -157,7 +157,7 @@ Result<bool> is_correctable(Admin::State& state, const Fleet& fleet, const Recor
 }
 
 Result<bool> is_needed_by_request(const Fleet& fleet, const RecordView& view) {
-    if (!view.parent || !is_terminal(view.record.status)) return false;
+    if (!view.parent) return false;
     const auto found = find_live(fleet, view.parent->trace_id);
     if (!found) return found.error();
     if (!*found || is_final((*found)->view.record.status)) return false;

@@ -16,9 +16,9 @@ Result<bool> was_settled_by_hand(Admin::State& state, const RecordView& step);
 /// See `StepParent::correctable`.
 Result<bool> is_correctable(Admin::State& state, const Fleet& fleet, const RecordView& step);
 
-/// True for a step with a result whose request may still resume. Without this record, the step would run again.
+/// True for a step whose request may still resume. Without this record, the outcome of the step would be unknown.
 Result<bool> is_needed_by_request(const Fleet& fleet, const RecordView& view);
 
-inline constexpr const char* step_is_needed = "the record is a finished step of a request that is not finished";
+inline constexpr const char* step_is_needed = "the record is a step of a request that is not finished";
 
 }  // namespace nebis::admin

@@ -119,7 +119,7 @@ class Steps(Checkouts, StoresTest):
         self.nebis("records", "settle", request["id"], "--did-not-happen", *REASON, "--config", config, code=2,
                    error="the finished ones would run again")
         self.nebis("records", "purge", request["progress"]["steps"][0]["id"], *REASON, "--config", config, code=2,
-                   error="a finished step of a request that is not finished")
+                   error="a step of a request that is not finished")
         self.run_program(NEBIS, "records", "purge", "--operation", "checkout.reserve", "--confirm", "2", "--reason",
                          "tidy", "--config", config)
         self.assertEqual(len(self.records(config, "--operation", "checkout.reserve")), 3)

@@ -172,11 +172,11 @@ Result<StepRun::Found> ResumePart::read_step(payload::JournalEntry& entry) const
     if (record && is_final(record->status)) {
         entry.state = entry_state_of(record->status);
         if (abandoned && record->response) found.response = *std::move(record->response);
-    } else if (had_result || (!record && time_kept(state_->record, stored, state_->record.now).count() <= 0)) {
+    } else if (had_result || (!record && entry.kind != StepKind::lookup)) {
         entry.state = EntryState::finished;  // so that it never runs again without a decision
         found.lost = true;
-    } else if (step && (!record || rule_out_commit(*step, *record, deadline))) {
-        entry.state = EntryState::failed;  // without a record, an operator has purged it
+    } else if (!record || (step && rule_out_commit(*step, *record, deadline))) {
+        entry.state = EntryState::failed;
     }
     return found;
 }

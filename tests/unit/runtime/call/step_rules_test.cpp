@@ -287,6 +287,20 @@ TEST_F(StepRules, a_finished_step_whose_record_is_gone_never_runs_again) {
     EXPECT_THAT(effects_, ElementsAre("repeated", "ship"));
 }
 
+TEST_F(StepRules, a_started_step_whose_record_is_gone_is_held_unless_it_is_a_lookup) {
+    for (const std::string step : {"price", "bankA"}) {
+        interrupt(step, StepFault::in);
+        run(line({"price", "bankA", "ship"}));
+        const Record lost = stored(trace_ids_.at(step));
+        const auto session = store_->open(runtime::admin_deadline()).value();
+        ASSERT_TRUE(session->purge(lost.trace_id, lost.version, runtime::admin_deadline()).value());
+    }
+    EXPECT_EQ(run(line({"price", "bankA", "ship"})), "outcome-unknown");
+    settle("bankA", Resolution::Kind::happened);
+    EXPECT_EQ(run(line({"price", "bankA", "ship"})), "done");
+    EXPECT_THAT(effects_, ElementsAre("price", "price", "bankA", "ship"));
+}
+
 TEST_F(StepRules, a_value_that_was_not_stored_stops_the_request) {
     deploy("defaults: 0.5, max-response-bytes: 4");
     interrupt("reserve");
