@@ -277,10 +277,18 @@ private:
 
     void note_step_claim(const RowChange& change) {
         if (!key_.is_step) return;
-        restores_step_ = !change.before && &change != &key_.rows.front() && !tokens_.contains(change.after->version);
+        const bool had_record = &change != &key_.rows.front() || !key_.forgotten.claims.empty();
+        restores_step_ = !change.before && had_record && !tokens_.contains(change.after->version);
         repeats_unknown_step_ = key_.at_least_once && change.before && !is_final(change.before->status);
     }
     bool needs_fault_to_be_unknown() const { return key_.steps.empty() && !restores_step_ && !repeats_unknown_step_; }
+
+    /// A failover has brought an earlier attempt back, and its resolver finds the effect of the forgotten one.
+    bool has_only_later_forgotten_effects(const RowState& now) const {
+        return std::ranges::all_of(tokens_, [&](std::uint64_t token) {
+            return token > now.version && key_.forgotten.claims.contains(token);
+        });
+    }
 
     /// What a final status says about the effect of its attempt.
     void conclusion(const RowState& now) {
@@ -289,7 +297,7 @@ private:
             if (key_.fenced ? key_.effects.empty() : !protected_effect_) {
                 violation(2, "the row says SUCCESS, but there is no effect");
             } else if ((key_.atomic || !key_.fenced) && key_.steps.empty() && !tokens_.empty() &&
-                       !tokens_.contains(now.version) && !restores_step_) {
+                       !tokens_.contains(now.version) && !restores_step_ && !has_only_later_forgotten_effects(now)) {
                 violation(7, "version " + std::to_string(now.version) +
                                  " is recorded as success, but the effect is that of version " +
                                  std::to_string(*tokens_.begin()));

@@ -50,6 +50,23 @@ TEST(CheckerOfSteps, a_deleted_step_may_return_as_unknown_unless_it_runs) {
     EXPECT_FALSE(check(history, {}).empty());
 }
 
+TEST(CheckerOfSteps, a_step_that_a_failover_lost_may_return_as_unknown) {
+    KeyHistory history = two_attempts(RecordStatus::rejected, true);
+    history.rows.erase(history.rows.begin(), history.rows.begin() + 3);
+    EXPECT_FALSE(check(history, {}).empty());
+    history.forgotten.claims.insert(1);
+    EXPECT_TRUE(check(history, {}).empty());
+}
+
+TEST(CheckerOfSteps, a_success_may_stand_for_a_later_attempt_only_if_a_failover_lost_that) {
+    KeyHistory history = two_attempts(RecordStatus::success, false);
+    history.rows.resize(2);
+    history.effects.push_back({.logical = "~10~", .token = 2});
+    EXPECT_FALSE(check(history, {}).empty());
+    history.forgotten.claims.insert(2);
+    EXPECT_TRUE(check(history, {}).empty());
+}
+
 TEST(CheckerOfSteps, only_the_repeat_of_an_unknown_step_stays_unknown_without_a_fault) {
     for (const RecordStatus first_end : {RecordStatus::unknown, RecordStatus::fail}) {
         KeyHistory history = two_attempts(first_end, false);

@@ -82,13 +82,14 @@ void mark_as_inner(const std::exception_ptr& failure) {
 bool came_from_inner_call(const std::exception_ptr& failure, std::string_view operation,
                           std::chrono::steady_clock::time_point handler_started) noexcept {
     const std::size_t name = std::hash<std::string_view>()(operation);
+    const auto now = std::chrono::steady_clock::now();
     auto& marks = base::process_wide<FailureMarks>();
     const std::lock_guard lock(marks.mutex);
     try {
         const auto [mark, added] = mark_of(marks, failure);
         if (!added && (mark.operation != name || mark.ended > handler_started)) return true;
         mark.operation = name;
-        mark.ended = std::chrono::steady_clock::now();
+        mark.ended = now;
         return false;
     } catch (const std::bad_alloc&) {
         return false;  // only a new mark needs memory

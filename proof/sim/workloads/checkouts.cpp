@@ -78,6 +78,7 @@ const Workload checkouts_in_steps{
     .handler = nullptr,
     .promise = [](proof::KeyHistory& history) { history.steps = step_names; },
     .truth = cancel_if_old,
+    .trips = 5,
     .step_policy = [](World& world, Policy& policy) { workload_of_step(policy.operation).policy(world, policy); },
     .handler_with_steps = check_out};
 
