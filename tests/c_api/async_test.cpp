@@ -174,6 +174,23 @@ TEST_P(CAsync, cancelling_before_or_after_the_claim_frees_the_key) {
     }
 }
 
+TEST_P(CAsync, waiting_duplicates_run_one_at_a_time_after_a_failure_without_an_effect) {
+    const Program program = open();
+    const EventLoop loop, other_loop;
+    const Call first = loop.ready(waiting(program), "1");
+    const Call second = other_loop.begin(waiting(program), "1"), third = other_loop.begin(waiting(program), "1");
+    ASSERT_TRUE(has_waiting(program, 2));
+    finish_async(first.get(), result("the form has errors", NEBIS_NOT_EXECUTED));
+    nebis_call* const next = other_loop.next();
+    const bool second_runs = next == second.get();
+    ASSERT_TRUE(runs(second_runs ? second : third));
+    ASSERT_TRUE(has_waiting(program, 1));
+    finish_async(next, result("paid"));
+    other_loop.next();
+    other_loop.next();
+    EXPECT_EQ(text(answer(second_runs ? third : second).response.body), "paid");
+}
+
 TEST_P(CAsync, a_waiting_duplicate_takes_over_a_cancelled_claim) {
     const Program program = open();
     const EventLoop loop, other_loop;

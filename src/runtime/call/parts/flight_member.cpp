@@ -2,6 +2,7 @@
 #include "runtime/call/parts/flight_member.hpp"
 
 #include "base/coverage_point.hpp"
+#include "runtime/attempt/foreign_exception.hpp"
 #include "runtime/attempt/step_run.hpp"
 
 #include <vector>
@@ -14,6 +15,18 @@ std::shared_ptr<const FlightResult> static_result(FlightResult::Kind kind) noexc
     static const FlightResult running{FlightResult::Kind::running, {}, {}};
     static const FlightResult begin_again{FlightResult::Kind::begin_again, {}, {}};
     return {std::shared_ptr<const FlightResult>(), kind == FlightResult::Kind::running ? &running : &begin_again};
+}
+
+/// Such an exception only stands for the application's own exception or value, which a joiner cannot get.
+bool is_foreign(const std::exception_ptr& failure) {
+    try {
+        if (failure) std::rethrow_exception(failure);
+    } catch (const ForeignException&) {
+        return true;
+    } catch (...) {
+        return false;
+    }
+    return false;
 }
 
 }  // namespace
@@ -83,7 +96,8 @@ void FlightMember::abandon() {
 }
 
 /// Joiners share what the store reported about the key, and every recorded outcome. That includes FAIL, so that they do
-/// not all run again at once. They begin again if the leader never started, was fenced off or lost its caller.
+/// not all run again at once. They begin again if the leader never started, was fenced off or lost its caller, and
+/// after a failure in another language.
 ///
 /// A success, a rejection and "unavailable" are valid for every joiner. Any other state may have changed since the
 /// leader's query, and a client may already have seen the change.
@@ -98,7 +112,8 @@ FlightResult::Kind FlightMember::kind_of(const Answer& answer, protocol::Verdict
             if (!answer.recorded) return Kind::running;
             if (answered_as_ == RecordStatus::unknown)
                 return held && !ctx_.execution.steps ? Kind::dated_answer : Kind::begin_again;
-            return is_terminal(answered_as_) ? Kind::answer : Kind::dated_answer;
+            if (is_terminal(answered_as_)) return Kind::answer;
+            return is_foreign(answer.failure) ? Kind::begin_again : Kind::dated_answer;
         case Verdict::in_progress: return Kind::dated_busy;
         case Verdict::mismatch: return Kind::dated_answer;
         case Verdict::fenced_off:
