@@ -98,6 +98,51 @@ class MonoTest {
     }
 
     @Test
+    void aSuccessIsFinalAlthoughItsWriteIsNotSeen() {
+        work.body = Mono.just("no");
+        assertThat(outcome(payments.confirm(work.id))).isEqualTo("no");
+        work.body = Mono.defer(() -> Mono.fromFuture(insert.toFuture()));
+        assertThat(outcome(payments.confirm(work.id))).isEqualTo("paid");
+        assertThat(outcome(payments.confirm(work.id))).isEqualTo("paid");
+        assertThat(work.runs).hasValue(2);
+    }
+
+    @Test
+    void aRollbackFreesTheKeyOfASuccess() {
+        work.body = insert;
+        assertThat(outcome(transactions.transactional(payments.confirm(work.id).then(REFUSAL))))
+                .isEqualTo("balance too low");
+        work.body = Mono.just("nothing to write");
+        assertThat(outcome(transactions.transactional(payments.confirm(work.id).then(REFUSAL))))
+                .isEqualTo("balance too low");
+        assertThat(outcome(transactions.transactional(payments.confirm(work.id)))).isEqualTo("nothing to write");
+        assertThat(outcome(payments.confirm(work.id))).isEqualTo("nothing to write");
+        assertThat(work.runs).hasValue(3);
+    }
+
+    @Test
+    void aSuccessInItsOwnTransactionIsFinalWithoutAWrite() {
+        work.body = Mono.just("no");
+        assertThat(outcome(payments.confirmInTransaction(work.id))).isEqualTo("no");
+        work.body = Mono.just("nothing to write");
+        assertThat(outcome(payments.confirmInTransaction(work.id))).isEqualTo("nothing to write");
+        assertThat(outcome(payments.confirmInTransaction(work.id))).isEqualTo("nothing to write");
+        assertThat(work.runs).hasValue(2);
+    }
+
+    @Test
+    void aRollbackFreesAnExternalKeyOnlyBeforeTheMark() {
+        work.body = insert.then(REFUSAL);
+        assertThat(outcome(payments.bookAndSend(work.id))).isEqualTo("balance too low");
+        work.body = Mono.deferContextual(context -> {
+            context.get(IdempotentContext.class).markEffectStart();
+            return insert.then(REFUSAL);
+        });
+        assertThat(retryAfterRefusal(payments.bookAndSend(work.id))).isEqualTo("outcome-unknown");
+        assertThat(work.runs).hasValue(2);
+    }
+
+    @Test
     void aDatabaseMethodsExceptionAfterACommitIsFinal() {
         work.body = insert.then(REFUSAL);
         assertThat(retryAfterRefusal(payments.book(work.id))).isEqualTo("balance too low");

@@ -57,6 +57,23 @@ class Payments {
         return Work.run(id);
     }
 
+    @Idempotent(effects = "database", keyExpression = "#id", scope = "public", failureExpression = "#result == 'no'")
+    public Mono<String> confirm(String id) {
+        return Work.run(id);
+    }
+
+    @Idempotent(effects = "database", keyExpression = "#id", scope = "public", failureExpression = "#result == 'no'")
+    @Transactional
+    public Mono<String> confirmInTransaction(String id) {
+        return Work.run(id);
+    }
+
+    @Idempotent(effects = "external", keyExpression = "#id", scope = "public", marksEffectStart = true)
+    @Transactional
+    public Mono<String> bookAndSend(String id) {
+        return Work.run(id);
+    }
+
     @Idempotent(effects = "external", keyExpression = "#id", scope = "public")
     public Mono<String> charge(String id) {
         return Work.run(id);

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.applications;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.nebis.example.admin.R;
+import io.nebis.jni.NativeEngine;
+import io.nebis.spring.Idempotent;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** What start-up makes of {@code failure-expression}. */
+@ExtendWith(OutputCaptureExtension.class)
+class FailureDeclarationsTest {
+    private static final String GENERAL = "nebis.idempotent.failure-expression=#result.code != 200";
+    private static final String ENFORCED = "nebis.idempotent.defaults=0.5";
+
+    static class Shop {
+        @Idempotent(bizType = "order", effects = "database", window = "1h")
+        public R<String> order(String id, boolean works) {
+            return works ? R.ok(App.unique()) : R.fail(App.unique());
+        }
+
+        @Idempotent(bizType = "view", effects = "database", window = "1h")
+        public String view(String id) {
+            return App.unique();
+        }
+
+        @Idempotent(bizType = "note", effects = "database", window = "1h")
+        public void note(String id) { }
+
+        @Idempotent(bizType = "charge", effects = "external", window = "1h")
+        public R<String> charge(String id) {
+            return R.fail(App.unique());
+        }
+    }
+
+    @Test
+    void earlierDefaultsWarnOnce(CapturedOutput log) {
+        try (App app = start(App.NEW_DEFAULTS)) {
+            assertThat(app.bean(NativeEngine.class).metrics().lines())
+                    .filteredOn(line -> line.endsWith("rule=\"requires_failure_expression\"} 1")).hasSize(3);
+        }
+        assertThat(log.getOut()).containsOnlyOnce("nebis.idempotent.failure-expression=none");
+    }
+
+    @Test
+    void aMethodThatTheGeneralExpressionDoesNotFitStopsTheStart() {
+        assertThatThrownBy(() -> start(ENFORCED, GENERAL))
+                .hasMessageContaining("failures: " + Shop.class.getName() + ".view().")
+                .hasMessageContaining("failureExpression = \"none\"").hasMessageContaining("no public 'code'");
+    }
+
+    @Test
+    void theGeneralExpressionServesOnlyDatabaseMethods() {
+        try (App app = start(ENFORCED, GENERAL, "nebis.idempotent.operations.view.failure-expression=none")) {
+            Shop shop = app.bean(Shop.class);
+            String id = App.unique();
+            assertThat(shop.order(id, false)).usingRecursiveComparison().isNotEqualTo(shop.order(id, false));
+            assertThat(shop.order(id, true)).usingRecursiveComparison().isEqualTo(shop.order(id, true));
+            assertThat(shop.view(id)).isEqualTo(shop.view(id));
+            assertThat(shop.charge(id)).usingRecursiveComparison().isEqualTo(shop.charge(id));
+        }
+    }
+
+    @Test
+    void anOwnExpressionThatCannotApplyStopsTheStart() {
+        assertThatThrownBy(() -> start("nebis.idempotent.operations.order.failure-expression=#result.status != 200"))
+                .hasMessageContaining("R has no public 'status'");
+        assertThatThrownBy(() -> start("nebis.idempotent.operations.charge.failure-expression=none"))
+                .hasMessageContaining("call markNotExecuted()");
+    }
+
+    private static App start(String... properties) {
+        return App.start(List.of(Shop.class), properties);
+    }
+}
