@@ -44,6 +44,15 @@ public interface IdempotentContext {
     default void markEffectStart() { }
 
     /**
+     * Runs work whose writes are no effect of this attempt, such as a log row, so that a retry may still run and write
+     * it again. That covers only what the work itself commits, as with {@code REQUIRES_NEW} or without a transaction.
+     * What it writes in a transaction that stays open still counts. A Mono uses {@code IdempotentMonos.withoutEffect}.
+     */
+    default void withoutEffect(Runnable work) {
+        work.run();
+    }
+
+    /**
      * Returns an executor whose tasks may call this request's steps. Wait for them before the request's method returns.
      * Steps that run at the same time need {@code kind = "independent"}.
      */

@@ -16,7 +16,7 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.ResultRules;
 import io.nebis.spring.effects.Returned;
 import io.nebis.spring.effects.Verdict;
-import io.nebis.spring.effects.Writes;
+import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
 import io.nebis.spring.web.UnfinishedRequest;
@@ -37,13 +37,16 @@ final class AttemptResults {
 
     private static final ResultRules BEFORE_EFFECT = new BeforeEffectRules();
 
-    /** With {@code beforeEffect}, the verdict holds only as long as the method's outside effect has not started. */
-    private record Provisional(Result result, Verdict verdict, boolean beforeEffect) { }
+    /**
+     * With {@code beforeEffect}, the verdict holds only as long as the method's outside effect has not started.
+     * {@code keepsValue} is false for an exception or a rollback.
+     */
+    private record Provisional(Result result, Verdict verdict, boolean beforeEffect, boolean keepsValue) { }
 
     private final ProtectedMethod method;
     private final OutsideEffects outside;
     private final Invocation invocation;
-    private final Supplier<Writes> writes;
+    private final AttemptWrites writes;
     /** Null unless the method is a step. */
     private final StepCall stepCall;
     /** Null unless the method has steps. */
@@ -57,11 +60,11 @@ final class AttemptResults {
     private volatile Throwable thrown;
     private volatile Throwable nestedFailure;
 
-    /** {@code writes} is asked only if the method's writes are watched. */
-    AttemptResults(ProtectedMethod method, Invocation invocation, Supplier<Writes> writes) {
+    /** {@code watch} may be null, and is asked only if the method's writes are watched. */
+    AttemptResults(ProtectedMethod method, Invocation invocation, WriteWatch watch) {
         this.method = method;
         this.invocation = invocation;
-        this.writes = method.contract().watchesWrites() ? writes : () -> Writes.UNWATCHED;
+        writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
         outside = new OutsideEffects(method);
         stepCall = invocation.stepCall();
         steps = method.steps().isEmpty() ? null : new CalledSteps();
@@ -125,7 +128,7 @@ final class AttemptResults {
     /** The method's value or, if it is not null, its exception has been recorded and goes to the caller. */
     void delivering(NativeCall call, Throwable failure) {
         if (stepCall != null) {
-            stepCall.ran(call.answer(), failure, writes.get());
+            stepCall.ran(call.answer(), failure, writes.current());
         } else if (failure != null) {
             method.answers().noteOwnFailure(failure, call, invocation);
         }
@@ -185,7 +188,7 @@ final class AttemptResults {
             returned = method.successRule().isSuccess(value, success.response(), invocation,
                     outside.hasSuccessfulCall()) ? Returned.SUCCESS : Returned.POSSIBLE_FAILURE;
         }
-        return decide(success, rules -> rules.ofValue(value, success.response(), returned));
+        return decide(success, rules -> rules.ofValue(value, success.response(), returned), true);
     }
 
     Result ofFailure(Throwable failure) {
@@ -236,8 +239,18 @@ final class AttemptResults {
         return carrying(Result.failed(Certainty.NOT_EXECUTED, "the method was not called"), () -> success(value));
     }
 
+    /** Returns whether it matters if the attempt has written. A step also tells its request if it has not. */
+    boolean dependsOnWrites(Result result) {
+        Provisional made = provisional.get(result);
+        return made != null && (made.verdict().dependsOnWrites()
+                || stepCall != null && made.keepsValue() && method.effects() == DeclaredEffects.DATABASE);
+    }
+
     /** Returns the final form of a result, by what the attempt has written until now. */
     Result review(Result result) {
+        if (dependsOnWrites(result)) {
+            writes.resolveDoubts();
+        }
         Provisional made = provisional.get(result);
         Result reviewed = made == null ? result : with(certaintyOf(made), made.result());
         if (stepCall != null) {
@@ -252,12 +265,17 @@ final class AttemptResults {
     }
 
     private Certainty certaintyOf(Provisional made) {
-        Certainty certainty = made.verdict().given(writes.get());
+        Certainty certainty = made.keepsValue() ? made.verdict().given(writes.current())
+                : writes.judgeFailure(made.verdict());
         boolean hasStartedSince = certainty == Certainty.NOT_EXECUTED && made.beforeEffect() && !outside.ruleOut();
         return hasStartedSince ? Certainty.UNKNOWN : certainty;
     }
 
-    private Result decide(Result result, Function<ResultRules, Verdict> byRules) {
+    private Result decide(Result failure, Function<ResultRules, Verdict> byRules) {
+        return decide(failure, byRules, false);
+    }
+
+    private Result decide(Result result, Function<ResultRules, Verdict> byRules, boolean keepsValue) {
         boolean beforeEffect = outside.isBeforeEffect();
         Verdict verdict = markedNotExecuted ? NOT_EXECUTED
                 : byRules.apply(beforeEffect ? BEFORE_EFFECT : method.contract().rules());
@@ -265,7 +283,7 @@ final class AttemptResults {
             verdict = Verdict.always(Certainty.UNKNOWN);
         }
         Result made = with(verdict.unwatched(), result);
-        provisional.put(made, new Provisional(result, verdict, beforeEffect));
+        provisional.put(made, new Provisional(result, verdict, beforeEffect, keepsValue));
         return made;
     }
 

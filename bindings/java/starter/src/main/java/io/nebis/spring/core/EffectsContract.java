@@ -4,6 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.Behaviour;
 import io.nebis.spring.effects.DatabaseRules;
 import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.ExternalRules;
 import io.nebis.spring.effects.R2dbcWatcher;
 import io.nebis.spring.effects.ResultRules;
@@ -16,7 +17,7 @@ import java.util.List;
  *
  * @param watchesWrites an attempt's writes are watched, and all of them can be seen
  */
-record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watchesWrites) {
+record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watchesWrites, DoubtResolver resolver) {
     /** Throws if the method promises to change only rows, and those cannot be watched. */
     static void check(IdempotentMethod method, Collaborators shared) {
         String obstacle = method.effects() == DeclaredEffects.DATABASE ? obstacle(method, shared) : null;
@@ -30,14 +31,15 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
     }
 
     static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
+        DoubtResolver resolver = shared.beans().getBean(DoubtResolver.class);
         return switch (policy.effects()) {
-            case DATABASE -> new EffectsContract(policy.effects(), new DatabaseRules(method.isStep()), true);
+            case DATABASE -> new EffectsContract(policy.effects(), new DatabaseRules(method.isStep()), true, resolver);
             // The watch shows whether a rollback of the caller's transaction would lose rows of this method.
             case EXTERNAL -> new EffectsContract(policy.effects(),
                     policy.steps().isEmpty() ? new ExternalRules()
                             : new StepRequestRules(policy.has(Behaviour.ENFORCES_STEP_RULES)),
-                    obstacle(method, shared) == null);
-            case UNDECLARED -> guessed(method, policy, shared);
+                    obstacle(method, shared) == null, resolver);
+            case UNDECLARED -> guessed(method, policy, shared, resolver);
         };
     }
 
@@ -53,13 +55,15 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
         }
     }
 
-    private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
+    private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared,
+            DoubtResolver resolver) {
         // These settings say that the method has effects which Nebis cannot see.
         boolean onlyRows = policy.has(Behaviour.RETRIES_UNCOMMITTED_FAILURES)
                 && !"execute".equalsIgnoreCase(policy.requested("mode")) && policy.requested("unlisted") == null
                 && !"ask".equals(method.operation().setting("on-unknown"));
         return new EffectsContract(DeclaredEffects.UNDECLARED, new GuessedRules(method.operation(), onlyRows),
-                onlyRows && List.of("execute", "atomic").contains(method.mode()) && seesAllWrites(method, shared));
+                onlyRows && List.of("execute", "atomic").contains(method.mode()) && seesAllWrites(method, shared),
+                resolver);
     }
 
     private static boolean seesAllWrites(IdempotentMethod method, Collaborators shared) {

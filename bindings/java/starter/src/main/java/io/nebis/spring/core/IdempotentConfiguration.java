@@ -5,6 +5,7 @@ import io.nebis.spring.IdempotentRecords;
 import io.nebis.spring.IdempotentTokenService;
 import io.nebis.spring.boot.NebisSettingsCustomizer;
 import io.nebis.spring.effects.DataSourceWatcher;
+import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
 import io.nebis.spring.reactive.RequestFilter;
 import io.nebis.spring.reactive.WebFluxAdapter;
@@ -76,6 +77,12 @@ public class IdempotentConfiguration {
     @ConditionalOnClass(name = "reactor.core.publisher.Mono")
     static MonoAdvicePostProcessor nebisMonoPostProcessor(ProtectedMethods methods) {
         return new MonoAdvicePostProcessor(methods);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static DoubtResolver nebisDoubtResolver(ConfigurableListableBeanFactory beans, Environment environment) {
+        return new DoubtResolver(beans, environment);
     }
 
     @Bean

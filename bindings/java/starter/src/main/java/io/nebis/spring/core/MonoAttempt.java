@@ -12,10 +12,12 @@ import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
+import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.reactive.ReactiveTransactions;
 import io.nebis.spring.support.CallingAttempt;
+import io.nebis.spring.support.ReactiveAttempt;
 import io.nebis.spring.web.ControllerExchange;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +33,7 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** A subscription that has claimed its key. It runs the method's Mono to its end, even if the subscriber cancels. */
-final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt {
+final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt, ReactiveAttempt {
     private static final Log LOG = LogFactory.getLog(MonoAttempt.class);
 
     private final MonoCall subscription;
@@ -61,8 +63,9 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
         method = subscription.method();
         invocation = subscription.invocation();
         attempt = call.call().attempt();
-        effects = new ReactiveEffects(subscription.context().getOrDefault(ReactiveEffects.class, null));
-        results = new AttemptResults(method, invocation, effects::writes);
+        effects = new ReactiveEffects(subscription.context().getOrDefault(ReactiveEffects.class, null),
+                method.contract().resolver());
+        results = new AttemptResults(method, invocation, effects);
         exchange = method.stored().storesResponses() ? invocation.exchange() : null;
     }
 
@@ -127,6 +130,11 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
     }
 
     @Override
+    public Context withoutEffect(Context context) {
+        return context.put(ReactiveEffects.class, context.getOrDefault(ReactiveEffects.class, effects).withoutEffect());
+    }
+
+    @Override
     public void markEffectStart() {
         results.outsideEffects().markStart();
     }
@@ -169,9 +177,19 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
             subscribed = true;
             results.outsideEffects().enteredFrom(subscription.context().getOrDefault(IdempotentContext.class, null));
             results.starting();
-            return ended ? late : watchTransaction().then(work).doOnSuccess(value -> method.reach(StepFault.IN));
+            return ended ? late : watchTransaction().flatMap(active -> active ? resolvingDoubts(work) : work)
+                    .doOnSuccess(value -> method.reach(StepFault.IN));
         }).doOnError(results::threw).doOnTerminate(running::decrementAndGet)
                 .contextWrite(context -> context.put(ReactiveEffects.class, effects));
+    }
+
+    /** PostgreSQL can tell most while the transaction is open. */
+    private Mono<Object> resolvingDoubts(Mono<Object> work) {
+        if (method.effects() != DeclaredEffects.DATABASE) {
+            return work;
+        }
+        return work.singleOptional().flatMap(value -> results.maySucceed(value.orElse(null)) ? Mono.justOrEmpty(value)
+                : effects.resolveDoubtsLater().then(Mono.justOrEmpty(value)));
     }
 
     /** A caller's transaction ends only when the record is stored, so that an immediate retry finds it. */
@@ -241,7 +259,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
 
     /** Records the result, reads the answer, and closes the call whatever fails. */
     private <T> CompletableFuture<T> finish(Supplier<Result> result, Supplier<T> readAnswer) {
-        return CompletableFuture.completedFuture(result).thenCompose(made -> call.finish(results.review(made.get())))
+        return CompletableFuture.completedFuture(result).thenApply(Supplier::get).thenCompose(this::review)
+                .thenCompose(call::finish)
                 .thenApplyAsync(finished -> readAnswer.get(), subscription::resume).whenComplete((answer, failure) -> {
                     if (failure != null) {
                         LOG.error("Operation '" + method.name() + "': the result could not be recorded", failure);
@@ -249,6 +268,12 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
                     call.close();
                     closed.complete(null);
                 });
+    }
+
+    private CompletableFuture<Result> review(Result result) {
+        boolean matters = method.contract().watchesWrites() && results.dependsOnWrites(result);
+        return (matters ? effects.resolveDoubtsLater() : Mono.<Void>empty()).toFuture()
+                .thenApply(resolved -> results.review(result));
     }
 
     private Result resultOf(Object value, Throwable failure, Supplier<Result> success) {

@@ -6,7 +6,6 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.caller.RecordedCaller;
-import io.nebis.spring.effects.Writes;
 import io.nebis.spring.web.InboundRequest;
 import java.util.Arrays;
 import java.util.Collections;
@@ -44,8 +43,7 @@ final class ResumedAttempt extends BackgroundAttempt {
         List<Object> advice = inner.getInterceptorsAndDynamicInterceptionAdvice(method.method(), method.targetClass());
         target = new ReflectiveMethodInvocation(proxy, AopProxyUtils.getSingletonTarget(proxy), method.method(),
                 arguments, method.targetClass(), advice) { };
-        results = new AttemptResults(method, new Invocation(method, target, InboundRequest.NONE, null, false),
-                () -> Writes.UNWATCHED);
+        results = new AttemptResults(method, new Invocation(method, target, InboundRequest.NONE, null, false), null);
     }
 
     /** Waits for the method's result, and finishes the call. Returns the method's exception, or null. */

@@ -60,8 +60,9 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         this.call = call;
         this.invocation = invocation;
         this.inner = inner;
-        effects = method.contract().watchesWrites() ? new Effects(method.effects().isDeclared()) : null;
-        results = new AttemptResults(method, invocation, () -> effects.writes());
+        effects = method.contract().watchesWrites()
+                ? new Effects(method.effects().isDeclared(), method.contract().resolver()) : null;
+        results = new AttemptResults(method, invocation, effects);
         exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
     }
 
@@ -342,6 +343,15 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     @Override
     public void markNotExecuted() {
         results.markNotExecuted();
+    }
+
+    @Override
+    public void withoutEffect(Runnable work) {
+        if (effects != null && effects.watchesThisThread()) {
+            effects.withoutEffect(work);
+        } else {
+            work.run();
+        }
     }
 
     @Override

@@ -6,15 +6,20 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Watches what one attempt writes to the application's databases, including the attempts nested in it. */
-public final class Effects {
+public final class Effects implements WriteWatch {
     private static final ThreadLocal<Effects> CURRENT = new ThreadLocal<>();
 
     /** The method declares its effects, so only its own writes count, and all connections are watched. */
     private final boolean declared;
     /** The transactions that have no watched connection. */
     private final Map<Object, Write> transactions = new IdentityHashMap<>(1);
+    private final DoubtResolver resolver;
+    private final Doubts doubts;
+    /** Identifies the outermost running call of {@link #withoutEffect}, or is null. */
+    private volatile Object exemption;
     private volatile Effects outer;
     private volatile boolean ignoring;
     private int openWrites;
@@ -25,26 +30,60 @@ public final class Effects {
     private boolean connectionOpened;
 
     /** Statements of one transaction, whose end is not known yet. */
-    static final class Write {
+    static final class Write implements Doubts.Transaction {
+        /** The attempt that ran them, and then its callers. */
         private final List<Effects> attempts;
+        private final boolean certain;
+        /** The index of the first attempt that was in {@link #withoutEffect}, or the number of attempts. */
+        private final int firstExempt;
+        private final Object exemption;
+        private volatile boolean endedExempt;
+        /** Null while the transaction is open. */
+        private volatile Writes ending;
 
-        private Write(List<Effects> attempts) {
+        private Write(List<Effects> attempts, boolean certain) {
             this.attempts = attempts;
+            this.certain = certain;
+            firstExempt = (int) attempts.stream().takeWhile(effects -> effects.exemption == null).count();
+            exemption = firstExempt < attempts.size() ? attempts.get(firstExempt).exemption : null;
         }
 
-        boolean isBy(Effects effects) {
-            return !attempts.isEmpty() && attempts.get(0) == effects;
+        boolean isBy(Effects effects, boolean isCertain) {
+            return attempts.get(0) == effects && certain == isCertain;
+        }
+
+        @Override
+        public boolean isOpen() {
+            return ending == null;
+        }
+
+        /** Notes one of the statements, if they are not certain. */
+        void add(Doubt doubt) {
+            for (int i = 0; i < attempts.size(); i++) {
+                int index = i;
+                attempts.get(i).doubts.add(new Doubts.Entry(doubt, isOpen() ? this : null, () -> endingFor(index)));
+            }
         }
 
         /** Call it once. {@link Writes#NONE} stands for a rollback. */
-        void end(Writes ending) {
-            attempts.forEach(effects -> effects.ended(ending));
+        void end(Writes how) {
+            endedExempt = exemption != null && attempts.get(firstExempt).exemption == exemption;
+            ending = how;
+            for (int i = 0; certain && i < attempts.size(); i++) {
+                attempts.get(i).ended(endingFor(i));
+            }
+        }
+
+        private Writes endingFor(int attempt) {
+            return isOpen() ? Writes.IN_DOUBT : endedExempt && attempt >= firstExempt ? Writes.NONE : ending;
         }
     }
 
     /** Creates a watch that has not started. */
-    public Effects(boolean declared) {
+    public Effects(boolean declared, DoubtResolver resolver) {
         this.declared = declared;
+        this.resolver = resolver;
+        doubts = new Doubts(resolver.readOnly());
     }
 
     /** Returns null if the thread is not watched. */
@@ -69,22 +108,47 @@ public final class Effects {
         return CURRENT.get() == this;
     }
 
-    /** Returns the present state. */
+    @Override
     public synchronized Writes writes() {
-        if (committed) {
-            return Writes.COMMITTED;
-        }
-        return inDoubt || inCallersTransaction || hasOpenWrites() ? Writes.IN_DOUBT : Writes.NONE;
+        Writes certain = certainWrites();
+        return certain == Writes.NONE && remainingDoubts().findAny().isPresent() ? Writes.POSSIBLE : certain;
     }
 
-    /** Returns whether a transaction that has not ended holds writes of this attempt. */
+    @Override
+    public synchronized Writes assumedWrites() {
+        return Doubts.assumed(remainingDoubts());
+    }
+
+    @Override
+    public synchronized List<String> doubtfulCalls() {
+        return doubts.unknownCalls(remainingDoubts());
+    }
+
+    /** Asks the databases about the statements that may have written, unless another one certainly has. */
+    @Override
+    public void resolveDoubts() {
+        JdbcInquiries.ask(decisiveDoubts(), resolver);
+    }
+
+    /** Returns whether a transaction that has not ended may hold writes of this attempt. */
     public synchronized boolean hasOpenWrites() {
-        return openWrites > 0 && !openWritesRollBack;
+        return openWrites > 0 && !openWritesRollBack || remainingDoubts().anyMatch(Doubts.Entry::isOpen);
+    }
+
+    /** Runs work whose writes do not count if their transaction both begins to write and ends within it. */
+    public void withoutEffect(Runnable work) {
+        Object before = exemption;
+        exemption = before != null ? before : new Object();
+        try {
+            work.run();
+        } finally {
+            exemption = before;
+        }
     }
 
     /** Notes that the attempt has started work that cannot be watched. */
     public void losesSight() {
-        wrote().end(Writes.IN_DOUBT);
+        wrote(true).end(Writes.IN_DOUBT);
     }
 
     /** The attempt runs in its caller's transaction, whose connection may not report to an undeclared method. */
@@ -120,17 +184,19 @@ public final class Effects {
         return ignoring;
     }
 
-    Write wrote() {
+    Write wrote(boolean certain) {
         List<Effects> attempts = new ArrayList<>(2);
         for (Effects effects = this; effects != null; effects = effects.outer) {
             attempts.add(effects);
-            effects.opened();
+            if (certain) {
+                effects.opened();
+            }
         }
-        return new Write(attempts);
+        return new Write(attempts, certain);
     }
 
     synchronized void began(Object transaction) {
-        transactions.put(transaction, wrote());
+        transactions.put(transaction, wrote(true));
     }
 
     synchronized void endTransaction(Object transaction, Writes ending) {
@@ -145,6 +211,22 @@ public final class Effects {
         boolean before = connectionOpened;
         connectionOpened = opened;
         return before;
+    }
+
+    private synchronized Writes certainWrites() {
+        if (committed) {
+            return Writes.COMMITTED;
+        }
+        return inDoubt || inCallersTransaction || openWrites > 0 && !openWritesRollBack ? Writes.IN_DOUBT : Writes.NONE;
+    }
+
+    private synchronized List<Doubts.Group> decisiveDoubts() {
+        return certainWrites() != Writes.NONE ? List.of()
+                : doubts.unsettled().stream().filter(group -> !(openWritesRollBack && group.isOpen())).toList();
+    }
+
+    private Stream<Doubts.Entry> remainingDoubts() {
+        return doubts.remaining().filter(entry -> !(openWritesRollBack && entry.isOpen()));
     }
 
     private synchronized void opened() {

@@ -15,10 +15,19 @@ final class OpenWrites {
     /** The writes from this index on are after every savepoint. */
     private int afterSavepoints;
 
-    void add(Effects effects) {
-        if (writes.size() <= afterSavepoints || !writes.get(writes.size() - 1).isBy(effects)) {
-            writes.add(effects.wrote());
+    /** Returns the entry for a statement. One that is not {@code certain} may have written nothing. */
+    Effects.Write add(Effects effects, boolean certain) {
+        for (int i = Math.max(afterSavepoints, writes.size() - 2); i < writes.size(); i++) {
+            if (writes.get(i).isBy(effects, certain)) {
+                return writes.get(i);
+            }
         }
+        writes.add(effects.wrote(certain));
+        return writes.get(writes.size() - 1);
+    }
+
+    boolean isEmpty() {
+        return writes.isEmpty();
     }
 
     void setSavepoint(Savepoint savepoint) {

@@ -70,8 +70,8 @@ public final class R2dbcWatcher implements BeanPostProcessor, Ordered {
         }
         ProxyFactory factory = new ProxyFactory(bean);
         factory.setProxyTargetClass(true);
-        factory.addAdvice((MethodInterceptor) call ->
-                "create".equals(call.getMethod().getName()) ? WatchedR2dbc.wrap(call.proceed()) : call.proceed());
+        factory.addAdvice((MethodInterceptor) call -> "create".equals(call.getMethod().getName())
+                ? WatchedR2dbc.wrap(bean, call.proceed()) : call.proceed());
         watched.add(name);
         return factory.getProxy(beans.getBeanClassLoader());
     }

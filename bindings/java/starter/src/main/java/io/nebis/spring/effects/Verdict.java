@@ -15,12 +15,17 @@ public record Verdict(Certainty unwatched, Certainty withoutWrites, Certainty af
         return new Verdict(unwatched, Certainty.NOT_EXECUTED, afterCommit, inDoubt);
     }
 
-    /** Applies the verdict. */
+    /** Returns whether a write would change the result. */
+    public boolean dependsOnWrites() {
+        return withoutWrites != afterCommit || withoutWrites != inDoubt;
+    }
+
+    /** Applies the verdict. A possible write counts as one that has committed, which keeps a value. */
     public Certainty given(Writes writes) {
         return switch (writes) {
             case UNWATCHED -> unwatched;
             case NONE -> withoutWrites;
-            case COMMITTED -> afterCommit;
+            case COMMITTED, POSSIBLE -> afterCommit;
             case IN_DOUBT -> inDoubt;
         };
     }

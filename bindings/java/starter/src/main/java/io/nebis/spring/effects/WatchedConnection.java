@@ -7,11 +7,10 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
-import java.sql.ResultSet;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.sql.Savepoint;
 import java.sql.Statement;
-import java.util.Arrays;
 import java.util.Objects;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -20,7 +19,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.DirectFieldAccessor;
 
 /** Reports a connection's writes, commits and rollbacks. It changes nothing that the application does. */
-final class WatchedConnection implements InvocationHandler {
+final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** Under {@code @DSTransactional}, this class ignores commit and rollback, and ends its inner connection later. */
     private static final String DYNAMIC = "com.baomidou.dynamic.datasource.tx.ConnectionProxy";
     private static final ClassValue<Class<?>[]> INTERFACES = new ClassValue<>() {
@@ -36,6 +35,15 @@ final class WatchedConnection implements InvocationHandler {
     /** The undeclared attempt that opened the connection, and is told of its writes on any thread; or null. */
     private final Effects opener;
     private final OpenWrites open = new OpenWrites();
+    /** These are null until a statement is watched. */
+    private SqlDialect dialect;
+    private String url;
+    /** The thread that last ran a watched statement. */
+    private volatile Thread user;
+    /** Nothing has run since the last commit or rollback. */
+    private boolean idle;
+    /** The application has an object through which it can begin a transaction unseen. */
+    private boolean unwrapped;
 
     private WatchedConnection(Connection target, Effects opener) {
         this.target = target;
@@ -82,14 +90,16 @@ final class WatchedConnection implements InvocationHandler {
         }
         Object result = call(proxy, target, method, arguments);
         if (result instanceof Statement statement && method.getReturnType().isInterface()) {
-            boolean updatable = arguments != null && Arrays.asList(arguments).contains(ResultSet.CONCUR_UPDATABLE);
-            return proxy(statement, new WatchedStatement(statement, proxy, sqlOf(arguments, null), updatable));
+            return proxy(statement, new WatchedStatement(this, statement, proxy, arguments));
         }
         switch (name) {
-            case "setSavepoint" -> open.setSavepoint((Savepoint) result);
+            case "setSavepoint" -> {
+                used();
+                open.setSavepoint((Savepoint) result);
+            }
             case "releaseSavepoint" -> open.releaseSavepoint((Savepoint) arguments[0]);
             case "rollback" -> open.rollBackTo((Savepoint) arguments[0]);
-            case "unwrap" -> assumeWrite();
+            case "unwrap" -> losesSight();
             default -> { }
         }
         return result;
@@ -101,9 +111,10 @@ final class WatchedConnection implements InvocationHandler {
         try {
             Object result = AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
             ending = Writes.COMMITTED;
+            idle = true;
             return result;
         } catch (SQLException failure) {
-            ending = SqlKind.wasRefused(failure.getSQLState(), failure.getErrorCode()) ? Writes.NONE : ending;
+            ending = SqlErrors.wasRefused(failure.getSQLState(), failure.getErrorCode()) ? Writes.NONE : ending;
             throw failure;
         } finally {
             open.end(ending);
@@ -114,6 +125,7 @@ final class WatchedConnection implements InvocationHandler {
     private void rollBack() throws SQLException {
         try {
             target.rollback();
+            idle = true;
         } catch (SQLException failure) {
             if (target.isClosed() || Objects.toString(failure.getSQLState(), "").startsWith("08")
                     || target.unwrap(Connection.class).isClosed()) {
@@ -124,26 +136,87 @@ final class WatchedConnection implements InvocationHandler {
         open.end(Writes.NONE);
     }
 
+    @Override
+    public SqlDialect dialect() {
+        identify();
+        return dialect;
+    }
+
+    @Override
+    public Object database() {
+        identify();
+        return url;
+    }
+
+    boolean isAutoCommit() throws SQLException {
+        return target.getAutoCommit();
+    }
+
+    /** Notes that a statement runs, whether or not it is watched. */
+    void used() {
+        idle = false;
+    }
+
+    /** Returns the connection if this thread still has it and the state of its transaction is known, or else null. */
+    Connection usableConnection() {
+        try {
+            return user == Thread.currentThread() && !target.isClosed()
+                    && (!open.isEmpty() || target.getAutoCommit() || isBetweenTransactions()) ? target : null;
+        } catch (SQLException closed) {
+            return null;
+        }
+    }
+
+    /** Returns whether a query would begin a transaction that holds nothing of the application. */
+    boolean isBetweenTransactions() throws SQLException {
+        return idle && !unwrapped && !target.getAutoCommit();
+    }
+
     /** The application has taken an object that can write unseen, such as PostgreSQL's COPY API. */
-    private void assumeWrite() throws SQLException {
+    void losesSight() throws SQLException {
+        unwrapped = true;
         Effects effects = watcher();
         if (effects != null && effects.isDeclared()) {
-            report(effects, target.getAutoCommit(), Writes.COMMITTED);
+            report(effects, target.getAutoCommit(), Writes.COMMITTED, new Doubt(SqlStatement.UNSEEN, this, false));
         }
     }
 
     /** Returns the attempt to which this thread's statements belong, or null. */
-    private Effects watcher() {
+    Effects watcher() {
         Effects current = Effects.current();
         Effects effects = current != null ? current : opener;
-        return effects == null || effects.isIgnoring() ? null : effects;
+        return effects == null || effects.isIgnoring() || JdbcInquiries.isAsking() ? null : effects;
     }
 
-    private void report(Effects effects, boolean autoCommit, Writes ending) {
-        if (ending != Writes.NONE && autoCommit) {
-            effects.wrote().end(ending);
-        } else if (ending != Writes.NONE) {
-            open.add(effects);
+    /** Notes a statement. {@code doubt} is null if it has certainly written, or would have if its reply had come. */
+    void report(Effects effects, boolean autoCommit, Writes ending, Doubt doubt) {
+        user = Thread.currentThread();
+        Effects.Write write = autoCommit ? effects.wrote(doubt == null) : open.add(effects, doubt == null);
+        if (autoCommit) {
+            write.end(ending);
+        }
+        if (doubt != null) {
+            write.add(doubt);
+        }
+    }
+
+    /** A statement has ended the transaction, as COMMIT does, and DDL on MySQL. */
+    void transactionEnded(Writes ending) {
+        open.end(ending);
+    }
+
+    /** Drivers know both answers without asking the server. */
+    private void identify() {
+        if (dialect != null) {
+            return;
+        }
+        try {
+            DatabaseMetaData server = target.getMetaData();
+            url = String.valueOf(server.getURL());
+            dialect = SqlDialect.of(server.getDatabaseProductName());
+        } catch (SQLException | RuntimeException unsupported) {
+            url = "";
+            dialect = SqlDialect.OTHER;
         }
     }
 
@@ -151,76 +224,8 @@ final class WatchedConnection implements InvocationHandler {
         return Proxy.newProxyInstance(target.getClass().getClassLoader(), INTERFACES.get(target.getClass()), handler);
     }
 
-    private static Object call(Object proxy, Object target, Method method, Object[] arguments) throws Throwable {
+    static Object call(Object proxy, Object target, Method method, Object[] arguments) throws Throwable {
         return "equals".equals(method.getName()) && arguments[0] == proxy ? Boolean.TRUE
                 : AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
-    }
-
-    private static String sqlOf(Object[] arguments, String otherwise) {
-        return arguments != null && arguments.length > 0 && arguments[0] instanceof String sql ? sql : otherwise;
-    }
-
-    private final class WatchedStatement implements InvocationHandler {
-        private final Statement statement;
-        private final Object connection;
-        private final String prepared;
-        /** Its result sets can change rows. */
-        private final boolean updatable;
-        /** Some drivers give the count only once, so it is kept for the application. */
-        private Integer unreadCount;
-
-        WatchedStatement(Statement statement, Object connection, String prepared, boolean updatable) {
-            this.statement = statement;
-            this.connection = connection;
-            this.prepared = prepared;
-            this.updatable = updatable;
-        }
-
-        @Override
-        public Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
-            String name = method.getName();
-            Integer count = unreadCount;
-            if (name.startsWith("execute") || "getUpdateCount".equals(name) || "getMoreResults".equals(name)) {
-                unreadCount = null;
-            }
-            if ("getUpdateCount".equals(name) && count != null) {
-                return count;
-            }
-            if ("getConnection".equals(name) && method.getReturnType().isInstance(connection)) {
-                return connection;
-            }
-            if (name.startsWith("execute") && updatable || "unwrap".equals(name)) {
-                assumeWrite();
-            }
-            Effects effects = name.startsWith("execute") ? watcher() : null;
-            SqlKind kind = effects == null ? SqlKind.READ : SqlKind.of(sqlOf(arguments, prepared));
-            return kind == SqlKind.READ ? call(proxy, statement, method, arguments)
-                    : write(effects, method, arguments, kind == SqlKind.COUNTED_WRITE && !name.endsWith("Batch"));
-        }
-
-        private Object write(Effects effects, Method method, Object[] arguments, boolean counted) throws Throwable {
-            boolean autoCommit = target.getAutoCommit();
-            Writes ending = Writes.IN_DOUBT;
-            try {
-                Object result = AopUtils.invokeJoinpointUsingReflection(statement, method, arguments);
-                ending = counted && changedNoRow(result) ? Writes.NONE : Writes.COMMITTED;
-                return result;
-            } catch (SQLException failure) {
-                if (counted && SqlKind.wasRefused(failure.getSQLState(), failure.getErrorCode())) {
-                    ending = Writes.NONE;
-                }
-                throw failure;
-            } finally {
-                report(effects, autoCommit, ending);
-            }
-        }
-
-        private boolean changedNoRow(Object result) throws SQLException {
-            if (Boolean.FALSE.equals(result)) {
-                unreadCount = statement.getUpdateCount();
-                return unreadCount == 0;
-            }
-            return result instanceof Number rows && rows.longValue() == 0;
-        }
     }
 }

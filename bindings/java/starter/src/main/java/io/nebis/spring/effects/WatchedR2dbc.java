@@ -2,22 +2,23 @@
 package io.nebis.spring.effects;
 
 import io.nebis.spring.json.Supertypes;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
-import io.r2dbc.spi.R2dbcDataIntegrityViolationException;
-import io.r2dbc.spi.R2dbcException;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.support.AopUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /** Reports an R2DBC connection's writes to the {@link ReactiveEffects} of whoever subscribes to them. */
-final class WatchedR2dbc {
+final class WatchedR2dbc implements Doubt.Session {
     private static final ClassValue<Class<?>[]> INTERFACES = new ClassValue<>() {
         @Override
         protected Class<?>[] computeValue(Class<?> type) {
@@ -27,83 +28,112 @@ final class WatchedR2dbc {
     };
 
     /** Sees what a method has returned, and returns it or a replacement. */
-    private interface Observer {
+    interface Observer {
         Object returned(String method, Object[] arguments, Object result);
     }
 
+    private final Connection target;
+    /** The factory that has made the connection, and the context in which one that routes has chosen it. */
+    private final ConnectionFactory factory;
+    private final ContextView context;
+    /** It is kept from the first watched statement, because a closed connection has no metadata. */
+    private volatile SqlDialect dialect;
     /** Null in auto-commit mode. */
     private volatile ReactiveEffects.Transaction transaction;
 
-    private WatchedR2dbc() { }
+    private WatchedR2dbc(Connection target, ConnectionFactory factory, ContextView context) {
+        this.target = target;
+        this.factory = factory;
+        this.context = context;
+    }
 
     static boolean isFactory(Object bean) {
         return bean instanceof ConnectionFactory;
     }
 
-    /** Takes what {@link ConnectionFactory#create} returns. */
-    static Object wrap(Object connections) {
-        return transform(connections, all -> all.map(one -> observe(one, new WatchedR2dbc()::onConnection)));
+    /** Takes a factory and what its {@link ConnectionFactory#create} has returned. */
+    static Object wrap(Object factory, Object connections) {
+        return transform(connections, all -> Flux.deferContextual(context -> all.map(one ->
+                observe(one, new WatchedR2dbc((Connection) one, (ConnectionFactory) factory, context)::onConnection))));
+    }
+
+    @Override
+    public SqlDialect dialect() {
+        if (dialect == null) {
+            dialect = SqlDialect.of(target.getMetadata().getDatabaseProductName());
+        }
+        return dialect;
+    }
+
+    /** Only a driver's or a pool's factory is known to lead each connection to the same database. */
+    @Override
+    public Object database() {
+        return factory.getClass().getName().startsWith("io.r2dbc.") ? factory : this;
+    }
+
+    /** Returns null unless a transaction is open. */
+    Connection connectionInTransaction() {
+        return transaction == null ? null : target;
+    }
+
+    /** Opens a connection to the same database. */
+    Mono<Connection> newConnection() {
+        return Mono.<Connection>defer(() -> Mono.from(factory.create())).contextWrite(context);
+    }
+
+    /** A statement commits the transaction, as DDL does on MySQL. A later rollback then undoes nothing. */
+    void commitsImplicitly() {
+        Optional.ofNullable(endTransaction()).ifPresent(ended -> ended.ending = Writes.COMMITTED);
     }
 
     private Object onConnection(String method, Object[] arguments, Object result) {
         return switch (method) {
-            case "beginTransaction" -> onSuccess(result, () -> transaction = new ReactiveEffects.Transaction());
+            case "beginTransaction" -> transform(result, all -> Flux.deferContextual(caller -> all.doOnComplete(() ->
+                    transaction = new ReactiveEffects.Transaction(caller.getOrDefault(ReactiveEffects.class, null)))));
             // A commit that fails may have been applied, so a rollback after it proves nothing.
             case "commitTransaction", "setAutoCommit" -> transform(result, all -> Flux.defer(() -> {
-                ReactiveEffects.Transaction ending = transaction;
-                transaction = null;
+                ReactiveEffects.Transaction ending = endTransaction();
                 return ending == null ? all : all.doOnComplete(() -> ending.ending = Writes.COMMITTED);
             }));
-            case "rollbackTransaction" -> onSuccess(result, () -> {
-                Optional.ofNullable(transaction).ifPresent(open -> open.ending = Writes.NONE);
-                transaction = null;
-            });
+            case "rollbackTransaction" -> onSuccess(result, () ->
+                    Optional.ofNullable(endTransaction()).ifPresent(ended -> ended.ending = Writes.NONE));
             case "rollbackTransactionToSavepoint" ->
                     onSuccess(result, () -> Optional.ofNullable(transaction).map(open -> open.savepointRollbacks++));
-            case "createStatement" -> watchStatement(result, SqlKind.of((String) arguments[0]));
-            case "createBatch" -> watchStatement(result, SqlKind.OTHER);
+            case "close" -> transform(result, all -> all.doOnSubscribe(subscription -> endTransaction()));
+            case "createStatement" -> watchStatement(result, new ArrayList<>(List.of((String) arguments[0])), true);
+            case "createBatch" -> watchStatement(result, new ArrayList<>(), false);
             default -> result;
         };
     }
 
-    private Object watchStatement(Object statement, SqlKind kind) {
-        AtomicBoolean counted = new AtomicBoolean(kind == SqlKind.COUNTED_WRITE);
-        return kind == SqlKind.READ ? statement : observe(statement, (method, arguments, result) -> {
+    /** Returns the transaction that was open, or null. */
+    private ReactiveEffects.Transaction endTransaction() {
+        ReactiveEffects.Transaction ended = transaction;
+        transaction = null;
+        if (ended != null) {
+            ended.open = false;
+        }
+        return ended;
+    }
+
+    private Object watchStatement(Object statement, List<String> texts, boolean isStatement) {
+        AtomicBoolean single = new AtomicBoolean(isStatement);
+        return observe(statement, (method, arguments, result) -> {
             if ("add".equals(method)) {
-                counted.set(false); // it runs several times
+                single.set(false); // it runs several times
+                if (!isStatement) {
+                    texts.add((String) arguments[0]);
+                }
             }
-            return !"execute".equals(method) ? result : transform(result, results -> Flux.deferContextual(context ->
-                    context.hasKey(ReactiveEffects.class)
-                            ? write(results, context.get(ReactiveEffects.class), counted.get()) : results));
+            return !"execute".equals(method) ? result : transform(result, results -> Flux.deferContextual(caller ->
+                    caller.hasKey(ReactiveEffects.class)
+                            ? watch(results, caller.get(ReactiveEffects.class), texts, single.get()) : results));
         });
     }
 
-    /** A statement counts as a write until the server reports that it changed no row, or refuses it. */
-    private Flux<Object> write(Flux<Object> results, ReactiveEffects effects, boolean counted) {
-        ReactiveEffects.Transaction within = transaction;
-        effects.count(within, 1);
-        AtomicBoolean undecided = new AtomicBoolean(true);
-        Consumer<Writes> decide = ending -> {
-            if (undecided.getAndSet(false) && ending != Writes.COMMITTED) {
-                effects.count(within, -1);
-                if (ending == Writes.IN_DOUBT) {
-                    effects.count(within == null ? ReactiveEffects.LOST : within, 1);
-                }
-            }
-        };
-        Consumer<Throwable> failed = failure -> decide.accept(counted && wasRefused(failure) ? Writes.NONE
-                : Writes.IN_DOUBT);
-        Observer counts = (method, arguments, result) -> transform(result, values -> values
-                .doOnNext(value -> decide.accept(counted && "getRowsUpdated".equals(method)
-                        && ((Number) value).longValue() == 0 ? Writes.NONE : Writes.COMMITTED))
-                .doOnError(failed));
-        return results.doOnError(failed).map(result -> observe(result, counts));
-    }
-
-    private static boolean wasRefused(Throwable failure) {
-        return failure instanceof R2dbcDataIntegrityViolationException
-                || failure instanceof R2dbcException error
-                && SqlKind.wasRefused(error.getSqlState(), error.getErrorCode());
+    private Flux<Object> watch(Flux<Object> results, ReactiveEffects effects, List<String> texts, boolean single) {
+        List<SqlStatement> statements = texts.stream().map(text -> SqlStatement.of(text, dialect())).toList();
+        return new R2dbcExecution(this, effects, transaction, statements, single).watch(results);
     }
 
     private static Object onSuccess(Object publisher, Runnable action) {
@@ -111,7 +141,7 @@ final class WatchedR2dbc {
     }
 
     /** Drivers declare Mono or Flux as their return types, so the kind is kept. */
-    private static Object transform(Object result, UnaryOperator<Flux<Object>> operator) {
+    static Object transform(Object result, UnaryOperator<Flux<Object>> operator) {
         if (!(result instanceof Publisher<?> publisher)) {
             return result;
         }
@@ -119,7 +149,7 @@ final class WatchedR2dbc {
         return result instanceof Mono ? Mono.fromDirect(changed) : changed;
     }
 
-    private static Object observe(Object target, Observer observer) {
+    static Object observe(Object target, Observer observer) {
         return Proxy.newProxyInstance(target.getClass().getClassLoader(), INTERFACES.get(target.getClass()),
                 (proxy, method, arguments) -> {
                     if ("equals".equals(method.getName())) {

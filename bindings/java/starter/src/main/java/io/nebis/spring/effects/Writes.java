@@ -8,5 +8,7 @@ public enum Writes {
     NONE,
     COMMITTED,
     /** No write is known to have committed, but one is still open or has lost its reply. */
-    IN_DOUBT
+    IN_DOUBT,
+    /** No statement is known to have written, but one may have, such as a query that calls an unknown function. */
+    POSSIBLE
 }

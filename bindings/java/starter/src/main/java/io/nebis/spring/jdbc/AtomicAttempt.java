@@ -14,6 +14,7 @@ import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
@@ -109,8 +110,15 @@ final class AtomicAttempt {
 
     /** The method's own transaction had no write to keep, but another one has committed. Its value is then final. */
     private boolean wroteElsewhere() {
-        return declared && claim == null && watch == null && ownsTransaction && finishFailure == null
-                && !execution.hasThrown() && execution.effects().orElseThrow().writes() == Writes.COMMITTED;
+        boolean returnedWithoutRecord = watch == null && finishFailure == null && !execution.hasThrown();
+        return declared && claim == null && ownsTransaction && returnedWithoutRecord
+                && Set.of(Writes.COMMITTED, Writes.POSSIBLE).contains(resolvedWrites());
+    }
+
+    private Writes resolvedWrites() {
+        Effects effects = execution.effects().orElseThrow();
+        effects.resolveDoubts();
+        return effects.writes();
     }
 
     /** Returns null if the record is now finished outside the transaction, and otherwise why it cannot be. */
@@ -199,9 +207,12 @@ final class AtomicAttempt {
             if (declared && !keepsRecordInTransaction(maySucceed)) {
                 return;
             }
-            Result stored = execution.review(result.get());
+            Result provisional = result.get();
+            Result stored = execution.review(provisional);
             if (stored.certainty() == Certainty.DONE) {
                 writeRecord(stored);
+            } else if (stored.certainty() == Certainty.UNKNOWN && provisional.certainty() == Certainty.DONE) {
+                commitDoubtfulFailure(provisional);
             }
         } catch (RuntimeException | Error failure) {
             // The method's rules must not let this exception commit.
@@ -213,8 +224,7 @@ final class AtomicAttempt {
     /** It asks for the connection only after the method, because a lazy one is routed by its first statement. */
     private boolean keepsRecordInTransaction(BooleanSupplier maySucceed) {
         DeferredWrites.flush();
-        if (execution.effects().orElseThrow().writes() == Writes.NONE && !execution.method().isStep()
-                && !maySucceed.getAsBoolean()) {
+        if (!execution.method().isStep() && !maySucceed.getAsBoolean() && resolvedWrites() == Writes.NONE) {
             return false;
         }
         if (claim != null || database.isInCurrentTransaction()) {
@@ -225,9 +235,25 @@ final class AtomicAttempt {
             finishFailure = new NotExecutedException(describe("was rolled back: " + refused.getMessage()), refused);
             throw finishFailure;
         }
+        finishSeparately();
+        return false;
+    }
+
+    /**
+     * The exception commits a statement that may have written. A record that stayed in atomic mode would run again
+     * after a crash, so one that cannot leave it keeps the exception.
+     */
+    private void commitDoubtfulFailure(Result failure) {
+        if (claim == null && leaveTransaction() == null) {
+            finishSeparately();
+        } else {
+            writeRecord(failure);
+        }
+    }
+
+    private void finishSeparately() {
         separate = new ExecuteAttempt(execution, true, false);
         separate.watchTransaction();
-        return false;
     }
 
     private void rollBack(TransactionStatus status) {

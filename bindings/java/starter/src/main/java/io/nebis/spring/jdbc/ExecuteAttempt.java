@@ -5,6 +5,7 @@ import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
 import io.nebis.jni.Result;
 import io.nebis.spring.core.Execution;
+import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
 import java.util.concurrent.CompletionException;
@@ -57,6 +58,10 @@ final class ExecuteAttempt {
             if (owns || declared != null && watch != null) {
                 flush(status, declared != null);
             }
+            // PostgreSQL can tell most while the transaction is open.
+            if (owns && !status.isRollbackOnly() && changesOnlyRows() && !execution.maySucceed(value)) {
+                execution.effects().ifPresent(Effects::resolveDoubts);
+            }
             methodReturned(value);
             return value;
         } catch (Throwable failure) {
@@ -92,6 +97,10 @@ final class ExecuteAttempt {
 
     /** Returns what the caller gets. */
     Object endWithValue(Object value) {
+        if (watch != null && watch.ending() != Ending.COMMITTED) {
+            execution.effects().filter(effects -> effects.writes() == Writes.POSSIBLE)
+                    .ifPresent(Effects::resolveDoubts);
+        }
         waitsForRollback = watch != null && watch.ending() != Ending.COMMITTED
                 && execution.effects().filter(effects -> effects.writes() == Writes.NONE).isPresent()
                 && execution.maySucceed(value);
@@ -118,6 +127,9 @@ final class ExecuteAttempt {
 
     /** A declared method that has no open write does not wait for its caller's transaction. */
     private void leaveCallersTransaction() {
+        if (watch != null && watch.ending() == null && changesOnlyRows()) {
+            execution.effects().ifPresent(Effects::resolveDoubts);
+        }
         boolean hasNoOpenWrite = execution.method().effects().isDeclared()
                 && execution.effects().filter(effects -> !effects.hasOpenWrites()).isPresent();
         if (watch != null && watch.ending() == null && (hasNoOpenWrite || execution.method().needsAcceptance())) {
@@ -127,6 +139,10 @@ final class ExecuteAttempt {
                         + "outside a transaction, or give its steps REQUIRES_NEW.", execution.method().name());
             }
         }
+    }
+
+    private boolean changesOnlyRows() {
+        return execution.method().effects() == DeclaredEffects.DATABASE;
     }
 
     /** If JPA violates a constraint here, that is a rollback. During the commit, the outcome would be unknown. */

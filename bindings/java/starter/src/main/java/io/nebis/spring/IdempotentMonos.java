@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring;
+
+import io.nebis.spring.support.ReactiveAttempt;
+import reactor.core.publisher.Mono;
+
+/** The part of {@link IdempotentContext} that needs Reactor. */
+public final class IdempotentMonos {
+    private IdempotentMonos() { }
+
+    /**
+     * Returns a Mono whose writes are no effect of the protected method that subscribes to it, as
+     * {@link IdempotentContext#withoutEffect} describes.
+     */
+    public static <T> Mono<T> withoutEffect(Mono<T> work) {
+        return work.contextWrite(context -> context.<Object>getOrDefault(IdempotentContext.class, null)
+                instanceof ReactiveAttempt attempt ? attempt.withoutEffect(context) : context);
+    }
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.effects;
+
+import java.util.List;
+
+/** A statement that ran, and of which neither the text nor the count of rows proves a write. */
+final class Doubt {
+    /** The connection that ran the statement. */
+    interface Session {
+        SqlDialect dialect();
+
+        /** Returns a value that is equal for the connections to one database. */
+        Object database();
+    }
+
+    private final SqlStatement statement;
+    private final Session session;
+    /** It ran outside a batch, and returned the count 0. */
+    private final boolean countedAlone;
+    private final List<Object> identity;
+    /** Null until an {@link Inquiry} has ended. */
+    private volatile Boolean remains;
+
+    Doubt(SqlStatement statement, Session session, boolean countedAlone) {
+        this.statement = statement;
+        this.session = session;
+        this.countedAlone = countedAlone;
+        identity = List.of(statement.text(), statement.reach(), countedAlone, session.database());
+    }
+
+    SqlStatement statement() {
+        return statement;
+    }
+
+    Session session() {
+        return session;
+    }
+
+    void settle(boolean mayHaveWritten) {
+        remains = mayHaveWritten;
+    }
+
+    boolean isSettled() {
+        return remains != null;
+    }
+
+    /** Until the server has been asked, the text decides. */
+    boolean remains(ReadOnlyFunctions readOnly) {
+        return remains != null ? remains : statement.reach() != SqlStatement.Reach.NOTHING
+                || statement.calls().stream().anyMatch(call -> !call.builtIn() && !readOnly.include(call));
+    }
+
+    /** Returns a value that is equal for doubts which get the same answer. */
+    List<Object> identity() {
+        return identity;
+    }
+
+    boolean isAssumedWrite() {
+        return AssumedWrites.include(statement.text(), countedAlone);
+    }
+}

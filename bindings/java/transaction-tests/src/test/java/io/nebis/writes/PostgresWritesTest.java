@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.writes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class PostgresWritesTest extends JudgedCases {
+    PostgresWritesTest() {
+        super("postgres.sql", "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES")
+                + "/postgres?currentSchema=writes&escapeSyntaxCallMode=callIfNoReturn", "app", "\"");
+    }
+
+    @Override
+    List<String> ownStatements() {
+        return List.of("insert into inbox values (1)", "insert into inbox values (1) returning id",
+                "insert into parted values (1)", "delete from ruled", "delete from audited where id = 9",
+                "insert into numbered values (1) on conflict do nothing", "select * from guarded",
+                "insert into account (id) values (1) on conflict (id) do nothing", "select a.settled from account a",
+                "update account set cents = 1 where id = 9 returning id", "select set_config('shop.user', 'a', true)",
+                "update account set cents = cents + 1 where id = 1 returning id", "select * from pay(1)",
+                "select dynamic(1)", "select pg_advisory_xact_lock(1), nextval('ids'), random(), to_hex(1)",
+                "with paid as (insert into ledger values (1) returning entry) select * from paid",
+                "update account set cents = 1 where id = 9; insert into ledger values (1)",
+                "do $$ begin perform pay(1); end $$", "explain analyze insert into ledger values (1)",
+                "select * from generate_series(1, 2) numbers (n), lateral balance(n)");
+    }
+
+    @Override
+    List<String> ownNoise() {
+        return List.of("$x$ pay(1) $$ ' $x$, ", "/* /* */ ' */ ", "E'\\'', ", "'\\', ", "1 # 2, ");
+    }
+
+    @Test
+    void theOpenTransactionShowsThatAFunctionWroteNothing() {
+        for (Method method : List.<Method>of(requests::atomic, requests::recordedAfterCommit)) {
+            // A row lock gives the transaction an id, as a write does.
+            assertThat(afterRefusal(method, sql("select * from account for update", "select nextval('ids')",
+                    "select count(*) from paying where false")))
+                    .isEqualTo(Retry.RUNS);
+            assertThat(afterRefusal(method, sql("select pay(0)", "select dynamic(0)"))).isEqualTo(Retry.RUNS);
+        }
+    }
+
+    @Test
+    void aFunctionThatActsOutsideTheTransactionStaysDoubtful() {
+        assertThat(afterRefusal(requests::atomic, sql("select pg_notify('orders', 'paid')"))).isEqualTo(Retry.REPLAYED);
+    }
+}
