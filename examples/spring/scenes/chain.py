@@ -5,10 +5,11 @@ from concurrent.futures import ThreadPoolExecutor
 
 from client import Answer, Request
 from stage import HOST, ROOT, Instance, Mariadb, Options, Servers, expect, start_instances, wait_for
-from traffic import LIST_UNKNOWN_ATTEMPTS, Audit, Customers, unknown_figures
+from traffic import Audit, Customers
 
 MODULE = ROOT / "examples/spring/chain"
 PRODUCTS = 100
+UNKNOWN = 4
 
 
 class Chain:
@@ -31,7 +32,6 @@ class Chain:
             address = f"http://{HOST}:{self.instances[-1].port}"
             properties[f"spring.cloud.discovery.client.simple.instances.{name}[0].uri"] = address
         _, self.orders, self.shop = self.instances
-        self.database.rows(LIST_UNKNOWN_ATTEMPTS)
         self.confirmed: set[tuple[str, str]] = set()
 
     def buy(self, cart: str, product: int) -> Answer:
@@ -67,11 +67,11 @@ def middle_killed(chain: Chain) -> str:
         chain.orders.start()
         chain.orders.await_ready()
         retried = "SELECT count(*) FROM idempotent_record WHERE attempts > 1"
-        wait_for("both orders to run again", lambda: database.number(retried) >= 2)
+        wait_for("both orders to run a step again", lambda: database.number(retried) >= 4)
         paid.result()
         expect(not paying.done(), "a checkout ended while its payment was running")
     paying.result()
-    return "two orders ran again; a finished payment was replayed, and a running one was awaited"
+    return "two orders continued; a finished payment was replayed, and a running one was awaited"
 
 
 def kills_under_load(chain: Chain) -> str:
@@ -96,6 +96,6 @@ def play(options: Options) -> None:
         for name, scene in (SHORT_SCENES if options.short else SCENES).items():
             print(f"  {name:24}", end="", flush=True)
             print(scene(chain), flush=True)
-        unknown = chain.database.rows("SELECT version, trace_id FROM unknown_attempts")
-        chain.audit().report(f"effects={len(chain.confirmed)}", unknown_figures(unknown, chain.instances))
-        expect(not unknown, "a record became UNKNOWN")
+        unknown = chain.database.number(f"SELECT count(*) FROM idempotent_record WHERE status = {UNKNOWN}")
+        chain.audit().report(f"effects={len(chain.confirmed)}", f"unknown={unknown}")
+        expect(unknown == 0, "a record is still unknown")

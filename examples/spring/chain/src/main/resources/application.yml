@@ -12,9 +12,8 @@ nebis:
   clients:
     services: orders, payments
   idempotent:
-    defaults: "0.4"
-    # A corrected request would get other derived keys, although a call of its first attempt may have committed.
-    corrected-requests: refuse
+    defaults: "0.5"
+    failure-expression: none    # these services throw their failures
     service: ${spring.application.name}
     datasources:
       primary:

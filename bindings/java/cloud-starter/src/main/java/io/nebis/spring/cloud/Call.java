@@ -2,7 +2,9 @@
 package io.nebis.spring.cloud;
 
 import io.nebis.spring.OutcomeUnknownException;
+import io.nebis.spring.support.CallingAttempt;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
@@ -10,6 +12,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.http.HttpHeaders;
 
 /** One call through any client: chooses its headers, and decides when to send it again. It is thread-safe. */
 final class Call {
@@ -18,27 +21,39 @@ final class Call {
 
     private static final Logger LOG = LoggerFactory.getLogger(Call.class);
     private static final Pattern VALID_REQUEST_ID = Pattern.compile("[ -~]{1,256}");
+    private static final Pattern QUOTED = Pattern.compile("^\"(.*)\"$");
     private static final long MIN_DELAY_MILLIS = 100;
     private static final long DEFAULT_DELAY_MILLIS = 1000;
 
     private final Destination destination;
     private final Origin origin;
     private final String name;
+    private final boolean hasEffect;
     private final boolean hasOwnKey;
+    /** The incoming key as the call had it at first, or null. */
+    private final String relayedKey;
     private final String requestId;
     private KeySequence.Key key;
     private boolean waiting;
     private long waitingSince;
     private boolean ended;
 
+    /** Throws if the enclosing method must not make this call. */
     Call(Destination destination, Origin origin, UnaryOperator<String> headers) {
         this.destination = destination;
         this.origin = origin;
         name = headers.apply(OutgoingCalls.NAME);
-        hasOwnKey = headers.apply(KEY) != null;
+        hasEffect = destination.needsKey() && headers.apply(OutgoingCalls.READ) == null;
+        String given = headers.apply(KEY);
+        relayedKey = given != null && isRelayed(given) ? given : null;
+        hasOwnKey = given != null && relayedKey == null;
+        String incomingId = origin.incoming().requestId();
         requestId = Objects.requireNonNullElseGet(headers.apply(REQUEST_ID),
-                () -> origin.requestId() != null && VALID_REQUEST_ID.matcher(origin.requestId()).matches()
-                        ? origin.requestId() : UUID.randomUUID().toString());
+                () -> incomingId != null && VALID_REQUEST_ID.matcher(incomingId).matches()
+                        ? incomingId : UUID.randomUUID().toString());
+        if (hasEffect && origin.context() instanceof CallingAttempt attempt) {
+            attempt.beforeKeyedCall("the service " + destination.service() + " with " + destination.method());
+        }
     }
 
     String requestId() {
@@ -46,11 +61,11 @@ final class Call {
     }
 
     boolean needsKey() {
-        return destination.needsKey() && !hasOwnKey;
+        return hasEffect && !hasOwnKey;
     }
 
     boolean isProtected() {
-        return destination.needsKey() || hasOwnKey;
+        return hasEffect || hasOwnKey;
     }
 
     boolean needsBody() {
@@ -66,7 +81,21 @@ final class Call {
                 key.release().run();
             }
         }
-        return "\"" + key.value() + "\"";
+        return relayedKey != null ? inPlaceOf(relayedKey) : "\"" + key.value() + "\"";
+    }
+
+    /** Returns whether a key was only copied from the incoming request. Outside a protected method, it is kept. */
+    boolean isRelayed(String value) {
+        String incoming = origin.incoming().key();
+        return hasEffect && origin.keys().isDerived() && incoming != null && unquoted(incoming).equals(unquoted(value));
+    }
+
+    /** Undoes what a later interceptor or filter has copied from the incoming request. */
+    synchronized void replaceRelayedKey(HttpHeaders headers) {
+        List<String> values = headers.getOrEmpty(KEY);
+        if (key != null && values.stream().anyMatch(this::isRelayed)) {
+            headers.set(KEY, inPlaceOf(values.stream().filter(this::isRelayed).findFirst().orElseThrow()));
+        }
     }
 
     /** Returns the delay before the next request, or null if the caller gets this response. */
@@ -81,6 +110,9 @@ final class Call {
         if (key != null && "mismatch".equals(reply.problem())) {
             LOG.warn("{} differs from an earlier one with its key (request id {}). Send the same body in each attempt, "
                     + "and give calls whose order changes a {} header.", destination, requestId, OutgoingCalls.NAME);
+        }
+        if (hasEffect && !reply.failed() && origin.context() instanceof CallingAttempt attempt) {
+            attempt.keyedCallSucceeded();
         }
         end(reply.failed());
         return null;
@@ -102,6 +134,18 @@ final class Call {
     OutcomeUnknownException unknown(String what, Throwable cause) {
         return new OutcomeUnknownException(
                 destination + " " + what + ". It may have taken effect; its request id is " + requestId + ".", cause);
+    }
+
+    /**
+     * A method may pass its own key on to its one call, and release 0.4.0 sent that key. With another one, a retry that
+     * crosses the upgrade would repeat the call. So the first call to a service keeps it.
+     */
+    private String inPlaceOf(String relayed) {
+        return key.first() && origin.keys().hasKey(unquoted(relayed)) ? relayed : "\"" + key.value() + "\"";
+    }
+
+    private static String unquoted(String value) {
+        return QUOTED.matcher(value.strip()).replaceFirst("$1");
     }
 
     private boolean isNamed() {

@@ -78,6 +78,7 @@ public final class FeignCapability implements Capability {
         headers.putAll(request.headers());
         Call call = new Call(destination, Origin.current(), header -> first(headers, header));
         headers.remove(OutgoingCalls.NAME);
+        headers.remove(OutgoingCalls.READ);
         headers.put(Call.REQUEST_ID, List.of(call.requestId()));
         if (call.needsKey()) {
             byte[] body = Objects.requireNonNullElse(request.body(), new byte[0]);

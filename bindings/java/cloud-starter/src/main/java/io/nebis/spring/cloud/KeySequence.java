@@ -22,23 +22,32 @@ final class KeySequence {
             Collections.synchronizedMap(new WeakHashMap<>());
 
     private final String root;
-    private final boolean derived;
+    /** The key of the protected method; null outside one. */
+    private final String methodKey;
     /** The root is a step's key, which its resolver gets too. */
     private final boolean ofStep;
     private final Set<String> servicesWithStepKey = new HashSet<>();
     private final Map<String, Integer> bodiesByTarget = new HashMap<>();
     private final Map<String, Repeats> repeatsByContent = new HashMap<>();
+    private final Map<String, Repeats> firstByService = new HashMap<>();
 
-    /** Running {@code release} hands the key to the next identical call. */
-    record Key(String value, Runnable release) { }
+    /**
+     * Running {@code release} hands the key to the next identical call. {@code first} says that the call is the first
+     * to its service in every attempt.
+     */
+    record Key(String value, Runnable release, boolean first) {
+        Key(String value, Runnable release) {
+            this(value, release, false);
+        }
+    }
 
     /** Identical calls. A bit is set for each one that is running or has succeeded. */
     private record Repeats(String identity, BitSet taken) { }
 
-    private KeySequence(String root, boolean derived, boolean ofStep) {
+    private KeySequence(String root, String methodKey, boolean ofStep) {
         this.ofStep = ofStep;
         this.root = root;
-        this.derived = derived;
+        this.methodKey = methodKey;
     }
 
     static KeySequence of(IdempotentContext context) {
@@ -48,19 +57,24 @@ final class KeySequence {
         }
         Attempt attempt = context.attempt();
         if (context.isStep()) {
-            return OF_ATTEMPTS.computeIfAbsent(context, unused -> new KeySequence(attempt.key(), true, true));
+            return OF_ATTEMPTS.computeIfAbsent(context, unused -> new KeySequence(attempt.key(), attempt.key(), true));
         }
         if (attempt == null || attempt.traceId().isEmpty()) {
-            return new KeySequence(UUID.randomUUID().toString(), false, false);
+            return new KeySequence(UUID.randomUUID().toString(), null, false);
         }
         // After a window the same trace id is a new request, while the called service still has its records.
         String root = context.isWindowed() ? UUID.randomUUID().toString() : Digests.of(attempt.traceId());
-        return OF_ATTEMPTS.computeIfAbsent(context, unused -> new KeySequence(root, true, false));
+        return OF_ATTEMPTS.computeIfAbsent(context, unused -> new KeySequence(root, attempt.key(), false));
     }
 
     /** Returns whether the keys belong to a protected method. */
     boolean isDerived() {
-        return derived;
+        return methodKey != null;
+    }
+
+    /** Returns whether the protected method has this key. */
+    boolean hasKey(String key) {
+        return key.equals(methodKey);
     }
 
     Key named(Destination to, String name) {
@@ -86,8 +100,10 @@ final class KeySequence {
         });
         int number = repeats.taken().nextClearBit(0);
         repeats.taken().set(number);
+        boolean first = ordered && number == 0
+                && firstByService.computeIfAbsent(to.service(), unused -> repeats) == repeats;
         return new Key(Digests.of(target, repeats.identity(), Integer.toString(number)),
-                () -> release(repeats, number));
+                () -> release(repeats, number), first);
     }
 
     /** Which of two calls got the key would depend on their order, so a second one is refused. */

@@ -40,7 +40,8 @@ final class KeyedRequest extends ClientHttpRequestDecorator {
 
     /** A later filter may have set its own key. */
     private void addKey(byte[] body) {
-        if (getHeaders().getFirst(Call.KEY) == null) {
+        String present = getHeaders().getFirst(Call.KEY);
+        if (present == null || call.isRelayed(present)) {
             getHeaders().set(Call.KEY, call.key(getHeaders().getFirst("Content-Type"), body));
         }
     }

@@ -47,8 +47,8 @@ public class NebisCloudAutoConfiguration {
 
         @Bean
         WebFilter nebisRequestIdFilter() {
-            return (exchange, chain) -> chain.filter(exchange).contextWrite(context -> context.putNonNull(
-                    WebClientFilter.REQUEST_ID, exchange.getRequest().getHeaders().getFirst(Call.REQUEST_ID)));
+            return (exchange, chain) -> chain.filter(exchange).contextWrite(context -> context.put(
+                    Origin.Incoming.class, Origin.Incoming.of(exchange.getRequest().getHeaders()::getFirst)));
         }
     }
 }

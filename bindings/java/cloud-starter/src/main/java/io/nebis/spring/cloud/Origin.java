@@ -5,16 +5,32 @@ import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.web.CurrentRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The work for which a call is made.
  *
  * @param keys null if each call has its own random key
- * @param requestId null if the incoming request has none
+ * @param context the attempt to which the keys belong
  * @param ordered whether the calls have the same order in every attempt
  */
-record Origin(KeySequence keys, String requestId, boolean ordered) {
+record Origin(KeySequence keys, IdempotentContext context, Incoming incoming, boolean ordered) {
     private static final ThreadLocal<Carried> CARRIED = new ThreadLocal<>();
+
+    /** The headers of the request that is being served. Each is null if the request lacks it. */
+    record Incoming(String requestId, String key) {
+        static final Incoming NONE = new Incoming(null, null);
+
+        static Incoming of(UnaryOperator<String> headers) {
+            return new Incoming(headers.apply(Call.REQUEST_ID), headers.apply(Call.KEY));
+        }
+
+        /** Leaves out the key. */
+        @Override
+        public String toString() {
+            return "Incoming";
+        }
+    }
 
     /** Applies until the thread enters another protected method than {@code within}. */
     private record Carried(Origin origin, IdempotentContext within) { }
@@ -26,11 +42,15 @@ record Origin(KeySequence keys, String requestId, boolean ordered) {
         if (carried != null && carried.within() == context && carried.origin().keys() != null) {
             return carried.origin();
         }
-        return new Origin(KeySequence.of(context), carried != null ? carried.origin().requestId() : incomingId(), true);
+        return of(context, carried != null ? carried.origin().incoming() : Incoming.of(Origin::incomingHeader), true);
+    }
+
+    static Origin of(IdempotentContext context, Incoming incoming, boolean ordered) {
+        return new Origin(KeySequence.of(context), context, incoming, ordered);
     }
 
     Origin forOtherThreads() {
-        return new Origin(keys.isDerived() ? keys : null, requestId, false);
+        return new Origin(keys.isDerived() ? keys : null, context, incoming, false);
     }
 
     /** Makes this the thread's origin, and returns the action that restores the previous one. */
@@ -40,10 +60,10 @@ record Origin(KeySequence keys, String requestId, boolean ordered) {
         return () -> CARRIED.set(previous);
     }
 
-    private static String incomingId() {
+    private static String incomingHeader(String header) {
         List<String> values = new ArrayList<>();
         try {
-            CurrentRequest.get().headers(List.of(Call.REQUEST_ID), (name, value) -> values.add(value));
+            CurrentRequest.get().headers(List.of(header), (name, value) -> values.add(value));
         } catch (IllegalStateException requestHasEnded) {
             return null;
         }

@@ -11,6 +11,12 @@ public final class OutgoingCalls {
      */
     public static final String NAME = "Nebis-Call-Name";
 
+    /**
+     * The request header that marks a call as a read, such as a search with POST. Any value will do. The call gets no
+     * key, and does not count as an effect of its method. The named service does not receive the header.
+     */
+    public static final String READ = "Nebis-Call-Read";
+
     private OutgoingCalls() { }
 
     /** Returns a task whose calls belong to the current method on any thread. It serves as a {@code TaskDecorator}. */

@@ -13,13 +13,31 @@ import org.springframework.http.HttpStatusCode;
 import org.springframework.http.client.ClientHttpRequestExecution;
 import org.springframework.http.client.ClientHttpRequestInterceptor;
 import org.springframework.http.client.ClientHttpResponse;
+import org.springframework.http.client.support.HttpRequestWrapper;
 import org.springframework.util.ReflectionUtils;
 
 /** Protects the calls of RestClient and RestTemplate. It runs first, so it sees the service id. */
 final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
-    private static final ThreadLocal<HttpRequest> RESENDING = new ThreadLocal<>();
+    private static final ThreadLocal<WithKey> RESENDING = new ThreadLocal<>();
 
     private final Services services;
+
+    /** The client reads the headers last, so a later interceptor cannot leave the incoming request's key in them. */
+    private static final class WithKey extends HttpRequestWrapper {
+        private final Call call;
+
+        WithKey(HttpRequest request, Call call) {
+            super(request);
+            this.call = call;
+        }
+
+        @Override
+        public HttpHeaders getHeaders() {
+            HttpHeaders headers = super.getHeaders();
+            call.replaceRelayedKey(headers);
+            return headers;
+        }
+    }
 
     private record PeekedResponse(ClientHttpResponse response, InputStream body) implements ClientHttpResponse {
         @Override
@@ -61,8 +79,12 @@ final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
     public ClientHttpResponse intercept(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
         Destination destination = services.find(null, request.getMethod().name(), request.getURI().toString());
-        if (destination == null || RESENDING.get() == request) {
+        if (destination == null) {
             return execution.execute(request, body);
+        }
+        WithKey resent = RESENDING.get();
+        if (resent != null && resent.getRequest() == request) {
+            return execution.execute(resent, body);
         }
         HttpHeaders headers = request.getHeaders();
         Call call = new Call(destination, Origin.current(), headers::getFirst);
@@ -75,12 +97,13 @@ final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
         if (!call.isProtected()) {
             return execution.execute(request, body);
         }
+        WithKey keyed = new WithKey(request, call);
         return BlockingExchange.run(call, first -> {
             if (first) {
-                return peek(execution.execute(request, body));
+                return peek(execution.execute(keyed, body));
             }
             sent.writeTo(headers);
-            return peek(resend(request, body, execution));
+            return peek(resend(keyed, body, execution));
         });
     }
 
@@ -88,14 +111,15 @@ final class RestInterceptor implements ClientHttpRequestInterceptor, Ordered {
      * Restarts the chain of interceptors. In Spring 6.1, a second {@code execute} would skip the later ones, including
      * the load balancer, and no public method sends a request again.
      */
-    private static ClientHttpResponse resend(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+    private static ClientHttpResponse resend(WithKey keyed, byte[] body, ClientHttpRequestExecution execution)
             throws IOException {
+        HttpRequest request = keyed.getRequest();
         Method restart =
                 ReflectionUtils.findMethod(request.getClass(), "executeInternal", HttpHeaders.class, byte[].class);
         if (restart == null || !restart.trySetAccessible()) {
-            return execution.execute(request, body);
+            return execution.execute(keyed, body);
         }
-        RESENDING.set(request);
+        RESENDING.set(keyed);
         try {
             return (ClientHttpResponse) ReflectionUtils.invokeMethod(restart, request, request.getHeaders(), body);
         } finally {

@@ -7,13 +7,14 @@ import java.util.List;
 import java.util.Map;
 import org.springframework.http.HttpHeaders;
 
-/** A copy of a request's headers without the call's name. It uses only methods that both Spring 6 and 7 have. */
+/** A copy of a request's headers without those for Nebis. It uses only methods that both Spring 6 and 7 have. */
 final class SentHeaders {
     private final Map<String, List<String>> values = new LinkedHashMap<>();
 
     SentHeaders(HttpHeaders headers) {
         headers.forEach((name, list) -> values.put(name, new ArrayList<>(list)));
         values.keySet().removeIf(OutgoingCalls.NAME::equalsIgnoreCase);
+        values.keySet().removeIf(OutgoingCalls.READ::equalsIgnoreCase);
     }
 
     /** Replaces all headers. */

@@ -18,8 +18,6 @@ import reactor.util.context.ContextView;
 final class WebClientFilter implements ExchangeFilterFunction {
     /** The request attribute for where the request was assembled. Every subscription sees the same value. */
     static final String ORIGIN = Origin.class.getName();
-    /** The entry of the Reactor context for the incoming request's id. */
-    static final String REQUEST_ID = "io.nebis.request-id";
 
     private final Services services;
 
@@ -43,7 +41,10 @@ final class WebClientFilter implements ExchangeFilterFunction {
             if (call.needsBody()) {
                 sent.body((message, codecs) -> request.body().insert(new KeyedRequest(message, call), codecs));
             } else if (call.needsKey()) {
-                sent.header(Call.KEY, call.key(null, null));
+                sent.headers(headers -> headers.set(Call.KEY, call.key(null, null))).body((message, codecs) -> {
+                    call.replaceRelayedKey(message.getHeaders()); // a later filter may have copied it
+                    return request.body().insert(message, codecs);
+                });
             }
             return call.isProtected() ? exchange(call, sent.build(), next) : next.exchange(sent.build());
         });
@@ -52,12 +53,13 @@ final class WebClientFilter implements ExchangeFilterFunction {
     private static Origin origin(ClientRequest request, ContextView context) {
         Origin subscribed = Origin.current();
         Origin assembled = (Origin) request.attribute(ORIGIN).orElse(subscribed);
-        KeySequence keys = Stream.concat(
-                        context.<IdempotentContext>getOrEmpty(IdempotentContext.class).map(KeySequence::of).stream(),
-                        Stream.of(assembled.keys(), subscribed.keys()))
-                .filter(KeySequence::isDerived).findFirst().orElse(assembled.keys());
-        String requestId = assembled.requestId() != null ? assembled.requestId() : subscribed.requestId();
-        return new Origin(keys, context.getOrDefault(REQUEST_ID, requestId), false);
+        Origin.Incoming incoming = context.getOrDefault(Origin.Incoming.class,
+                Origin.Incoming.NONE.equals(assembled.incoming()) ? subscribed.incoming() : assembled.incoming());
+        Stream<Origin> enclosing = context.<IdempotentContext>getOrEmpty(IdempotentContext.class)
+                .map(attempt -> Origin.of(attempt, incoming, false)).stream();
+        Origin found = Stream.concat(enclosing, Stream.of(assembled, subscribed))
+                .filter(origin -> origin.keys().isDerived()).findFirst().orElse(assembled);
+        return new Origin(found.keys(), found.context(), incoming, false);
     }
 
     /** A round that ends empty has waited, and is repeated. */

@@ -4,6 +4,7 @@ package io.nebis.spring.cloud;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -21,7 +22,7 @@ class Bank {
     static final ConcurrentLinkedQueue<Answer> SCRIPT = new ConcurrentLinkedQueue<>();
     static final String OK = "{\"paid\":true}";
 
-    record Seen(String key, String requestId, String name, String host) { }
+    record Seen(String key, String requestId, String name, String host, String read) { }
 
     /** A body that is cut off is shorter than its Content-Length. */
     record Answer(int status, String body, String retryAfter, boolean cutOff) { }
@@ -44,8 +45,9 @@ class Bank {
     @RequestMapping("/pay")
     void pay(HttpServletRequest request, HttpServletResponse response) throws IOException {
         request.getInputStream().readAllBytes();
-        SEEN.add(new Seen(request.getHeader(Call.KEY), request.getHeader(Call.REQUEST_ID),
-                request.getHeader(OutgoingCalls.NAME), request.getServerName()));
+        List<String> keys = Collections.list(request.getHeaders(Call.KEY));
+        SEEN.add(new Seen(keys.isEmpty() ? null : String.join(",", keys), request.getHeader(Call.REQUEST_ID),
+                request.getHeader(OutgoingCalls.NAME), request.getServerName(), request.getHeader(OutgoingCalls.READ)));
         Answer answer = Objects.requireNonNullElse(SCRIPT.poll(), new Answer(200, OK, null, false));
         response.setStatus(answer.status());
         response.setContentType("application/json");

@@ -10,6 +10,7 @@ import feign.RequestLine;
 import feign.Target;
 import io.nebis.jni.Attempt;
 import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,18 +38,24 @@ import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.mock.env.MockEnvironment;
 import org.springframework.mock.http.server.reactive.MockServerHttpRequest;
+import org.springframework.mock.web.MockHttpServletRequest;
 import org.springframework.mock.web.server.MockServerWebExchange;
 import org.springframework.util.LinkedMultiValueMap;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
+import org.springframework.web.context.request.RequestContextHolder;
+import org.springframework.web.context.request.ServletRequestAttributes;
 import org.springframework.web.reactive.function.client.WebClient;
 import org.springframework.web.server.WebFilter;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.context.Context;
 
 class ClientsTest {
     static Runnable work;
 
     private static final String URL = "http://bank/pay";
+    private static final Map<String, String> READ = Map.of(OutgoingCalls.READ, "true");
     private static ConfigurableApplicationContext bank;
     private static ConfigurableApplicationContext shop;
     private static String port;
@@ -102,6 +110,122 @@ class ClientsTest {
     void reset() {
         Bank.SEEN.clear();
         Bank.SCRIPT.clear();
+    }
+
+    @AfterEach
+    void endRequest() {
+        Shop.relayedKey = null;
+        RequestContextHolder.resetRequestAttributes();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aDatabaseMethodMayOnlyRead(Kind client) {
+        for (Map<String, String> headers : List.of(Map.<String, String>of(), Map.of(Call.KEY, "mine"))) {
+            work = () -> client.pay("tea", headers);
+            assertThatThrownBy(() -> orders().strict(order)).isInstanceOf(IdempotentException.class)
+                    .hasMessageContainingAll("the service bank", "@IdempotentStep", "OutgoingCalls.READ");
+        }
+        assertThat(Bank.SEEN).isEmpty();
+        work = () -> client.pay("tea", READ);
+        orders().strict(order);
+        assertThat(Bank.SEEN).singleElement().matches(seen -> seen.key() == null && seen.read() == null);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aStepKeepsItsKeyAfterAFailureAndIsNotRepeatedAfterASuccess(Kind client) {
+        Bank.answer(500, "{}");
+        work = () -> client.pay(UUID.randomUUID().toString());
+        for (String failure : List.of("500", "the INSERT failed", "the INSERT failed")) {
+            assertThatThrownBy(() -> shop.getBean(Shop.Checkouts.class).order(order, false))
+                    .hasMessageContaining(failure);
+        }
+        assertThat(Bank.keyPattern()).isEqualTo("aa");
+    }
+
+    @Test
+    void aDatabaseStepMayNotCallBecauseItsFailureFreesTheRequest() {
+        work = () -> Kind.REST.pay("tea");
+        catchThrowable(() -> shop.getBean(Shop.Checkouts.class).order(order, true));
+        Throwable refusal = catchThrowable(() -> shop.getBean(Shop.Checkouts.class).order(order, true));
+        assertThat(Bank.keyPattern()).isEmpty();
+        assertThat(refusal).hasMessageContaining("effects = \"external\"");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aSuccessAfterASuccessfulCallIsFinal(Kind client) {
+        work = () -> client.pay("tea", READ);
+        orders().click(order);
+        Bank.answer(402, "{}");
+        work = () -> catchThrowable(() -> client.pay("tea"));
+        for (int click = 0; click < 3; click++) {
+            assertThat(orders().click(order)).isEqualTo("ordered");
+        }
+        assertThat(Bank.keyPattern()).isEqualTo("-bc");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCallStartsTheEffectOfAnExternalMethod(Kind client) {
+        work = () -> client.pay("tea", READ);
+        assertThatThrownBy(() -> orders().marked(order)).hasMessage("the INSERT failed");
+        work = () -> client.pay("tea");
+        assertThatThrownBy(() -> orders().marked(order)).hasMessage("the INSERT failed");
+        assertThatThrownBy(() -> orders().marked(order)).hasFieldOrPropertyWithValue("problem", "outcome-unknown");
+        assertThat(Bank.keyPattern()).isEqualTo("-b");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aRelayedKeyIsNotTheCallsOwn(Kind client) {
+        relay(order);
+        Bank.answer(200, Bank.OK);
+        Bank.problem(409, "in-progress");
+        Runnable calls = () -> List.of("tea", "tea").forEach(client::pay);
+        attempt(calls);
+        attempt(calls);
+        assertThat(Bank.keyPattern()).isEqualTo("abbab");
+        // As in release 0.4.0, the first of the ordered calls has the method's key.
+        assertThat(Bank.SEEN.get(0).key().contains(order)).isEqualTo(client != Kind.WEB);
+        assertThat(Bank.SEEN.get(1).key()).matches("\"[0-9a-f]{64}\"");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aStepReplacesARelayedKey(Kind client) {
+        relay(order);
+        work = () -> client.pay("tea");
+        String key = catchThrowable(() -> shop.getBean(Shop.Checkouts.class).attempt(order)).getMessage();
+        assertThat(Bank.SEEN).extracting(Bank.Seen::key).containsExactly('"' + key + '"');
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"FEIGN", "TEMPLATE", "REST"})
+    void aRelayedKeyStaysOutsideAMethod(Kind client) {
+        relay(order);
+        client.pay("tea");
+        assertThat(Bank.SEEN).extracting(Bank.Seen::key).containsExactly(order);
+    }
+
+    @Test
+    void aMonoReplacesARelayedKey() {
+        Shop.relayedKey = order;
+        var request = MockServerHttpRequest.post("/").header(Call.KEY, order);
+        shop.getBean("nebisRequestIdFilter", WebFilter.class)
+                .filter(MockServerWebExchange.from(request), exchange -> orders().later(order)).block();
+        assertThat(Bank.keyPattern()).isEqualTo("ab");
+    }
+
+    @Test
+    void theAttemptInTheReactorContextCanRefuseACall() {
+        work = () -> {
+            Context context = Context.of(IdempotentContext.class, IdempotentContext.current());
+            Mono.defer(ClientsTest::payLater).subscribeOn(Schedulers.parallel()).contextWrite(context).block();
+        };
+        assertThatThrownBy(() -> orders().strict(order)).hasMessageContaining("OutgoingCalls.READ");
+        assertThat(Bank.SEEN).isEmpty();
     }
 
     @ParameterizedTest
@@ -339,12 +463,24 @@ class ClientsTest {
         assertThatThrownBy(() -> shop.getBean(Shop.Orders.class).attempt(order)).hasMessage("try again");
     }
 
+    private static Shop.Orders orders() {
+        return shop.getBean(Shop.Orders.class);
+    }
+
+    /** Serves a request with this key, which the clients' interceptors copy. */
+    private static void relay(String key) {
+        MockHttpServletRequest request = new MockHttpServletRequest();
+        request.addHeader(Call.KEY, key);
+        RequestContextHolder.setRequestAttributes(new ServletRequestAttributes(request));
+        Shop.relayedKey = key;
+    }
+
     private static PlainClient feign(Feign.Builder builder) {
         return builder.addCapability(shop.getBean(FeignCapability.class))
                 .target(new Target.HardCodedTarget<>(PlainClient.class, "bank", "http://127.0.0.1:" + port));
     }
 
-    private static Mono<String> payLater() {
+    static Mono<String> payLater() {
         return web().post().uri(URL).retrieve().bodyToMono(String.class);
     }
 

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.cloud;
 
+import feign.RequestInterceptor;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.NotExecutedException;
+import java.io.IOException;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cloud.client.loadbalancer.LoadBalanced;
@@ -14,12 +17,17 @@ import org.springframework.cloud.openfeign.FeignClient;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.http.HttpRequest;
+import org.springframework.http.client.ClientHttpRequestExecution;
+import org.springframework.http.client.ClientHttpResponse;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestHeader;
 import org.springframework.web.client.RestClient;
 import org.springframework.web.client.RestTemplate;
+import org.springframework.web.reactive.function.client.ClientRequest;
 import org.springframework.web.reactive.function.client.WebClient;
+import reactor.core.publisher.Mono;
 
 /** The calling application, with a load-balanced client of each kind. */
 @Configuration(proxyBeanMethods = false)
@@ -27,6 +35,9 @@ import org.springframework.web.reactive.function.client.WebClient;
 @EnableFeignClients(clients = Shop.BankClient.class)
 @Import({Shop.Orders.class, Shop.Checkouts.class, Shop.Charges.class})
 class Shop {
+    /** If it is set, each client's interceptor copies it to every call. */
+    static volatile String relayedKey;
+
     @FeignClient("bank")
     interface BankClient {
         @PostMapping("/pay")
@@ -40,6 +51,29 @@ class Shop {
             ClientsTest.work.run();
             throw new NotExecutedException("try again");
         }
+
+        @Idempotent(bizType = "strict", effects = "database", keyExpression = "#p0", settings = "defaults=0.5")
+        public void strict(String key) {
+            ClientsTest.work.run();
+        }
+
+        /** Under these defaults, a value without a write is final only after a successful call. */
+        @Idempotent(bizType = "click", effects = "database", window = "1h")
+        public String click(String form) {
+            ClientsTest.work.run();
+            return "ordered";
+        }
+
+        @Idempotent(bizType = "marked", effects = "external", keyExpression = "#p0", marksEffectStart = true)
+        public void marked(String key) {
+            ClientsTest.work.run();
+            throw new IllegalStateException("the INSERT failed");
+        }
+
+        @Idempotent(bizType = "later", effects = "external", keyExpression = "#p0")
+        public Mono<Void> later(String key) {
+            return ClientsTest.payLater().then(ClientsTest.payLater()).then();
+        }
     }
 
     static class Checkouts {
@@ -50,6 +84,14 @@ class Shop {
         public void attempt(String key) {
             charges.charge();
         }
+
+        @Idempotent(bizType = "order5", keyExpression = "#p0", steps = {"pay", "save"}, settings = "defaults=0.5")
+        public void order(String key, boolean payWhileSaving) {
+            if (!payWhileSaving) {
+                charges.pay();
+            }
+            charges.save(payWhileSaving);
+        }
     }
 
     static class Charges {
@@ -58,24 +100,45 @@ class Shop {
             ClientsTest.work.run();
             throw new NotExecutedException(IdempotentContext.current().attempt().key());
         }
+
+        @IdempotentStep(value = "pay", effects = "external", settings = "on-unknown=retry")
+        public void pay() {
+            ClientsTest.work.run();
+        }
+
+        @IdempotentStep(value = "save", effects = "database")
+        public void save(boolean pay) {
+            if (pay) {
+                ClientsTest.work.run();
+            }
+            throw new IllegalStateException("the INSERT failed");
+        }
     }
 
     @Bean
     @LoadBalanced
     RestTemplate template() {
-        return new RestTemplate();
+        RestTemplate template = new RestTemplate();
+        template.getInterceptors().add(Shop::relay);
+        return template;
     }
 
     @Bean
     @LoadBalanced
     RestClient.Builder restBuilder() {
-        return RestClient.builder();
+        return RestClient.builder().requestInterceptor(Shop::relay);
     }
 
     @Bean
     @LoadBalanced
     WebClient.Builder webBuilder() {
-        return WebClient.builder();
+        return WebClient.builder().filter((request, next) ->
+                next.exchange(ClientRequest.from(request).headers(headers -> copyKey(headers::add)).build()));
+    }
+
+    @Bean
+    RequestInterceptor feignRelay() {
+        return template -> copyKey((name, value) -> template.header(name, value));
     }
 
     @Bean
@@ -86,5 +149,17 @@ class Shop {
     @Bean
     WebClient directWeb() {
         return WebClient.create();
+    }
+
+    private static ClientHttpResponse relay(HttpRequest request, byte[] body, ClientHttpRequestExecution execution)
+            throws IOException {
+        copyKey(request.getHeaders()::set);
+        return execution.execute(request, body);
+    }
+
+    private static void copyKey(BiConsumer<String, String> headers) {
+        if (relayedKey != null) {
+            headers.accept(Call.KEY, relayedKey);
+        }
     }
 }

@@ -56,12 +56,13 @@ final class OutsideEffects implements CallingAttempt {
 
     @Override
     public void beforeKeyedCall(String destination) {
-        // The rollback of a global transaction also undoes the call.
-        if (method.effects() == DeclaredEffects.DATABASE && !method.isStep() && !"hooked".equals(method.mode())) {
+        // The rollback of a global transaction also undoes the call. That of a step may free its request, whose retry
+        // then has new step keys.
+        if (method.effects() == DeclaredEffects.DATABASE && !"hooked".equals(method.mode())) {
             String problem = StartupChecks.describe(method.method()) + " has effects = \"database\", but calls "
-                    + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep, or set "
-                    + "effects = \"external\". If the call changes nothing, send it with the header "
-                    + "OutgoingCalls.READ.";
+                    + destination + ", which a rollback does not undo. Move the call into an @IdempotentStep with "
+                    + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "
+                    + "with the header OutgoingCalls.READ.";
             if (method.has(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS)) {
                 throw new IdempotentException("misconfigured", problem, 0, null, null);
             }

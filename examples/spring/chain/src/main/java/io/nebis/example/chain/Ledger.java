@@ -1,19 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.example.chain;
 
-import io.nebis.jni.Attempt;
-import io.nebis.spring.IdempotentContext;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.UUID;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Writes a service's effect. The table has no unique business key, so a request that ran twice shows as two rows. */
 class Ledger {
-    /** The scenes turn this logger on to audit which handlers started. A trace id contains the key, so leave it off. */
-    private static final Logger STARTS = LoggerFactory.getLogger("start-ledger");
-
     private final JdbcTemplate database;
     private final HttpServletRequest request;
 
@@ -23,8 +16,6 @@ class Ledger {
     }
 
     String write(String service, Cart cart) {
-        Attempt attempt = IdempotentContext.current().attempt();
-        STARTS.debug("started {} {}", attempt.fencingToken(), attempt.traceId());
         String id = UUID.randomUUID().toString();
         database.update("INSERT INTO effects (id, service, cart, request_id) VALUES (?, ?, ?, ?)", id, service,
                 cart.id(), request.getHeader("X-Request-Id"));

@@ -2,6 +2,7 @@
 package io.nebis.example.chain;
 
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentStep;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cloud.client.loadbalancer.LoadBalanced;
@@ -13,17 +14,38 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.client.RestClient;
 
-/** The middle service. A crash rolls its transaction back, and the next attempt's payment is a replay. */
+/** The middle service. After a crash, the retry replays a finished payment or sends it again with the same key. */
 @RestController
 @EnableAutoConfiguration
-@Import(Ledger.class)
+@Import({Ledger.class, Orders.Steps.class})
 public class Orders {
-    private final Ledger ledger;
-    private final RestClient payments;
+    private final Steps steps;
 
-    Orders(Ledger ledger, RestClient.Builder builder) {
-        this.ledger = ledger;
-        payments = builder.baseUrl("http://payments").build();
+    static class Steps {
+        private final Ledger ledger;
+        private final RestClient payments;
+
+        Steps(Ledger ledger, RestClient.Builder builder) {
+            this.ledger = ledger;
+            payments = builder.baseUrl("http://payments").build();
+        }
+
+        @IdempotentStep(value = "pay", effects = "external", settings = "on-unknown=retry")
+        public Receipt pay(Cart cart) {
+            return payments.post().uri("/payments").body(cart).retrieve().body(Receipt.class);
+        }
+
+        @Transactional
+        @IdempotentStep(value = "save", effects = "database")
+        public String save(Cart cart) {
+            String row = ledger.write("orders", cart);
+            ledger.takeFromStock(cart);
+            return row;
+        }
+    }
+
+    Orders(Steps steps) {
+        this.steps = steps;
     }
 
     public static void main(String[] arguments) {
@@ -37,12 +59,9 @@ public class Orders {
     }
 
     @PostMapping("/orders")
-    @Transactional
-    @Idempotent(bizType = "createOrder", effects = "database", keyFromHeader = "Idempotency-Key")
+    @Idempotent(bizType = "createOrder", keyFromHeader = "Idempotency-Key", steps = {"pay", "save"})
     public Receipt create(@RequestBody Cart cart) {
-        String row = ledger.write("orders", cart);
-        Receipt paid = payments.post().uri("/payments").body(cart).retrieve().body(Receipt.class);
-        ledger.takeFromStock(cart);
-        return paid.with("orders", row);
+        Receipt paid = steps.pay(cart);
+        return paid.with("orders", steps.save(cart));
     }
 }

@@ -3,6 +3,7 @@ package io.nebis.example.chain;
 
 import feign.Retryer;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.IdempotentStep;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cloud.openfeign.EnableFeignClients;
@@ -18,10 +19,9 @@ import org.springframework.web.bind.annotation.RestController;
 @RestController
 @EnableAutoConfiguration
 @EnableFeignClients
-@Import(Ledger.class)
+@Import({Ledger.class, Shop.Steps.class})
 public class Shop {
-    private final Ledger ledger;
-    private final OrderClient orders;
+    private final Steps steps;
 
     @FeignClient("orders")
     interface OrderClient {
@@ -29,9 +29,29 @@ public class Shop {
         Receipt create(@RequestBody Cart cart);
     }
 
-    Shop(Ledger ledger, OrderClient orders) {
-        this.ledger = ledger;
-        this.orders = orders;
+    static class Steps {
+        private final Ledger ledger;
+        private final OrderClient orders;
+
+        Steps(Ledger ledger, OrderClient orders) {
+            this.ledger = ledger;
+            this.orders = orders;
+        }
+
+        @IdempotentStep(value = "order", effects = "external", settings = "on-unknown=retry")
+        public Receipt order(Cart cart) {
+            return orders.create(cart);
+        }
+
+        @Transactional
+        @IdempotentStep(value = "save", effects = "database")
+        public String save(Cart cart) {
+            return ledger.write("shop", cart);
+        }
+    }
+
+    Shop(Steps steps) {
+        this.steps = steps;
     }
 
     public static void main(String[] arguments) {
@@ -44,10 +64,9 @@ public class Shop {
     }
 
     @PostMapping("/checkout")
-    @Transactional
-    @Idempotent(bizType = "checkout", effects = "database", keyFromHeader = "Idempotency-Key")
+    @Idempotent(bizType = "checkout", keyFromHeader = "Idempotency-Key", steps = {"order", "save"})
     public Receipt checkout(@RequestBody Cart cart) {
-        String row = ledger.write("shop", cart);
-        return orders.create(cart).with("shop", row);
+        Receipt ordered = steps.order(cart);
+        return ordered.with("shop", steps.save(cart));
     }
 }
