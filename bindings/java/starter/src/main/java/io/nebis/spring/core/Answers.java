@@ -14,6 +14,7 @@ import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
 import io.nebis.spring.web.ControllerExchange;
+import io.nebis.spring.web.InboundRequest;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.util.List;
@@ -30,6 +31,7 @@ final class Answers {
     private final ProtectedMethod method;
     private final MethodKind kind;
     private final ValueCodec values;
+    private final boolean isJob;
     /** Null unless duplicates return a value. */
     private final DuplicateValues duplicates;
     private final LongAdder replays = new LongAdder();
@@ -39,6 +41,7 @@ final class Answers {
         this.duplicates = duplicates;
         kind = method.kind();
         values = method.values();
+        isJob = values.isVoid() && MethodKind.isScheduled(method.method());
     }
 
     /** The cause is the exception of this call's own attempt, or null. */
@@ -154,6 +157,10 @@ final class Answers {
         if (kind == MethodKind.LISTENER && finished && (values.isVoid() || acknowledgment != null)) {
             return acknowledgment;
         }
+        if ((finished || outcome == Outcome.IN_PROGRESS) && isScheduledRun(invocation)) {
+            LOG.debug("Operation '" + method.name() + "' is skipped, because another run has its key");
+            return null;
+        }
         if (!finished && outcome != Outcome.IN_PROGRESS && outcome != Outcome.UNKNOWN) {
             throw new IdempotentException(answer.problem(), answer.message(), answer.retryAfterMillis(),
                     call.httpResponse(), cause);
@@ -171,6 +178,11 @@ final class Answers {
         needsValue |= kind == MethodKind.CONTROLLER && !invocation.request().keepsStatus();
         return needsValue ? duplicates.failureValue(invocation, duplicate).orElseThrow(() -> duplicate)
                 : duplicates.produce(invocation, duplicate);
+    }
+
+    /** Nobody waits for a job's result, unless a request or another protected method calls it. */
+    private boolean isScheduledRun(Invocation invocation) {
+        return isJob && !invocation.isNested() && invocation.request() == InboundRequest.NONE;
     }
 
     private Object replay(NativeCall call, Invocation invocation) throws Throwable {

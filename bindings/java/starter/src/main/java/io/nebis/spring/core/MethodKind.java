@@ -61,6 +61,11 @@ enum MethodKind {
         return LISTENERS.stream().anyMatch(annotations::isPresent) ? LISTENER : SERVICE;
     }
 
+    static boolean isScheduled(Method method) {
+        MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
+        return annotations.isPresent("org.springframework.scheduling.annotation.Scheduled");
+    }
+
     private static boolean implementsListener(Method method, Class<?> targetClass) {
         Method implementation = AopUtils.getMostSpecificMethod(method, targetClass);
         return CALLBACKS.contains(method.getName()) && Supertypes.of(targetClass).values().stream()
