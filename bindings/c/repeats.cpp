@@ -2,6 +2,7 @@
 // The C functions that tell a repeat from a new request without claiming its key, and the one that clears records.
 #include "errors.hpp"
 #include "handles.hpp"
+#include "identify/visitor.hpp"
 #include "inputs.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/maintenance/record_actions.hpp"
@@ -57,7 +58,8 @@ nebis_status nebis_note_request(nebis_operation* operation, const nebis_request*
         if (const nebis_status status = api::read_input("nebis_note_request", request, known)) return status;
         const nebis::Engine& engine = operation->open->engine;
         const nebis::config::OperationSettings& settings = operation->operation.state()->settings;
-        const nebis::Request noted = api::request_of(*operation, known);
+        // A caller that changes its address, or reaches an instance of release 0.4.0, stays in its series.
+        const nebis::Request noted = nebis::identify::without_visitor(api::request_of(*operation, known));
         *series = nebis::runtime::note_latest_request(
                       engine.core()->notes(), noted, engine.trace_id(operation->operation, noted).value(),
                       settings.retention, std::chrono::steady_clock::now() + settings.budget / 2)

@@ -11,6 +11,7 @@
 #include "identify/identifier_state.hpp"
 #include "identify/key_header.hpp"
 #include "identify/trace_id.hpp"
+#include "identify/visitor.hpp"
 
 #include <algorithm>
 #include <array>
@@ -225,6 +226,8 @@ Result<std::string> Identifier::State::trace_id(const Request& request, std::str
             return make_trace_id(tenant, std::string(1, '\x01').append(base::trim(**header)), rules.stored_operation,
                                  key);
     }
+    if (const std::string_view visitor = visitor_of(request); !visitor.empty())
+        return make_trace_id(tenant, std::string(1, '\x02').append(visitor), rules.stored_operation, key);
     const std::string_view principal =
         rules.scope == Scope::caller ? std::string_view(request.principal) : std::string_view();
     return make_trace_id(tenant, principal, rules.stored_operation, key);

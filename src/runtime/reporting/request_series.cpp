@@ -5,6 +5,7 @@
 #include "base/digest.hpp"
 #include "base/number.hpp"
 #include "identify/senders/sender.hpp"
+#include "identify/visitor.hpp"
 
 #include <algorithm>
 #include <string>
@@ -18,15 +19,20 @@ constexpr std::string_view series_prefix = R"({"series":)";
 
 std::string short_digest(std::string_view text) { return base::to_hex(base::sha256(text)).substr(0, 32); }
 
-/// The user if one is known, otherwise the session or the address.
+/// The user if one is known, otherwise the session or the address. A named series counts as another caller.
 std::string caller_digest(const Request& request) {
     const identify::Sender* const sender = request.sender.get();
     const std::string& principal = sender != nullptr && sender->principal ? *sender->principal : request.principal;
     std::string framed;
     base::append_framed(framed, sender != nullptr && sender->tenant ? *sender->tenant : request.tenant);
     base::append_framed(framed, principal);
-    if (principal.empty() && sender != nullptr)
-        base::append_framed(framed, sender->session.empty() ? sender->address : sender->session);
+    if (principal.empty() && sender != nullptr) {
+        const std::string_view client = identify::starter_header(request, identify::client_address_header);
+        const std::string_view address = client.empty() ? std::string_view(sender->address) : client;
+        base::append_framed(framed, sender->session.empty() ? address : std::string_view(sender->session));
+    }
+    if (const std::string_view series = identify::starter_header(request, identify::series_header); !series.empty())
+        base::append_framed(framed, "series " + std::string(series));
     return short_digest(framed);
 }
 

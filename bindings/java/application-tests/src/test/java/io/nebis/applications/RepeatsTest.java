@@ -4,6 +4,7 @@ package io.nebis.applications;
 import static io.nebis.applications.App.assertProblem;
 import static io.nebis.applications.App.assertReplays;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.nebis.example.admin.GlobalExceptionHandler;
 import io.nebis.example.admin.R;
@@ -13,14 +14,17 @@ import jakarta.validation.Valid;
 import jakarta.validation.constraints.AssertTrue;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.aspectj.lang.ProceedingJoinPoint;
 import org.aspectj.lang.annotation.Around;
 import org.aspectj.lang.annotation.Aspect;
@@ -28,6 +32,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.core.MethodParameter;
 import org.springframework.http.HttpInputMessage;
 import org.springframework.http.MediaType;
@@ -35,6 +41,7 @@ import org.springframework.http.converter.HttpMessageConverter;
 import org.springframework.http.server.ServerHttpRequest;
 import org.springframework.http.server.ServerHttpResponse;
 import org.springframework.mock.http.MockHttpInputMessage;
+import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
@@ -45,9 +52,13 @@ import org.springframework.web.servlet.mvc.method.annotation.ResponseBodyAdvice;
 /** What a repeat of a declared method gets among other requests, aspects, validators and encryption. */
 class RepeatsTest {
     private static final String KEY = "Idempotency-Key";
+    private static final String NO_FAILURES = "nebis.idempotent.failure-expression=none";
+    private static final String BROWSER = "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8";
     private static final AtomicInteger RUNS = new AtomicInteger();
     private static final List<String> AUDIT = new CopyOnWriteArrayList<>();
     private static final Set<String> NAMES = ConcurrentHashMap.newKeySet();
+    /** The next cart waits for it. */
+    private static final AtomicReference<CompletableFuture<?>> NEXT_PAUSE = new AtomicReference<>();
     private static volatile boolean allowed;
     private static volatile String loginCipher;
     private static App app;
@@ -85,6 +96,49 @@ class RepeatsTest {
         @Idempotent(bizType = "secret", window = "1h")
         public R<Integer> secret(@RequestBody Map<String, String> user) {
             return R.ok(RUNS.incrementAndGet());
+        }
+    }
+
+    @RestController
+    static class Carts {
+        @PostMapping("/carts")
+        @Idempotent(bizType = "cart", window = "1h")
+        public String create(@RequestBody Map<String, String> cart) {
+            return run();
+        }
+
+        @PostMapping("/carts/atomic")
+        @Transactional
+        @Idempotent(effects = "database", window = "1h")
+        public String createAtomically(@RequestBody Map<String, String> cart) {
+            return run();
+        }
+
+        @PostMapping("/carts/inside")
+        @Transactional
+        @Idempotent(effects = "database", window = "1h", settings = "claim=inside")
+        public String createInside(@RequestBody Map<String, String> cart) {
+            return run();
+        }
+
+        @PostMapping("/carts/short")
+        @Idempotent(window = "1s")
+        public String createBriefly(@RequestBody Map<String, String> cart) {
+            return run();
+        }
+
+        @PostMapping("/history")
+        @Idempotent(window = "1h", independent = true)
+        public String view(@RequestBody Map<String, String> product) {
+            return App.unique();
+        }
+
+        private static String run() {
+            CompletableFuture<?> pause = NEXT_PAUSE.getAndSet(null);
+            if (pause != null) {
+                pause.join();
+            }
+            return "cart " + RUNS.incrementAndGet();
         }
     }
 
@@ -141,8 +195,8 @@ class RepeatsTest {
 
     @BeforeAll
     static void start() {
-        app = start(App.NEW_DEFAULTS, App.EXTERNAL);
-        otherInstance = start(App.NEW_DEFAULTS, App.EXTERNAL);
+        app = start(App.NEW_DEFAULTS, App.EXTERNAL, NO_FAILURES, "server.error.include-message=always");
+        otherInstance = start(App.NEW_DEFAULTS, App.EXTERNAL, NO_FAILURES);
     }
 
     @AfterAll
@@ -170,6 +224,100 @@ class RepeatsTest {
             assertThat(again.statusCode()).isEqualTo(409);
         }
         assertThat(RUNS).hasValue(3);
+    }
+
+    @Test
+    void anIndependentRequestBetweenTwoClicksDoesNotCount() {
+        var first = app.post("/disable", body, "X-User-Id", user);
+        otherInstance.post("/history", body, "X-User-Id", user);
+        assertReplays(first, app.post("/disable", body, "X-User-Id", user));
+        app.post("/history", "{}", "X-User-Id", user);
+        assertProblem("duplicate", app.post("/history", body, "X-User-Id", user));
+    }
+
+    @Test
+    void visitorsBehindOneProxyDoNotUndoEachOthersRequests() {
+        var first = click(app, "/disable", 1, "ann").join();
+        click(app, "/enable", 2, "bob").join();
+        assertReplays(first, click(app, "/disable", 1, "ann").join());
+        click(otherInstance, "/enable", 1, "ann").join();
+        assertProblem("duplicate", click(app, "/disable", 1, "ann").join());
+    }
+
+    @Test
+    void aBrowserGetsTheApplicationsErrorPage() {
+        app.post("/disable", body, "X-User-Id", user, "Accept", BROWSER);
+        app.post("/enable", body, "X-User-Id", user);
+        var page = app.post("/disable", body, "X-User-Id", user, "Accept", BROWSER);
+        assertThat(page.statusCode()).isEqualTo(409);
+        assertThat(page.headers().firstValue("Content-Type").orElseThrow()).startsWith("text/html");
+        assertThat(page.body()).contains("<title>Already sent</title>", "This request was already submitted.");
+        for (String other : List.of("*/*", "text/html, application/json", "text/html;q=0.5, */*", "text/html;q=x",
+                "text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2")) {
+            assertProblem("key-missing", app.post("/signup", body, "Accept", other));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/carts", "/carts/atomic", "/carts/inside"})
+    void anonymousVisitorsHaveTheirOwnWindowsUnlessTheyShareAnAddressOrASession(String path) {
+        var ann = click(app, path, 1, "ann").join();
+        var bob = click(app, path, 2, "bob").join();
+        assertThat(List.of(ann.body(), bob.body())).containsExactly("cart 1", "cart 2");
+        assertReplays(ann, click(otherInstance, path, 1, "ann").join());
+        assertReplays(bob, click(otherInstance, path, 2, "bob").join());
+        assertProblem("other-credential", click(otherInstance, path, 2, "renewed").join());
+        assertProblem("other-credential", click(otherInstance, path, 3, "bob").join());
+        assertThat(click(app, path, 3, "cleo").join().body()).isEqualTo("cart 3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/carts", "/carts/atomic", "/carts/inside"})
+    void simultaneousClicksOfOneVisitorRunOnce(String path) {
+        for (int round = 1; round <= 6; round++) {
+            boolean moves = round % 2 == 0;
+            var one = click(app, path, round, "one" + round);
+            var other = click(otherInstance, path, moves ? 100 + round : round, (moves ? "one" : "other") + round);
+            assertThat(List.of(one.join().statusCode(), other.join().statusCode())).containsExactlyInAnyOrder(200, 409);
+            assertThat(RUNS).hasValue(round);
+        }
+    }
+
+    @Test
+    void aVisitorStaysProtectedWhenAnEarlierWindowEnds() {
+        click(app, "/carts/short", 1, "ann").join();
+        CompletableFuture<?> pause = new CompletableFuture<>();
+        var slow = startPaused("/carts/short", pause);
+        try {
+            for (String cart : List.of("cart 2", "cart 3")) {
+                await().atMost(App.PATIENCE).until(() -> click(app, "/carts/short", 1, "ann").join().body(),
+                        cart::equals);
+            }
+            assertProblem("other-credential", click(otherInstance, "/carts/short", 3, "bob").join());
+        } finally {
+            pause.complete(null);
+        }
+        assertThat(slow.join().body()).isEqualTo("cart 4");
+        await().atMost(App.PATIENCE).until(() -> click(app, "/carts/short", 3, "bob").join().body(), "cart 5"::equals);
+    }
+
+    @Test
+    void aClickWithoutAnEffectLeavesItsSessionFree() {
+        CompletableFuture<?> pause = new CompletableFuture<>();
+        var failing = startPaused("/carts/atomic", pause);
+        pause.completeExceptionally(new IllegalStateException("sold out"));
+        failing.join();
+        await().atMost(App.PATIENCE).until(() -> click(app, "/carts/atomic", 3, "bob").join().body(), "cart 1"::equals);
+    }
+
+    @Test
+    void aClickRunsOnceBesideAnInstanceWhoseVisitorsShareTheirKeys() {
+        try (App older = start(App.GUESSING_DEFAULTS, App.EXTERNAL)) {
+            assertReplays(click(older, "/carts", 1, "ann").join(), click(app, "/carts", 1, "ann").join());
+            assertThat(app.post("/carts", "{'other': '" + user + "'}").body()).isEqualTo("cart 2");
+            assertThat(older.post("/carts", "{'other': '" + user + "'}").statusCode()).isEqualTo(503);
+            assertThat(RUNS).hasValue(2);
+        }
     }
 
     @Test
@@ -238,8 +386,20 @@ class RepeatsTest {
         assertThat(RUNS).hasValue(2);
     }
 
+    private CompletableFuture<HttpResponse<String>> click(App instance, String path, int host, String session) {
+        return instance.send(path, body, "X-Forwarded-For", "192.0.2." + host, "Cookie", "lang=en; SESSION=" + session);
+    }
+
+    private CompletableFuture<HttpResponse<String>> startPaused(String path, CompletableFuture<?> pause) {
+        NEXT_PAUSE.set(pause);
+        var response = click(app, path, 2, "bob");
+        await().atMost(App.PATIENCE).until(() -> NEXT_PAUSE.get() == null);
+        return response;
+    }
+
     private static App start(String... properties) {
-        return App.start(List.of(Users.class, Audit.class, Cipher.class, GlobalExceptionHandler.class), properties);
+        return App.start(List.of(Users.class, Carts.class, Audit.class, Cipher.class, GlobalExceptionHandler.class),
+                properties);
     }
 
     private static String encrypt(String json) {

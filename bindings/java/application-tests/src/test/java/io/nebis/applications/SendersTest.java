@@ -79,7 +79,7 @@ class SendersTest {
         }
 
         @PostMapping("/v4/content")
-        @Idempotent(window = "60s", settings = V4)
+        @Idempotent(settings = {V4, "duplicate-handler=wait", "on-finished=replay"})
         public String content4(@RequestBody Map<String, String> body) {
             return run(body);
         }

@@ -46,6 +46,31 @@ class RefusalsTest {
         assertThat(App.post(path, disable, user).body()).contains("urn:nebis:problem:duplicate");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"/signup", "/plain-signup"})
+    void aBrowserGetsAnErrorPage(String path) {
+        HttpResponse<String> page = App.post(path, bodyOf(new Work()), "Accept", "text/html,*/*;q=0.8");
+        assertThat(page.statusCode()).isEqualTo(400);
+        assertThat(page.headers().firstValue("Content-Type").orElseThrow()).startsWith("text/html");
+        assertThat(page.body()).contains("Whitelabel Error Page", "status=400");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/orders", "/plain"})
+    void anonymousVisitorsHaveTheirOwnWindowsUnlessTheyShareAnAddressOrASession(String path) {
+        Work work = new Work();
+        String ann = click(path, work, 1, "ann");
+        String bob = click(path, work, 2, "bob");
+        assertThat(List.of(click(path, work, 1, "ann"), click(path, work, 2, "bob"))).containsExactly(ann, bob);
+        assertThat(List.of(click(path, work, 2, "renewed"), click(path, work, 3, "bob")))
+                .allMatch(body -> body.contains("urn:nebis:problem:other-credential"));
+        assertThat(work.runs).hasValue(2);
+    }
+
+    private static String click(String path, Work work, int host, String session) {
+        return App.post(path, bodyOf(work), "X-Forwarded-For", "192.0.2." + host, "Cookie", "sid=" + session).body();
+    }
+
     private static String bodyOf(Work work) {
         return "{'id': '" + work.id + "', 'count': 1}";
     }

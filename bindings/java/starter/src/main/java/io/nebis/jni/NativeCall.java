@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.jni;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongFunction;
@@ -10,6 +11,7 @@ import java.util.function.Supplier;
 public final class NativeCall implements AutoCloseable {
     /** Not a monitor; see {@link Blocking}. */
     private final Lock lock = new ReentrantLock();
+    private final CompletableFuture<Answer> closed = new CompletableFuture<>();
     private long handle;
     private Answer answer;
     private Attempt attempt;
@@ -127,6 +129,11 @@ public final class NativeCall implements AutoCloseable {
         runBlocking(() -> Native.beginUndo(handle()));
     }
 
+    /** Completes with the answer when the call is freed, or with null if none was read. Callbacks must not block. */
+    public CompletableFuture<Answer> closed() {
+        return closed;
+    }
+
     /** Frees the call. One that has not ended gets an unknown outcome. */
     @Override
     public void close() {
@@ -142,6 +149,7 @@ public final class NativeCall implements AutoCloseable {
             } else if (open != 0) {
                 Blocking.run(() -> Native.freeCall(open));
             }
+            closed.complete(answer);
         });
     }
 

@@ -160,6 +160,26 @@ public final class Request {
         return this;
     }
 
+    /** Gives an anonymous sender its own keys. See src/identify/visitor.hpp. */
+    public Request visitor(String id) {
+        return header(":visitor", id);
+    }
+
+    /** Returns what {@link #sender(Sender, String, String, int)} has set, or null. */
+    public Sender sender() {
+        return sender;
+    }
+
+    /** For {@link NativeOperation#noteRequest}: sets the sender's address in front of any proxies. */
+    public Request clientAddress(String address) {
+        return header(":address", address);
+    }
+
+    /** For {@link NativeOperation#noteRequest}: only requests with this name end the request's series. */
+    public Request series(String name) {
+        return header(":series", name);
+    }
+
     /** Makes this the call of a step. The item tells the calls of a loop apart, and may be null. */
     public Request stepOf(NativeCall request, String itemOfLoop) {
         parent = request;

@@ -76,6 +76,12 @@ public @interface Idempotent {
     /** For forms: a repeat within this time, such as "5s", gets the first response, and a later one runs again. */
     String window() default "";
 
+    /**
+     * For a method whose key is its content: promises that it and the other protected methods never undo each other, as
+     * with a view history. A call of it between two clicks then does not turn the second one into a "duplicate".
+     */
+    boolean independent() default false;
+
     /** Who shares a key: "caller" (each user has their own), "tenant" or "public" (all users and jobs). */
     String scope() default "";
 

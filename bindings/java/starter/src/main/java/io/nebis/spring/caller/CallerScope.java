@@ -39,13 +39,14 @@ public final class CallerScope {
      * Sets the request's caller and sender.
      *
      * @param signedToken the key may be a token, which is signed for the stable caller
+     * @return whether each caller has its own keys, but this one is an anonymous sender
      */
-    public void apply(Request request, boolean signedToken) {
+    public boolean apply(Request request, boolean signedToken) {
         boolean perCaller = "caller".equals(scope);
         Callers.Found found = callers.find(!requiresNamedUser || !perCaller);
         if (!perCaller && !"tenant".equals(scope)) {
             request.principal(found.stable().principal()).tenant(found.stable().tenant());
-            return;
+            return false;
         }
         Sender sender = CurrentRequest.get().sender();
         boolean keepsKeys = keepsDeclaredCaller || signedToken || scopedByHeader;
@@ -59,5 +60,6 @@ public final class CallerScope {
             request.sender(sender, found.recognized().principal(), found.recognized().tenant(),
                     (perCaller && !keepsKeys ? Sender.ACCOUNT_KEYS : 0) | (returnsNothing ? Sender.NO_RESPONSE : 0));
         }
+        return perCaller && !scopedByHeader && found.recognized().principal() == null && sender != null;
     }
 }

@@ -80,6 +80,10 @@ final class AttemptResults {
         ran = true;
         markedNotExecuted = false;
         thrown = null;
+        if (invocation.refusal() != null) {
+            markedNotExecuted = true;
+            throw invocation.refusal();
+        }
         if (invocation.exchange() != null && !invocation.exchange().mayRun()) {
             markedNotExecuted = true;
             throw new NotExecutedException("the request is not valid, and the record that answered it has expired");

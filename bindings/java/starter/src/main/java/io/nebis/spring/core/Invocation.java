@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
@@ -22,6 +23,7 @@ final class Invocation implements IdempotentInvocation {
     private volatile ReplayRules.Arrival arrival;
     private StepCall stepCall;
     private volatile UnfinishedRequest unfinished;
+    private volatile IdempotentException refusal;
 
     Invocation(ProtectedMethod owner, MethodInvocation target, InboundRequest request, ControllerExchange exchange,
                boolean nested) {
@@ -54,6 +56,15 @@ final class Invocation implements IdempotentInvocation {
 
     void leftUnfinished(UnfinishedRequest answer) {
         unfinished = answer;
+    }
+
+    /** Returns what the attempt throws in place of running the method, or null. */
+    IdempotentException refusal() {
+        return refusal;
+    }
+
+    void refuse(IdempotentException reason) {
+        refusal = reason;
     }
 
     ProxyMethodInvocation target() {

@@ -169,7 +169,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
         if (ended) {
             return late;
         }
-        boolean mayRun = invocation.exchange() == null || invocation.exchange().mayRun();
+        boolean mayRun =
+                invocation.refusal() == null && (invocation.exchange() == null || invocation.exchange().mayRun());
         Mono<Object> work = !mayRun ? Mono.empty() : AuthorizedMonoAdvice.asMono(() ->
                 subscription.caller().call(() -> target.invocableClone().proceed()));
         return Mono.defer(() -> {

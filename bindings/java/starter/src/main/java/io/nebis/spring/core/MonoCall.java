@@ -140,11 +140,13 @@ final class MonoCall {
             return;
         }
         cancelled.thenRun(call::cancel);
+        CompletableFuture<Void> claimed =
+                call.claimed().thenCompose(unused -> method.visitors().claimSessions(call.call(), invocation));
         if (staysOnThread) {
-            call.claimed().join();
+            claimed.join();
             claimed(call);
         } else {
-            call.claimed().thenRunAsync(() -> claimed(call), this::resume);
+            claimed.thenRunAsync(() -> claimed(call), this::resume);
         }
     }
 

@@ -18,6 +18,11 @@ final class Problems {
         return repeat("duplicate", detail, null);
     }
 
+    static IdempotentException otherAddress() {
+        return refusal("other-credential", "This request was already accepted from another address, with the same "
+                + "session or credential, so it was not executed.", 0, null);
+    }
+
     static IdempotentException keyMissing() {
         return refusal("key-missing", "The request's body is too large to identify it, or a filter has consumed it. "
                 + "Send an Idempotency-Key header.", 0, null);

@@ -56,6 +56,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     private final EffectsContract contract;
     private final SuccessRule successRule;
     private final ReplayRules replayRules;
+    private final VisitorWindows visitors;
     private final ExceptionCodec exceptions;
     private final FailureClassifier classifier;
     private final Answers answers;
@@ -94,6 +95,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         contract = EffectsContract.of(this, policy, shared);
         replayRules = new ReplayRules(operation, policy, kind,
                 kind != MethodKind.LISTENER && !hasAnnotation("org.springframework.context.event.EventListener"));
+        visitors = new VisitorWindows(operation, policy, shared.engine());
         if (plan == NO_TRANSACTION && "atomic".equals(mode)) {
             throw new IllegalArgumentException("the mode is atomic, but the method has no transaction on the database "
                     + "of the records; add @Transactional, or use the mode execute");
@@ -167,6 +169,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         synchronized (invocation.built().request()) {
             Runnable untrack = trackForResolver(invocation);
             try {
+                visitors.prepare(invocation);
                 AsyncCall call = operation.beginAsync(invocation.built().request());
                 call.claimed().thenRun(untrack);
                 return call;
@@ -236,6 +239,10 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     ReplayRules replayRules() {
         return replayRules;
+    }
+
+    VisitorWindows visitors() {
+        return visitors;
     }
 
     /** The proxy is complete only after start-up. */
@@ -393,7 +400,10 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         replayRules.noteArrival(invocation);
         Runnable untrack = trackForResolver(invocation);
         try {
-            return operation.begin(invocation.built().request());
+            visitors.prepare(invocation);
+            NativeCall call = operation.begin(invocation.built().request());
+            visitors.claimSessions(call, invocation).join();
+            return call;
         } catch (NativeException e) {
             throw e.status() == Status.UNAVAILABLE ? Problems.unavailable(e) : e;
         } finally {

@@ -51,6 +51,7 @@ final class ReplayRules {
     private final boolean followsSeries;
     private final String duplicateMessage;
     private final AtomicBoolean warned = new AtomicBoolean();
+    private final AtomicBoolean explained = new AtomicBoolean();
 
     ReplayRules(NativeOperation operation, OperationPolicy policy, MethodKind kind, boolean hasWaitingCaller) {
         this.operation = operation;
@@ -109,8 +110,13 @@ final class ReplayRules {
             return null;
         }
         boolean late = reportsLateRepeats && System.currentTimeMillis() - Long.parseLong(time) > DOUBLE_CLICK_MILLIS;
-        return late || arrival != null && mayBeUndone(stored, arrival, arrival.time() - Long.parseLong(time))
-                ? Problems.duplicate(duplicateMessage) : null;
+        boolean undone = arrival != null && mayBeUndone(stored, arrival, arrival.time() - Long.parseLong(time));
+        if (undone && arrival.series() != UNKNOWN_SERIES && !explained.getAndSet(true)) {
+            LOG.warn("Operation '" + operation.name() + "' refused a repeat, because its caller had sent another "
+                    + "request since, which may have undone the first. If that request's method is unrelated, as a "
+                    + "view history is, set independent = true on it.");
+        }
+        return late || undone ? Problems.duplicate(duplicateMessage) : null;
     }
 
     /** A request that arrived while the first was running is always its duplicate. */

@@ -10,6 +10,7 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentKeyGenerator;
 import io.nebis.spring.caller.CallerScope;
+import io.nebis.spring.caller.Visitor;
 import io.nebis.spring.json.ArgumentSubstitutes;
 import io.nebis.spring.key.ControllerInput;
 import io.nebis.spring.key.ExpressionKey;
@@ -29,6 +30,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.expression.EvaluationException;
 
 /** Turns the calls of one method into the engine's requests: key, arguments, headers and caller. */
@@ -46,9 +49,10 @@ final class RequestBuilder {
         }
     }
 
-    /** A call as the engine gets it. */
-    record Built(Request request, boolean keyIsContent) { }
+    /** A call as the engine gets it. {@code visitor} is null unless an anonymous sender has its own window. */
+    record Built(Request request, boolean keyIsContent, Visitor visitor) { }
 
+    private static final Log LOG = LogFactory.getLog(RequestBuilder.class);
     private static final byte[] NO_ARGUMENTS = {'{', '}'};
 
     private final Collaborators shared;
@@ -57,6 +61,7 @@ final class RequestBuilder {
     private final boolean returnsNothing;
     private final boolean returnsMono;
     private final boolean webFlux;
+    private final boolean independent;
     private final Parameters parameters;
     private final HeaderReader headers;
     private final MethodKind kind;
@@ -86,6 +91,7 @@ final class RequestBuilder {
         returnsNothing = method.method().getReturnType() == void.class
                 || returnsMono && ValueCodec.storedClass(method.method(), method.targetClass()) == Void.class;
         webFlux = shared.beans().containsBean(IdempotentConfiguration.WEBFLUX_FILTER);
+        independent = method.annotation().independent();
         parameters = new Parameters(method.method());
         input = kind == MethodKind.CONTROLLER ? new ControllerInput(parameters, method.targetClass()) : null;
         headers = new HeaderReader(parameters);
@@ -206,6 +212,11 @@ final class RequestBuilder {
                 throw new IllegalArgumentException("it reads its input from a stream or the raw request, so its "
                         + "arguments do not identify a request; set keyFromHeader or keyExpression");
             }
+            if (input != null && input.readsSession()) {
+                LOG.warn("Operation '" + operation.name() + "' reads the session, which is not a part of its content. "
+                        + "The same form with another cart in the session counts as a repeat, and does not run. Put "
+                        + "what differs into the request, as with a hidden field, or set keyExpression.");
+            }
             // A service may be called several times for one HTTP request, so it does not inherit that request's key.
             if (kind != MethodKind.SERVICE) {
                 names.addAll(List.of("Idempotency-Key", "X-Idempotent-Token"));
@@ -232,7 +243,12 @@ final class RequestBuilder {
         boolean token = keyIsToken || takesHeaderKey && shared.settings().signsTokens()
                 && header(arguments, "X-Idempotent-Token") != null;
         boolean keyIsContent = bare && !token && !(takesHeaderKey && header(arguments, "Idempotency-Key") != null);
-        scope.apply(request, token);
+        boolean anonymous = scope.apply(request, token);
+        Visitor visitor = null;
+        if (keyIsContent) {
+            addSeries(request);
+            visitor = anonymous ? invocation.owner().visitors().identify(request, invocation) : null;
+        }
         if (webFlux && !returnsMono && bare && kind == MethodKind.CONTROLLER) {
             request.headersAreNew();
         }
@@ -258,7 +274,15 @@ final class RequestBuilder {
         if (afterAdvice != null && !wasRecordedAsSent(request)) {
             request.received(afterAdvice, input.loadsArguments());
         }
-        return new Built(request, keyIsContent);
+        return new Built(request, keyIsContent, visitor);
+    }
+
+    /** Says which other requests may undo this one; see {@link ReplayRules}. */
+    private void addSeries(Request request) {
+        Optional.ofNullable(request.sender()).map(Visitor::addressOf).ifPresent(request::clientAddress);
+        if (independent) {
+            request.series(operation.name());
+        }
     }
 
     private Built buildStep(Invocation invocation) {
@@ -279,7 +303,7 @@ final class RequestBuilder {
             throw misconfigured(invocation, "an expression in `arguments` failed: " + e.getMessage(), e);
         }
         fields.addTo(request, invocation, keyParts);
-        return new Built(request, false);
+        return new Built(request, false, null);
     }
 
     private ExpressionKey parse(String expression) {

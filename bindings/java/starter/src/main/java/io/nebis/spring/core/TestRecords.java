@@ -11,6 +11,7 @@ record TestRecords(ProtectedMethods methods) implements IdempotentRecords {
     public void clear() {
         for (ProtectedMethod method : methods.all()) {
             method.operation().clearRecords();
+            method.visitors().clearRecords();
             method.answers().replays().reset();
             method.step().ifPresent(step -> step.failNext(null));
         }

@@ -21,13 +21,17 @@ public final class ControllerInput {
     private static final String ANNOTATIONS = "org.springframework.web.bind.annotation.";
     private static final Set<String> FROM_REQUEST = Set.of("RequestBody", "RequestParam", "RequestPart", "PathVariable",
             "MatrixVariable", "ModelAttribute");
+    private static final Set<String> SESSIONS =
+            Set.of("jakarta.servlet.http.HttpSession", "org.springframework.web.server.WebSession");
     private static final Pattern USER = Pattern.compile("(?i)login|current|auth|principal|tenant");
 
     private final List<Function<Object[], Object>> others = new ArrayList<>();
     private boolean loadsArguments;
+    private boolean readsSession;
 
     /** Inspects a method of a controller class. */
     public ControllerInput(Parameters parameters, Class<?> controller) {
+        readsSession = parameters.has(SESSIONS) || has(controller, ANNOTATIONS + "SessionAttributes");
         for (int i = 0; i < parameters.names().length; i++) {
             if (parameters.hashed()[i]) {
                 inspect(i, parameters.type(i), parameters.annotationNames(i), controller);
@@ -40,6 +44,11 @@ public final class ControllerInput {
         return loadsArguments;
     }
 
+    /** Returns whether the method gets data from the session that {@link #otherInput} does not cover. */
+    public boolean readsSession() {
+        return readsSession;
+    }
+
     /** Returns a query parameter for the arguments from headers, cookies and the login; empty if there are none. */
     public String otherInput(Object[] arguments, ArgumentJson json) throws IOException {
         return others.isEmpty() ? "" : "nebis-arguments="
@@ -49,6 +58,7 @@ public final class ControllerInput {
     private void inspect(int index, Class<?> type, List<String> annotations, Class<?> controller) {
         boolean simple = BeanUtils.isSimpleProperty(type);
         boolean fromRequest = !Collections.disjoint(annotations, FROM_REQUEST);
+        readsSession |= !simple && annotations.contains("SessionAttribute");
         if (annotations.contains("RequestHeader") || annotations.contains("CookieValue")
                 || simple && !fromRequest && !annotations.isEmpty()) {
             others.add(arguments -> arguments[index]);

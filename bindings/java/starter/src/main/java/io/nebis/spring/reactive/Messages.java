@@ -3,6 +3,7 @@ package io.nebis.spring.reactive;
 
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
+import io.nebis.spring.web.ErrorPages;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,6 +17,8 @@ import org.springframework.core.io.buffer.DataBufferUtils;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.server.reactive.ServerHttpResponse;
+import org.springframework.web.server.ResponseStatusException;
+import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -54,8 +57,18 @@ final class Messages {
         }).defaultIfEmpty(new byte[0]);
     }
 
-    /** Sends a response. Its headers replace those of the same name, except the ones that accumulate. */
-    static Mono<Void> send(ServerHttpResponse out, Response response) {
+    /**
+     * Sends a response. Its headers replace those of the same name, except the ones that accumulate. In place of a
+     * browser's problem document, it leaves the error page to {@link RequestFilter}.
+     */
+    static Mono<Void> send(ServerWebExchange exchange, Response response) {
+        ServerHttpResponse out = exchange.getResponse();
+        if (ErrorPages.replaces(response, new WebFluxRequest(exchange))) {
+            ErrorPages.headersOf(response).forEach(header -> out.getHeaders().set(header.name(), header.value()));
+            exchange.getAttributes().put(RequestFilter.ERROR_PAGE, new ResponseStatusException(
+                    HttpStatusCode.valueOf(response.status()), ErrorPages.messageOf(response)));
+            return Mono.empty();
+        }
         Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         seen.addAll(List.of("Set-Cookie", "Vary"));
         response.headers().stream().filter(header -> !header.name().startsWith("Nebis-")).forEach(header -> {

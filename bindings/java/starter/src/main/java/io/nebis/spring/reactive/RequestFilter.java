@@ -14,6 +14,9 @@ import reactor.core.publisher.Mono;
 
 /** Puts each request into the Reactor context, and sends the problem documents that no exception handler took. */
 public final class RequestFilter implements WebFilter, Ordered {
+    /** The attribute with the exception for a browser's error page. Thrown here, it passes no catch-all handler. */
+    static final String ERROR_PAGE = "io.nebis.error-page";
+
     private static final Log LOG = LogFactory.getLog(RequestFilter.class);
 
     /** After the filters that authenticate the request. */
@@ -36,7 +39,8 @@ public final class RequestFilter implements WebFilter, Ordered {
             if (problem.status() == HttpStatus.INTERNAL_SERVER_ERROR.value()) {
                 LOG.error("An @Idempotent method failed", failure);
             }
-            return Messages.send(exchange.getResponse(), problem);
-        });
+            return Messages.send(exchange, problem);
+        }).then(Mono.defer(() ->
+                exchange.getAttributes().get(ERROR_PAGE) instanceof Exception page ? Mono.error(page) : Mono.empty()));
     }
 }

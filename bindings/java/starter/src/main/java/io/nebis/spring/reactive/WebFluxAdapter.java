@@ -149,7 +149,7 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
         return result.setExceptionHandler((exchange, failure) -> {
             Response problem = refusals.intercept(request, method.getBeanType(), failure);
             if (problem != null) {
-                return Messages.send(exchange.getResponse(), problem).then(Mono.empty());
+                return Messages.send(exchange, problem).then(Mono.empty());
             }
             return application == null ? Mono.error(failure) : application.handleError(exchange, failure);
         });

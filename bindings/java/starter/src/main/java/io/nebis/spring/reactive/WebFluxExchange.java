@@ -86,7 +86,7 @@ final class WebFluxExchange extends ServerHttpResponseDecorator implements Contr
             }
             getHeaders().clear();
             earlierHeaders.forEach(header -> getHeaders().add(header.name(), header.value()));
-            return Messages.send(getDelegate(), replacement);
+            return Messages.send(received.exchange(), replacement);
         }));
     }
 

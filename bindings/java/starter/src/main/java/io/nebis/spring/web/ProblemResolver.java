@@ -13,7 +13,10 @@ import org.springframework.core.Ordered;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
 
-/** Answers an {@link IdempotentException} with the gateway's problem document. The application's handlers go first. */
+/**
+ * Answers an {@link IdempotentException} with the gateway's problem document, or a browser with an error page. The
+ * application's handlers go first.
+ */
 public final class ProblemResolver implements HandlerExceptionResolver, Ordered {
     private static final Log LOG = LogFactory.getLog(ProblemResolver.class);
 
@@ -32,13 +35,18 @@ public final class ProblemResolver implements HandlerExceptionResolver, Ordered 
         if (problem.status() == HttpServletResponse.SC_INTERNAL_SERVER_ERROR) {
             LOG.error("An @Idempotent method failed", exception);
         }
+        boolean asPage = ErrorPages.replaces(problem, new ServletInboundRequest(request, response));
         response.resetBuffer();
         response.setStatus(problem.status());
-        for (Header header : problem.headers()) {
+        for (Header header : asPage ? ErrorPages.headersOf(problem) : problem.headers()) {
             response.setHeader(header.name(), header.value());
         }
         try {
-            response.getOutputStream().write(problem.body());
+            if (asPage) {
+                response.sendError(problem.status(), ErrorPages.messageOf(problem));
+            } else {
+                response.getOutputStream().write(problem.body());
+            }
         } catch (IOException e) {
             LOG.debug("The client did not receive a problem document", e);
         }

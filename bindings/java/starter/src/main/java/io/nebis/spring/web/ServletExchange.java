@@ -106,7 +106,8 @@ final class ServletExchange implements ControllerExchange {
     void complete() throws IOException {
         rendered.complete(isReplaced() || maxBytes == 0 ? null : withoutSessionId(response.snapshot(earlierHeaders)));
         if (isReplaced() && response.isHolding()) {
-            response.replace(earlierHeaders, replacement);
+            boolean asPage = ErrorPages.replaces(replacement, new ServletInboundRequest(request, response));
+            response.replace(earlierHeaders, asPage ? ErrorPages.forServlet(replacement) : replacement);
         }
         response.release();
     }

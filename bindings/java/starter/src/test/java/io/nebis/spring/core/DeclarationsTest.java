@@ -10,6 +10,7 @@ import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.boot.Applications;
+import jakarta.servlet.http.HttpSession;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -22,6 +23,8 @@ import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.SessionAttribute;
 
 /** What start-up makes of a method's effects. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -40,6 +43,24 @@ class DeclarationsTest {
 
         @Idempotent(mode = "execute")
         public void charge(long id) { }
+    }
+
+    static class Checkout {
+        @PostMapping
+        @Idempotent(bizType = "session", window = "5s")
+        public void withSession(String address, HttpSession session) { }
+
+        @PostMapping
+        @Idempotent(bizType = "attribute", window = "5s")
+        public void withAttribute(String address, @SessionAttribute List<String> cart) { }
+
+        @PostMapping
+        @Idempotent(bizType = "id", window = "5s")
+        public void withId(String address, @SessionAttribute String cartId) { }
+
+        @PostMapping
+        @Idempotent(bizType = "keyed", keyFromHeader = "Idempotency-Key")
+        public void withKey(String address, HttpSession session) { }
     }
 
     static class Charge {
@@ -83,6 +104,13 @@ class DeclarationsTest {
         assertThat(log.getOut()).containsOnlyOnce("do not say what they change").contains(list);
         assertThat(Applications.failure(Contexts.inMemory(Undeclared.class).properties(Applications.UNDECLARED)))
                 .contains(list, "effects = \"database\"", "effects = \"external\"");
+    }
+
+    @Test
+    void aKeyFromTheContentThatMissesTheSessionIsReported(CapturedOutput log) {
+        Contexts.inMemory(Checkout.class).run().close();
+        assertThat(log.getOut()).contains("'session' reads the session", "'attribute' reads the session")
+                .doesNotContain("'id' reads", "'keyed' reads");
     }
 
     @Test
