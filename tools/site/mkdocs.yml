@@ -44,6 +44,7 @@ nav:
       - docs/spring-tutorial.md
       - docs/guide/spring.md
       - docs/guide/spring-transactions.md
+      - docs/guide/spring-writes.md
       - docs/guide/spring-testing.md
       - docs/guide/spring-connections.md
       - docs/guide/spring-listeners.md
@@ -113,6 +114,7 @@ nav:
       - docs/spring-tutorial.zh.md
       - docs/guide/spring.zh.md
       - docs/guide/spring-transactions.zh.md
+      - docs/guide/spring-writes.zh.md
       - docs/guide/spring-testing.zh.md
       - docs/guide/spring-connections.zh.md
       - docs/guide/spring-seata.zh.md

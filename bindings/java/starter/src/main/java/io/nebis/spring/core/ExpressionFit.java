@@ -154,7 +154,8 @@ final class ExpressionFit {
         Class<?> left = comparedAs(leftType);
         Class<?> right = comparedAs(rightType);
         if (left == Object.class || right == Object.class) {
-            dependsOnValue |= leftType == result && right != Object.class || rightType == result && left != Object.class;
+            dependsOnValue |= leftType == result && right != Object.class
+                    || rightType == result && left != Object.class;
         } else if (!left.isAssignableFrom(right) && !right.isAssignableFrom(left)) {
             refuse(leftNode.toStringAST() + " is " + leftType.toClass().getSimpleName() + ", but "
                     + rightNode.toStringAST() + " is " + rightType.toClass().getSimpleName()

@@ -128,7 +128,8 @@ final class SuccessRule {
 
     private static boolean isFailureForEveryone(Object value, Invocation invocation) {
         return statusBeforeRendering(value, invocation) >= 400 || ListenerResults.asksForRedelivery(value)
-                || Arrays.stream(invocation.arguments()).anyMatch(one -> one instanceof Errors form && form.hasErrors());
+                || Arrays.stream(invocation.arguments())
+                        .anyMatch(one -> one instanceof Errors form && form.hasErrors());
     }
 
     private static int statusBeforeRendering(Object value, Invocation invocation) {
