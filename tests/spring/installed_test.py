@@ -19,7 +19,7 @@ import urllib.request
 import zipfile
 from pathlib import Path
 
-from linkage import missing_references
+from linkage import listener_fields, missing_references
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools"))
 from packages.starter import share_downloads
@@ -30,6 +30,7 @@ NEBIS = Path(sys.argv.pop(1)).resolve()
 BOOT_3 = re.search(r"<version>(.+)</version>", (ROOT / "bindings/java/pom.xml").read_text())[1]
 BOOT_4 = "4.1.0"
 OLDEST_BOOT = "3.2.0"
+OLDEST_ROCKETMQ, NEWEST_ROCKETMQ = "2.2.3", "2.3.6"
 # CI runs one version of each major release, and `make test-long` also the oldest ones.
 VERSIONS = ("3.2.9", BOOT_3, "4.0.3", BOOT_4) if os.environ.get("NEBIS_ALL_BOOT_VERSIONS") else (BOOT_3, BOOT_4)
 SHARDED = f"{BOOT_3}-sharded"
@@ -222,6 +223,13 @@ class Installed(unittest.TestCase):
         for version, checked in (OLDEST_BOOT, CHECKED_BEFORE_USE), (BOOT_4, set()):
             with self.subTest(version):
                 self.assertEqual(missing_references(starter, version, self.folder), checked)
+
+    def test_the_oldest_and_the_newest_broker_libraries_have_the_private_fields(self):
+        starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")
+        for versions in (OLDEST_BOOT, OLDEST_ROCKETMQ), (BOOT_4, NEWEST_ROCKETMQ):
+            with self.subTest(versions):
+                self.assertLessEqual({"KafkaFields.RECOVERER", "RabbitFields.PREFETCH", "RocketMqFields.RPC_HOOK"},
+                                     set(listener_fields(starter, *versions, self.folder)))
 
     def test_the_jar_lists_what_it_bundles(self):
         jar, = self.work.glob("repository/io/nebis/nebis-spring-boot-starter/*/*.jar")

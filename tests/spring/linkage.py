@@ -65,10 +65,13 @@ def parse(content: bytes) -> ClassFile:
                      [(*texts(entry[1]), *texts(entry[2])) for entry in pool if entry[0] in MEMBER_TAGS])
 
 
-def libraries(boot_version: str, folder: Path) -> list[str]:
-    """Returns the jars of the starter's dependencies, in the versions that this Boot selects."""
+def libraries(boot_version: str, folder: Path, rocketmq_version: str | None = None) -> list[str]:
+    """Returns the jars of the starter's dependencies, in the versions that this Boot selects. It has no RocketMQ."""
     declared = re.findall(r"<dependency>.*?</dependency>", (ROOT / "bindings/java/starter/pom.xml").read_text(), re.S)
     dependencies = "".join(one for one in declared if "<scope>test</scope>" not in one)
+    if rocketmq_version:
+        dependencies = re.sub(r"(rocketmq-spring-boot</artifactId>\s*<version>)[^<]+", rf"\g<1>{rocketmq_version}",
+                              dependencies)
     (folder / "pom.xml").write_text(f"""<project><modelVersion>4.0.0</modelVersion>
         <parent><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-parent</artifactId>
           <version>{boot_version}</version><relativePath/></parent>
@@ -76,6 +79,14 @@ def libraries(boot_version: str, folder: Path) -> list[str]:
     subprocess.run([ROOT / "tools/maven", "-f", folder / "pom.xml", f"-Dmdep.outputFile={folder / boot_version}",
                     "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:build-classpath"], check=True)
     return (folder / boot_version).read_text().split(os.pathsep)
+
+
+def listener_fields(starter: Path, boot_version: str, rocketmq_version: str, folder: Path) -> list[str]:
+    """Returns the private names of the brokers' libraries that the starter uses. Fails if these versions lack one."""
+    check = ROOT / "bindings/java/starter/src/test/java/io/nebis/spring/listener/FieldCheck.java"
+    path = os.pathsep.join([str(folder), str(starter), *libraries(boot_version, folder, rocketmq_version)])
+    subprocess.run(["javac", "-proc:none", "-cp", path, "-d", folder, check], check=True)
+    return subprocess.check_output(["java", "-cp", path, "io.nebis.spring.listener.FieldCheck"], text=True).split()
 
 
 def missing_references(starter: Path, boot_version: str, folder: Path) -> set[str]:

@@ -15,7 +15,6 @@ import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
@@ -66,8 +65,9 @@ final class KafkaRedelivery extends ContainerSetup {
 
     /** Returns null if the container has no transactions. The property's name depends on the version. */
     static PlatformTransactionManager transactionsOf(AbstractMessageListenerContainer<?, ?> container) {
-        return (PlatformTransactionManager) Stream.of("kafkaAwareTransactionManager", "transactionManager")
-                .map(name -> ListenerAdapter.field(container.getContainerProperties(), name))
+        return (PlatformTransactionManager) Stream
+                .of(KafkaFields.KAFKA_TRANSACTION_MANAGER, KafkaFields.TRANSACTION_MANAGER)
+                .map(field -> field.get(container.getContainerProperties()))
                 .filter(Objects::nonNull).findFirst().orElse(null);
     }
 
@@ -80,15 +80,15 @@ final class KafkaRedelivery extends ContainerSetup {
         while (listener instanceof DelegatingMessageListener<?> outer) {
             listener = outer.getDelegate();
         }
-        ListenerAdapter adapter = new ListenerAdapter(listener);
+        ListenerAdapter adapter = new ListenerAdapter(listener, KafkaFields.ADAPTER);
         List<ListenerMethod> methods = adapter.protectedMethods(subscriptions);
         if (methods.isEmpty() || !(listener instanceof AcknowledgingConsumerAwareMessageListener)) {
             return;
         }
         adapter.keepFromErrorHandler(subscriptions);
         RecordInterceptor<Object, Object> own = Objects.requireNonNullElse((RecordInterceptor<Object, Object>)
-                ListenerAdapter.field(container, "recordInterceptor"), (record, consumer) -> record);
-        var setup = new KafkaSubscription.Setup(container, subscriptions, own, adapter.handlesErrors()
+                KafkaFields.RECORD_INTERCEPTOR.get(container), (record, consumer) -> record);
+        var setup = new KafkaSubscription.Setup(container, subscriptions, own, adapter.hasErrorHandler()
                 || container.getCommonErrorHandler() != null || recoversAfterRollback(container));
         Map<String, KafkaSubscription> topics = new ConcurrentHashMap<>();
         Function<String, KafkaSubscription> open =
@@ -118,10 +118,10 @@ final class KafkaRedelivery extends ContainerSetup {
 
     /** Spring's default recoverer only logs the record. */
     private static boolean recoversAfterRollback(AbstractMessageListenerContainer<?, ?> container) {
-        Function<Object, Optional<Class<?>>> recoverer = processor -> Optional.ofNullable(ListenerAdapter.field(
-                ListenerAdapter.field(processor, "failureTracker"), "recoverer")).map(Object::getClass);
+        Function<Object, Optional<Class<?>>> recoverer = processor -> Optional.ofNullable(
+                KafkaFields.RECOVERER.get(KafkaFields.FAILURE_TRACKER.get(processor))).map(Object::getClass);
         return transactionsOf(container) != null && !recoverer.apply(new DefaultAfterRollbackProcessor<>())
-                .equals(recoverer.apply(ListenerAdapter.field(container, "afterRollbackProcessor")));
+                .equals(recoverer.apply(KafkaFields.AFTER_ROLLBACK_PROCESSOR.get(container)));
     }
 
     private void routeFailures(AbstractMessageListenerContainer<?, ?> container) {
@@ -140,10 +140,8 @@ final class KafkaRedelivery extends ContainerSetup {
             DefaultAfterRollbackProcessor<?, ?> keep = new DefaultAfterRollbackProcessor<>(FOREVER);
             keep.setClassifications(Map.of(), true);
             keep.setBackOffFunction((record, failure) -> KeptMessage.causes(failure) ? AT_ONCE : FOREVER);
-            // The container has no public getter for it.
-            DirectFieldAccessor fields = new DirectFieldAccessor(container);
-            fields.setPropertyValue("afterRollbackProcessor",
-                    route(AfterRollbackProcessor.class, keep, fields.getPropertyValue("afterRollbackProcessor")));
+            KafkaFields.AFTER_ROLLBACK_PROCESSOR.set(container,
+                    route(AfterRollbackProcessor.class, keep, KafkaFields.AFTER_ROLLBACK_PROCESSOR.get(container)));
         }
     }
 

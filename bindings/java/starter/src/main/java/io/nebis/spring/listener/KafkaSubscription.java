@@ -53,7 +53,7 @@ final class KafkaSubscription extends Subscription {
     record Setup(AbstractMessageListenerContainer<Object, Object> container, Subscriptions subscriptions,
                  RecordInterceptor<Object, Object> interceptor, boolean ownErrorHandling) {
         ConsumerFactory<?, ?> factory() {
-            return (ConsumerFactory<?, ?>) ListenerAdapter.field(container, "consumerFactory");
+            return (ConsumerFactory<?, ?>) KafkaFields.CONSUMER_FACTORY.get(container);
         }
 
         Map<String, Object> properties() {
@@ -190,9 +190,9 @@ final class KafkaSubscription extends Subscription {
     private Deserializer<?> deserializer(String part) {
         boolean key = "key".equals(part);
         ConsumerFactory<?, ?> factory = setup.factory();
-        Deserializer<?> made = ListenerAdapter.field(factory, part + "DeserializerSupplier") instanceof Supplier<?> own
-                ? (Deserializer<?>) own.get() : null;
-        if (made != null && Boolean.FALSE.equals(ListenerAdapter.field(factory, "configureDeserializers"))) {
+        PrivateField supplier = key ? KafkaFields.KEY_DESERIALIZER : KafkaFields.VALUE_DESERIALIZER;
+        Deserializer<?> made = supplier.get(factory) instanceof Supplier<?> own ? (Deserializer<?>) own.get() : null;
+        if (made != null && Boolean.FALSE.equals(KafkaFields.CONFIGURES_DESERIALIZERS.get(factory))) {
             return made;
         }
         if (made == null) {

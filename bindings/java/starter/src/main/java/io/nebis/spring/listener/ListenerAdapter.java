@@ -7,47 +7,42 @@ import java.util.Objects;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.messaging.handler.HandlerMethod;
-import org.springframework.util.ReflectionUtils;
 
 /** Reads the adapter through which Spring Kafka or Spring AMQP calls annotated methods. It has no public getters. */
 final class ListenerAdapter {
-    private static final String ERROR_HANDLER = "errorHandler";
+    /** The fields that both libraries have, under different names. */
+    record Fields(PrivateField handler, PrivateField errorHandler, PrivateField singleMethod,
+                  PrivateField delegatingHandler, PrivateField methods) { }
 
     private final Object adapter;
+    private final Fields fields;
 
-    ListenerAdapter(Object adapter) {
+    ListenerAdapter(Object adapter, Fields fields) {
         this.adapter = adapter;
-    }
-
-    /** Returns null if the object is null or has no such field. */
-    static Object field(Object target, String name) {
-        return target == null || ReflectionUtils.findField(target.getClass(), name) == null ? null
-                : new DirectFieldAccessor(target).getPropertyValue(name);
+        this.fields = fields;
     }
 
     List<ListenerMethod> protectedMethods(Subscriptions subscriptions) {
+        Object called = fields.handler().get(adapter);
         List<Object> handlers = new ArrayList<>();
-        for (String name : List.of("handlerMethod", "handlerAdapter")) {
-            handlers.add(field(field(adapter, name), "invokerHandlerMethod"));
-            if (field(field(field(adapter, name), "delegatingHandler"), "handlers") instanceof List<?> several) {
-                handlers.addAll(several);
-            }
+        handlers.add(fields.singleMethod().get(called));
+        if (fields.methods().get(fields.delegatingHandler().get(called)) instanceof List<?> several) {
+            handlers.addAll(several);
         }
         return handlers.stream().filter(Objects::nonNull).map(HandlerMethod.class::cast)
                 .flatMap(handler -> subscriptions.methodsOf(handler.getBean()).stream().filter(one -> one.method()
                         .equals(AopUtils.getMostSpecificMethod(handler.getMethod(), one.targetClass())))).toList();
     }
 
-    /** Returns whether the annotation says what to do with an exception. */
-    boolean handlesErrors() {
-        return field(adapter, ERROR_HANDLER) != null || Boolean.TRUE.equals(field(adapter, "returnExceptions"));
+    /** Returns whether the annotation names an error handler. */
+    boolean hasErrorHandler() {
+        return fields.errorHandler().get(adapter) != null;
     }
 
     /** The annotation's error handler would acknowledge a message that must wait, so it does not get those. */
     void keepFromErrorHandler(Subscriptions subscriptions) {
-        Object own = field(adapter, ERROR_HANDLER);
+        Object own = fields.errorHandler().get(adapter);
         if (own == null) {
             return;
         }
@@ -60,6 +55,6 @@ final class ListenerAdapter {
             }
             return call.proceed();
         });
-        new DirectFieldAccessor(adapter).setPropertyValue(ERROR_HANDLER, proxy.getProxy());
+        fields.errorHandler().set(adapter, proxy.getProxy());
     }
 }

@@ -5,7 +5,6 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import io.nebis.jni.BrokerMessage;
 import io.nebis.jni.NativeConsumer;
-import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -38,10 +37,6 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
     private static final Log LOG = LogFactory.getLog(RabbitContainer.class);
     private static final int PREFETCH_DIVISOR = 8;
     private static final Set<String> SETTLING = Set.of("basicAck", "basicNack", "basicReject");
-    /** Spring AMQP 4.1 has moved the class, and has left a subclass in the old package. */
-    private static final Set<String> DEFAULT_ERROR_HANDLERS = Set.of(
-            "org.springframework.amqp.rabbit.listener.ConditionalRejectingErrorHandler",
-            "org.springframework.amqp.listener.ConditionalRejectingErrorHandler");
 
     /**
      * A message before any code has changed it.
@@ -66,9 +61,9 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
         this.subscriptions = subscriptions;
         this.methods = methods;
         ownErrorHandling = hasOwnAdviceOrHandler || !canRequeue()
-                || !isManual() && Boolean.FALSE.equals(field("defaultRequeueRejected"))
-                || !isDefaultErrorHandler(field("errorHandler"));
-        if (field("afterReceivePostProcessors") instanceof Collection<?> own) {
+                || !isManual() && Boolean.FALSE.equals(RabbitFields.REQUEUES_REJECTED.get(container))
+                || !isDefaultErrorHandler(RabbitFields.ERROR_HANDLER.get(container));
+        if (RabbitFields.POST_PROCESSORS.get(container) instanceof Collection<?> own) {
             own.forEach(processor -> ownProcessors.add((MessagePostProcessor) processor));
         }
     }
@@ -76,7 +71,8 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
     void install() {
         container.setAfterReceivePostProcessors(Stream.concat(Stream.of(this), ownProcessors.stream())
                 .toArray(MessagePostProcessor[]::new));
-        subscriptions.extendShutdown((Long) field("shutdownTimeout"), container::setShutdownTimeout);
+        subscriptions.extendShutdown((Long) RabbitFields.SHUTDOWN_TIMEOUT.get(container),
+                container::setShutdownTimeout);
         Arrays.stream(container.getQueueNames()).filter(name -> !name.isEmpty()).forEach(this::queue);
     }
 
@@ -117,7 +113,7 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
         if (!watched.add(channel)) {
             return;
         }
-        int prefetch = Math.max(1, (Integer) field("prefetchCount") / PREFETCH_DIVISOR);
+        int prefetch = Math.max(1, (Integer) RabbitFields.PREFETCH.get(container) / PREFETCH_DIVISOR);
         channel.addShutdownListener(signal -> {
             if (signal.getReason() instanceof AMQP.Channel.Close close && close.getReplyText().contains("timed out")) {
                 container.setPrefetchCount(prefetch);
@@ -128,11 +124,12 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
     }
 
     private static boolean isDefaultErrorHandler(Object handler) {
-        if (!DEFAULT_ERROR_HANDLERS.contains(handler.getClass().getName())) {
+        if (!RabbitFields.DEFAULT_ERROR_HANDLERS.contains(handler.getClass().getName())) {
             return false;
         }
-        String strategy = ListenerAdapter.field(handler, "exceptionStrategy").getClass().getName();
-        return DEFAULT_ERROR_HANDLERS.stream().anyMatch(name -> strategy.equals(name + "$DefaultExceptionStrategy"));
+        String strategy = RabbitFields.EXCEPTION_STRATEGY.get(handler).getClass().getName();
+        return RabbitFields.DEFAULT_ERROR_HANDLERS.stream()
+                .anyMatch(name -> strategy.equals(name + "$DefaultExceptionStrategy"));
     }
 
     private void receive(Message message, boolean resent) {
@@ -140,15 +137,11 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
         RECEIVED.set(new Received(this, queue(properties.getConsumerQueue()),
                 ownProcessors.isEmpty() ? message : copyOf(message), resent,
                 properties.getHeaders().containsKey(MessageProperties.SPRING_BATCH_FORMAT)
-                        && Boolean.TRUE.equals(field("deBatchingEnabled")), new AtomicInteger()));
+                        && Boolean.TRUE.equals(RabbitFields.DEBATCHES.get(container)), new AtomicInteger()));
     }
 
     private Queue queue(String name) {
         return queues.computeIfAbsent(name, unused -> subscriptions.open(new Queue(name), methods));
-    }
-
-    private Object field(String name) {
-        return ListenerAdapter.field(container, name);
     }
 
     /** Calls the listener through the container's advice. Only the review may settle the parked copy. */
@@ -161,9 +154,7 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
         for (MessagePostProcessor processor : ownProcessors) {
             message = processor.postProcessMessage(message);
         }
-        Method invoke = ReflectionUtils.findMethod(container.getClass(), "invokeListener", Channel.class, Object.class);
-        ReflectionUtils.makeAccessible(invoke);
-        ReflectionUtils.invokeMethod(invoke, container, unsettled.getProxy(), message);
+        ReflectionUtils.invokeMethod(RabbitFields.invokeListener(), container, unsettled.getProxy(), message);
     }
 
     /** One queue of the container. */
@@ -192,7 +183,7 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
 
         @Override
         boolean isTransactional() {
-            return container.isChannelTransacted() || field("transactionManager") != null;
+            return container.isChannelTransacted() || RabbitFields.TRANSACTION_MANAGER.get(container) != null;
         }
 
         @Override
@@ -208,7 +199,7 @@ final class RabbitContainer implements MessagePostProcessor, PriorityOrdered {
         @Override
         void readParked(NativeConsumer.Review review) throws Exception {
             deadLetters.review(review, (message, channel) -> {
-                if (field("transactionManager") instanceof PlatformTransactionManager manager) {
+                if (RabbitFields.TRANSACTION_MANAGER.get(container) instanceof PlatformTransactionManager manager) {
                     new TransactionTemplate(manager).executeWithoutResult(status -> resend(message, channel));
                 } else {
                     resend(message, channel);

@@ -44,7 +44,7 @@ final class RabbitDeadLetters {
         this.container = container;
         this.queue = queue;
         name = nameFor(queue);
-        converter = (MessagePropertiesConverter) ListenerAdapter.field(container, "messagePropertiesConverter");
+        converter = (MessagePropertiesConverter) RabbitFields.PROPERTIES_CONVERTER.get(container);
     }
 
     static String nameFor(String queue) {

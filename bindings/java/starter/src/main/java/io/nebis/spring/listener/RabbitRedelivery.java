@@ -64,13 +64,16 @@ final class RabbitRedelivery extends ContainerSetup implements BeanPostProcessor
     @Override
     void install() {
         containers().forEach(container -> {
-            ListenerAdapter adapter = new ListenerAdapter(ListenerAdapter.field(container, "messageListener"));
+            Object listener = RabbitFields.LISTENER.get(container);
+            ListenerAdapter adapter = new ListenerAdapter(listener, RabbitFields.ADAPTER);
             List<ListenerMethod> methods = adapter.protectedMethods(subscriptions);
-            List<Advice> chain = List.of((Advice[]) ListenerAdapter.field(container, "adviceChain"));
+            List<Advice> chain = List.of((Advice[]) RabbitFields.ADVICE_CHAIN.get(container));
             if (!methods.isEmpty() && chain.contains(outermost) && !container.isConsumerBatchEnabled()) {
                 adapter.keepFromErrorHandler(subscriptions);
                 boolean ownAdvice = chain.size() > 2;
-                new RabbitContainer(container, subscriptions, methods, ownAdvice || adapter.handlesErrors()).install();
+                boolean handlesErrors =
+                        adapter.hasErrorHandler() || Boolean.TRUE.equals(RabbitFields.RETURNS_EXCEPTIONS.get(listener));
+                new RabbitContainer(container, subscriptions, methods, ownAdvice || handlesErrors).install();
             }
         });
     }

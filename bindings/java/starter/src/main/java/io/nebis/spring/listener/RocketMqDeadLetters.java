@@ -79,7 +79,7 @@ final class RocketMqDeadLetters {
     /** Appends the kept copies again, which also keeps them from expiring. */
     void review(Predicate<MessageExt> removes) throws Exception {
         var reader = new DefaultMQPullConsumer(name,
-                (RPCHook) ListenerAdapter.field(consumer.getDefaultMQPushConsumerImpl(), "rpcHook"));
+                (RPCHook) RocketMqFields.RPC_HOOK.get(consumer.getDefaultMQPushConsumerImpl()));
         reader.resetClientConfig(consumer);
         reader.setInstanceName("nebis-" + UUID.randomUUID());
         reader.start();

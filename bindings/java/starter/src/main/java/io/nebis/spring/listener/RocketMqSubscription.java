@@ -27,7 +27,7 @@ final class RocketMqSubscription extends Subscription {
         this.container = container;
         this.subscriptions = subscriptions;
         deadLetters = new RocketMqDeadLetters(container.getConsumer(), deadLetter());
-        namespace = Stream.of("namespaceV2", "namespace").map(name -> ListenerAdapter.field(container, name))
+        namespace = Stream.of(RocketMqFields.NAMESPACE_V2, RocketMqFields.NAMESPACE).map(field -> field.get(container))
                 .map(value -> Objects.toString(value, "")).filter(text -> !text.isEmpty()).findFirst().orElse("/");
     }
 
