@@ -79,6 +79,12 @@
       <artifactId>jedis</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework.cloud</groupId>
+      <artifactId>spring-cloud-context</artifactId>
+      <version>${spring-cloud-modules.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

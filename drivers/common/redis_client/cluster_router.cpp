@@ -186,7 +186,10 @@ private:
 
     Result<Connection*> connection_to(const Address& node, Deadline deadline) {
         auto& known = connections_[node];
-        if (known && known->usable()) return known.get();
+        if (known && known->usable()) {
+            driver::follow_user(known, [&] { return servers_->connect(node, deadline); });
+            return known.get();
+        }
         known.reset();
         auto made = servers_->connect(node, deadline);
         if (!made) return std::move(made).error();

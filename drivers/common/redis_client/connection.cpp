@@ -52,6 +52,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Address& address, con
 }
 
 Result<void> Connection::log_in(const Opening& how, Deadline deadline) {
+    user_ = driver::UserWatch(how.credentials.current_login);
     auto login = driver::login_of(how.credentials, "Redis", "redis-password-file");
     if (!login) return std::move(login).error();
     Commands all;

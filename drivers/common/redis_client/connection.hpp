@@ -3,6 +3,7 @@
 
 #include "redis_client/reply.hpp"
 #include "redis_client/transport.hpp"
+#include "toolkit/user_watch.hpp"
 
 #include <cstddef>
 #include <initializer_list>
@@ -60,6 +61,7 @@ public:
     Result<Reply> ask(const Commands& command, Deadline deadline);
 
     const Address& address() const noexcept { return address_; }
+    driver::UserWatch& user() noexcept { return user_; }
 
 private:
     Connection(Address address, std::unique_ptr<Stream> stream, ReplyLimits limits)
@@ -70,6 +72,7 @@ private:
     Address address_;
     std::unique_ptr<Stream> stream_;
     ReplyReader reader_;
+    driver::UserWatch user_;
     std::size_t owed_ = 0;
     bool broken_ = false;
 };

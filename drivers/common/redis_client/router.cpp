@@ -19,7 +19,10 @@ public:
         : servers_(std::move(servers)), confirm_(std::move(confirm)) {}
 
     Result<void> prepare(Deadline deadline) override {
-        if (connection_ && connection_->usable() && !servers_->is_replaced(connection_->address())) return {};
+        if (connection_ && connection_->usable() && !servers_->is_replaced(connection_->address())) {
+            driver::follow_user(connection_, [&] { return servers_->connect_master(deadline); });
+            return {};
+        }
         connection_.reset();
         auto made = servers_->connect_master(deadline);
         if (!made) return std::move(made).error();

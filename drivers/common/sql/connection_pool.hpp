@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
+#include "toolkit/user_watch.hpp"
 
 #include <algorithm>
 #include <condition_variable>
@@ -45,6 +46,8 @@ public:
                 return std::move(opened).error();
             }
             connection = *std::move(opened);
+        } else if constexpr (requires { connection->user(); }) {
+            follow_user(connection, [&] { return open_(kind, deadline); });
         }
         return std::shared_ptr<Connection>(connection.release(),
                                            [self = this->shared_from_this(), kind](Connection* back) {

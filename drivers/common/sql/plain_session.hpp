@@ -2,6 +2,7 @@
 #pragma once
 
 #include "nebis/store.hpp"
+#include "toolkit/user_watch.hpp"
 
 #include <memory>
 #include <string>
@@ -16,6 +17,7 @@ public:
     virtual Result<std::string> value(const std::string& sql, Deadline deadline) = 0;
     virtual bool usable() noexcept = 0;
     virtual bool in_transaction() const noexcept = 0;
+    virtual UserWatch& user() noexcept = 0;
 };
 
 /// A store in a database server implements this. The record table does not have to exist.
@@ -37,6 +39,7 @@ public:
     }
     bool usable() noexcept override { return connection_->usable(); }
     bool in_transaction() const noexcept override { return connection_->in_transaction(); }
+    UserWatch& user() noexcept override { return connection_->user(); }
 
 private:
     std::unique_ptr<Connection> connection_;

@@ -78,8 +78,12 @@ public:
 
 private:
     Result<void> connect(Deadline deadline) {
-        if (connection_->usable()) return {};
-        auto opened = Connection::open(options_, deadline);
+        const auto open = [&] { return Connection::open(options_, deadline); };
+        if (connection_->usable()) {
+            if (!connection_->in_transaction()) driver::follow_user(connection_, open);
+            return {};
+        }
+        auto opened = open();
         if (!opened) return std::move(opened).error();
         connection_ = *std::move(opened);
         return {};

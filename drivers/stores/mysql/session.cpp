@@ -22,12 +22,19 @@ Session::Session(Options options, std::string table, std::unique_ptr<Connection>
       connection_(std::move(connection)) {}
 
 Result<Answers> Session::run(const Script& script, Deadline deadline) {
+    const auto open = [&] { return Connection::open(options_, deadline); };
     if (!connection_ || !connection_->usable()) {
         connection_.reset();
-        auto opened = Connection::open(options_, deadline);
+        auto opened = open();
         if (!opened) return std::move(opened).error();
         connection_ = *std::move(opened);
+    } else {
+        driver::follow_user(connection_, open);
     }
+    return exchange(script, deadline);
+}
+
+Result<Answers> Session::exchange(const Script& script, Deadline deadline) {
     auto answers = connection_->run(script, deadline);
     if (!answers) connection_->tidy(deadline);
     return answers;
@@ -40,12 +47,12 @@ Result<Answers> Session::read(const Script& script, Deadline deadline) {
 }
 
 Result<Answers> Session::resume(const Script& script, Deadline deadline) {
-    // If the connection was lost, `run` would open a new one, which holds none of the transaction's locks.
+    // `run` may open a new connection, which holds none of the transaction's locks.
     if (!connection_->usable()) {
         connection_->spend();
         return surely_not_applied(lost("the connection ended"));
     }
-    return run(script, deadline);
+    return exchange(script, deadline);
 }
 
 void Session::find(std::span<const FindRequest> in, std::span<Result<FindOutcome>> out, Deadline deadline) {

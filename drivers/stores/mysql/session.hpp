@@ -39,6 +39,8 @@ private:
     Result<Answers> read(const Script& script, Deadline deadline);
     /// Continues a transaction that `run` opened, on the same connection.
     Result<Answers> resume(const Script& script, Deadline deadline);
+    /// Runs a script on the current connection.
+    Result<Answers> exchange(const Script& script, Deadline deadline);
 
     // maintenance.cpp
     /// True if this session holds the table's maintenance lock, until `unlock_maintenance` or the connection's end.

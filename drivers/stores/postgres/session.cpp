@@ -45,12 +45,19 @@ Error before_commit(Error error, Connection* connection) {
 }  // namespace
 
 Result<std::vector<Rows>> Session::run(std::initializer_list<Step> steps, Deadline deadline) {
+    const auto open = [&]() -> Result<std::unique_ptr<Connection>> {
+        auto opened = Connection::open(options_, deadline);
+        if (!opened) return opened;
+        if (auto ready = (*opened)->prepare(table_, deadline, use_); !ready) return std::move(ready).error();
+        return opened;
+    };
     if (!connection_ || !connection_->usable()) {
         connection_.reset();
-        auto opened = Connection::open(options_, deadline);
+        auto opened = open();
         if (!opened) return std::move(opened).error();
-        if (auto ready = (*opened)->prepare(table_, deadline, use_); !ready) return std::move(ready).error();
         connection_ = *std::move(opened);
+    } else if (!connection_->in_transaction()) {
+        driver::follow_user(connection_, open);
     }
     if (auto passed = barrier_->pass(*connection_, deadline); !passed) return std::move(passed).error();
     auto rows = connection_->run(steps, deadline);

@@ -516,7 +516,7 @@ nebis_status nebis_note_request(nebis_operation* operation, const nebis_request*
 nebis_status nebis_clear_records(nebis_operation* operation);
 
 /// Replaces the login with which a section, such as "datasources.primary" or "lock", opens new connections. Its driver
-/// must be mysql, postgres or redis. Open connections stay.
+/// must be mysql, postgres or redis. After a second, connections of another user are replaced before their next use.
 nebis_status nebis_set_login(nebis_engine* engine, const char* section, const char* username, const char* password);
 
 /// An attempt whose outcome is unknown.

@@ -85,6 +85,7 @@ bool Connection::finish(int status, Deadline deadline, Go go) {
 Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline) {
     auto places = places_of(options);
     if (!places) return std::move(places).error();
+    const driver::UserWatch user(options.current_login);
     auto login = driver::login_of(options, "MySQL", "mysql-password-file");
     if (!login) return std::move(login).error();
     if (options.database.empty())
@@ -97,7 +98,10 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         const auto share = (until - now) / static_cast<std::int64_t>(places->size() - i);
         if (share <= share.zero()) break;
         auto made = open_one(options, (*places)[i], *login, now + share);
-        if (made) return made;
+        if (made) {
+            (*made)->user_ = user;
+            return made;
+        }
         last = std::move(made).error();
     }
     return surely_not_applied(std::move(last));

@@ -7,6 +7,7 @@
 #include "nebis/mysql.hpp"
 #include "script.hpp"
 #include "statement_monitor.hpp"
+#include "toolkit/user_watch.hpp"
 
 #include <span>
 #include <string>
@@ -71,6 +72,7 @@ public:
     /// restart costs only an idle connection and causes no unknown outcome.
     bool usable() noexcept;
     void spend() noexcept { spent_ = true; }
+    driver::UserWatch& user() noexcept { return user_; }
 
 private:
     explicit Connection(MYSQL* handle) : handle_(handle) {}
@@ -93,6 +95,7 @@ private:
     MYSQL* handle_;
     unsigned generation_ = base::process_generation();
     StatementMonitor watch_;
+    driver::UserWatch user_;
     std::size_t longest_ = 0;  ///< the largest packet that the server accepts
     std::vector<std::string> resets_;
     unsigned refusal_ = 0;

@@ -36,6 +36,7 @@ std::string server_of(const PGconn* connection) { return std::string(PQhost(conn
 Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Deadline deadline) {
     const auto places = places_of(options);
     if (!places) return places.error();
+    const driver::UserWatch user(options.current_login);
     const auto parameters = parameters_of(options);
     if (!parameters) return parameters.error();
 
@@ -64,6 +65,7 @@ Result<std::unique_ptr<Connection>> Connection::open(const Options& options, Dea
         for (std::size_t j = 0; j < hosts->size(); ++j) {
             auto made = start(options, *parameters, (*hosts)[j]);
             if (!made) return made;
+            (*made)->user_ = user;
             const Deadline limit = std::min(deadline, std::chrono::steady_clock::now() + options.connect_timeout);
             if (logs_in(*made, std::min(limit, end_of_share(place_end, hosts->size() - j)), limit)) return made;
         }

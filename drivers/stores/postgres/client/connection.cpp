@@ -23,6 +23,10 @@ std::string pinned() {
            pinned_settings(Scope::session);
 }
 
+/// Pgpool-II sends a statement with this prefix only to the primary. A standby may not have the latest records. Every
+/// statement has it, because a client cannot reliably tell Pgpool-II from a server.
+std::string for_primary(const std::string& sql) { return "/*NO LOAD BALANCE*/ " + sql; }
+
 std::int64_t millis_until(Deadline deadline) {
     return std::chrono::ceil<milliseconds>(deadline - steady_clock::now()).count();
 }
@@ -156,7 +160,7 @@ Result<Rows> Connection::query(const std::string& sql, Deadline deadline) {
 Result<Rows> Connection::query_alone(const std::string& sql, Deadline deadline) {
     if (millis_until(deadline) <= 0) return too_late();
     unreplicated_ = false;
-    if (PQsendQuery(connection_, sql.c_str()) != 1) return surely_not_applied(broken());
+    if (PQsendQuery(connection_, for_primary(sql).c_str()) != 1) return surely_not_applied(broken());
     return last_result(deadline);
 }
 
@@ -164,8 +168,8 @@ Result<Rows> Connection::query(const std::string& sql, const Params& params, std
                                Deadline deadline) {
     if (millis_until(deadline) <= 0) return too_late();
     const BinaryParams binary(params);
-    if (PQsendQueryParams(connection_, sql.c_str(), static_cast<int>(types.size()), types.data(), binary.values.data(),
-                          binary.lengths.data(), binary.formats.data(), 1) != 1)
+    if (PQsendQueryParams(connection_, for_primary(sql).c_str(), static_cast<int>(types.size()), types.data(),
+                          binary.values.data(), binary.lengths.data(), binary.formats.data(), 1) != 1)
         return surely_not_applied(broken());
     return last_result(deadline);
 }
@@ -192,6 +196,7 @@ Result<Rows> Connection::last_result(Deadline deadline) {
 Result<void> Connection::prepare(const std::string& table, Deadline deadline, Use use) {
     if (PQenterPipelineMode(connection_) != 1) return broken();
     for (auto& [sql, text] : statements_of(table, use, pooled_)) {
+        text = for_primary(text);
         // Behind a pooler this only checks that the statement fits the tables.
         if (PQsendPrepare(connection_, pooled_ ? "" : name_of(sql), text.c_str(), 0, nullptr) != 1) return broken();
         if (!pooled_) continue;

@@ -5,6 +5,7 @@
 #include "connect_options.hpp"
 #include "nebis/postgres.hpp"
 #include "statements.hpp"
+#include "toolkit/user_watch.hpp"
 
 #include <unistd.h>
 
@@ -89,6 +90,7 @@ public:
     /// restart causes a reconnect and not an unknown outcome.
     bool usable() noexcept;
     void spend() noexcept { spent_ = true; }
+    driver::UserWatch& user() noexcept { return user_; }
 
 private:
     Connection(PGconn* connection, std::chrono::milliseconds statement_timeout);
@@ -123,6 +125,7 @@ private:
     PostgresPollingStatusType polling_ = PGRES_POLLING_WRITING;
     bool pooled_ = false;
     Params identity_;
+    driver::UserWatch user_;
     std::string query_settings_;      ///< behind a pooler: the SQL that starts each transaction of `query`
     std::vector<std::string> texts_;  ///< behind a pooler: the statements, indexed by `Sql`
     bool unreplicated_ = false;       ///< the server warned that a commit did not wait for its standby

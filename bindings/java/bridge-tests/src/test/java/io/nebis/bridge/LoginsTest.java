@@ -7,15 +7,28 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
 import java.util.Objects;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Value;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.util.TestPropertyValues;
+import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
+import org.springframework.cloud.context.config.annotation.RefreshScope;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.util.StringUtils;
 
 /** The engine uses the login and the table that the application's pool has. */
 @Timeout(value = 180, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -79,6 +92,169 @@ class LoginsTest {
                 assertThat(await().ignoreExceptionsInstanceOf(IdempotentException.class)
                         .until(() -> shop.orders().pay("a"), Objects::nonNull)).isEqualTo(receipt);
             }
+        }
+    }
+
+    /** Creates the tables as the user {@code app}, and returns the properties of an application that uses them. */
+    private static String[] createTables(String server, String connections) {
+        try (Shop first = Shop.start(Databases.hikari(Databases.url(server), 1), Shop.AUTO)) {
+            Databases.observer(Databases.url(server)).execute("CREATE TABLE " + first.table() + "_entry (id TEXT)");
+            return new String[] {"name=" + first.table(), "nebis.connections=" + connections,
+                "nebis.idempotent.datasources.primary.create-schema=false"};
+        }
+    }
+
+    /** On MariaDB, an open session loses only the privileges that were granted on single tables. */
+    private static String createMember(String server) {
+        String user = Shop.unique();
+        JdbcTemplate admin = administrator(server);
+        if (server.equals("postgres")) {
+            admin.execute("CREATE ROLE " + user + " LOGIN IN ROLE app");
+        } else {
+            admin.execute("CREATE USER " + user + " IDENTIFIED BY 'p" + user + "'");
+            admin.queryForList("SHOW TABLES", String.class)
+                    .forEach(table -> admin.execute("GRANT ALL ON `" + table + "` TO " + user));
+        }
+        return user;
+    }
+
+    /** The user's sessions stay open. */
+    private static void revokePrivileges(String server, String user) {
+        administrator(server).execute(server.equals("postgres") ? "REVOKE app FROM " + user
+                : "REVOKE ALL PRIVILEGES, GRANT OPTION FROM " + user);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"postgres,native", "postgres,application", "mariadb,native", "mariadb,application"})
+    void aNewUserRetiresTheConnectionsOfTheOldOne(String server, String connections) {
+        String[] properties = createTables(server, connections);
+        String before = createMember(server);
+        String after = createMember(server);
+        HikariDataSource pool = poolOf(server, before);
+        try (Shop shop = Shop.start(pool, properties)) {
+            shop.assertWorks();
+            pool.getHikariConfigMXBean().setUsername(after);
+            pool.getHikariConfigMXBean().setPassword("p" + after);
+            pool.getHikariPoolMXBean().softEvictConnections();
+            revokePrivileges(server, before);
+            await().ignoreExceptions().untilAsserted(shop::assertWorks);
+        }
+    }
+
+    @ImportAutoConfiguration(RefreshAutoConfiguration.class)
+    static class Refreshed {
+        @Bean
+        @RefreshScope
+        DataSource dataSource(@Value("${login}") String user) {
+            HikariDataSource pool = poolOf("postgres", user);
+            pool.setAutoCommit(true);
+            return pool;
+        }
+    }
+
+    static class Ledger {
+        private final JdbcTemplate jdbc;
+        private final String insert;
+
+        Ledger(DataSource source, @Value("${name}") String name) {
+            jdbc = new JdbcTemplate(source);
+            insert = "INSERT INTO " + name + "_entry VALUES (?)";
+        }
+
+        @Idempotent(bizType = "book", effects = "database", keyExpression = "#p0", settings = "claim=inside")
+        @Transactional
+        public String book(String id) {
+            jdbc.update(insert, id);
+            return Shop.unique();
+        }
+
+        @Idempotent(bizType = "refuse", effects = "database", keyExpression = "#p0")
+        public void refuse(String id, boolean writes) {
+            if (writes) {
+                jdbc.update(insert, id);
+            }
+            throw new IllegalStateException("refused " + Shop.unique());
+        }
+    }
+
+    private static void assertWatched(Ledger ledger) {
+        assertThat(ledger.book("first")).isEqualTo(ledger.book("first"));
+        String id = Shop.unique();
+        assertThat(ledger.book(id)).isEqualTo(ledger.book(id));
+        Function<Boolean, String> refusal =
+                writes -> catchThrowable(() -> ledger.refuse(id + writes, writes)).getMessage();
+        assertThat(refusal.apply(false)).startsWith("refused").isNotEqualTo(refusal.apply(false));
+        assertThat(refusal.apply(true)).startsWith("refused").isEqualTo(refusal.apply(true));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"native", "application"})
+    void aRefreshScopedPoolIsWatchedAndFollowed(String connections) {
+        String[] properties = createTables("postgres", connections);
+        String before = createMember("postgres");
+        try (Shop shop = Shop.start(new SpringApplicationBuilder(Refreshed.class, Ledger.class)
+                .properties("login=" + before), properties)) {
+            Ledger ledger = shop.context().getBean(Ledger.class);
+            assertWatched(ledger);
+            String first = ledger.book("first");
+
+            TestPropertyValues.of("login=" + createMember("postgres")).applyTo(shop.context());
+            shop.context().getBean(org.springframework.cloud.context.scope.refresh.RefreshScope.class).refreshAll();
+            revokePrivileges("postgres", before);
+            await().ignoreExceptions().untilAsserted(() -> {
+                assertWatched(ledger);
+                assertThat(ledger.book("first")).isEqualTo(first);
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"postgres", "mariadb"})
+    void aRoleInTheInitialSqlIsUsed(String server) {
+        String user = Shop.unique();
+        String role = server.equals("postgres") ? "app" : Shop.unique();
+        String[] properties = createTables(server, "auto");
+        if (server.equals("postgres")) {
+            administrator(server).execute("CREATE ROLE " + user + " LOGIN NOINHERIT IN ROLE app");
+        } else {
+            administrator(server).batchUpdate("CREATE ROLE " + role, "GRANT ALL ON app.* TO " + role,
+                    "CREATE USER " + user + " IDENTIFIED BY 'p" + user + "'", "GRANT SHOW VIEW ON app.* TO " + user,
+                    "GRANT " + role + " TO " + user);
+        }
+        HikariDataSource pool = poolOf(server, user);
+        pool.setConnectionInitSql("SET ROLE " + role);
+        pool.setAutoCommit(true);  // otherwise Hikari does not commit its initial SQL
+        try (Shop shop = Shop.start(pool, properties)) {
+            assertThat(shop.usesJdbc()).isTrue();
+            shop.assertWorks();
+        }
+    }
+
+    @Test
+    void aTableThatOnlyTheLoginCanUseStaysWithTheNativeDriver() {
+        String role = Shop.unique();
+        String user = createMember("postgres");
+        administrator("postgres").execute("CREATE ROLE " + role + " ROLE " + user);
+        HikariDataSource pool = poolOf("postgres", user);
+        pool.setConnectionInitSql("SET ROLE " + role);
+        try (Shop shop = Shop.start(pool, StringUtils.addStringToArray(createTables("postgres", "auto"),
+                "nebis.idempotent.operations.pay.mode=execute"))) {
+            assertThat(shop.usesJdbc()).isFalse();
+            shop.assertWorks();
+        }
+    }
+
+    /** The standby does not get the tables, so each read that Pgpool-II sends there fails. */
+    @ParameterizedTest
+    @ValueSource(strings = {"native", "application"})
+    void pgpoolSendsNoReadToTheStandby(String connections) {
+        new JdbcTemplate(new DriverManagerDataSource(Databases.url("postgres",
+                Databases.address("postgres_pgpool_replica")), "admin", "")).execute("SELECT pg_wal_replay_pause()");
+        String url = Databases.url("postgres", Databases.address("postgres_pgpool_pooler"));
+        assertThat(Databases.observer(url).queryForObject("SHOW transaction_read_only", String.class)).isEqualTo("on");
+        try (Shop shop = Shop.start(Databases.hikari(url, 2), "nebis.connections=" + connections,
+                "nebis.idempotent.limits.local-cache-bytes=0")) {
+            shop.assertWorks();
         }
     }
 

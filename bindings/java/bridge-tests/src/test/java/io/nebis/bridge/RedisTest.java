@@ -162,6 +162,30 @@ class RedisTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"lettuce,native", "lettuce,application", "jedis,application"})
+    void aNewUserRetiresTheConnectionsOfTheOldOne(String client, String connections) {
+        String next = prefix + "next";
+        observer.aclSetUser(prefix, "on", ">secret", "~*", "&*", "+@all");
+        try (Shop shop = start(application(client, REDIS), "nebis.connections=" + connections,
+                "spring.data.redis.username=" + prefix, "spring.data.redis.password=secret")) {
+            String receipt = shop.orders().ship("a");
+            Object factory = shop.context().getBean(RedisConnectionFactory.class);
+            (factory instanceof LettuceConnectionFactory lettuce ? lettuce.getStandaloneConfiguration()
+                    : ((JedisConnectionFactory) factory).getStandaloneConfiguration()).setUsername(next);
+            // The server does not know the new user yet, so the old connections must stay.
+            await().ignoreExceptionsInstanceOf(IdempotentException.class).until(() ->
+                    receipt.equals(shop.orders().ship("a"))
+                            && observer.aclLog().stream().anyMatch(refusal -> next.equals(refusal.getUsername())));
+
+            observer.aclSetUser(next, "on", ">secret", "~*", "&*", "+@all");
+            await().ignoreExceptionsInstanceOf(IdempotentException.class).until(() ->
+                    receipt.equals(shop.orders().ship("a")) && observer.clientList().contains("user=" + next));
+            observer.aclSetUser(prefix, "-@all");
+            awaitService(shop);
+        }
+    }
+
     @Test
     void anApplicationWithOnlyMongoDbIsAskedForItsStore() {
         assertThatThrownBy(() -> application("sockets", null).properties("nebis.idempotent.defaults=0.4",

@@ -76,11 +76,14 @@ record Shop(ConfigurableApplicationContext context) implements AutoCloseable {
     }
 
     static Shop start(DataSource source, String... properties) {
-        return new Shop(new SpringApplicationBuilder(Starter.class, Orders.class).bannerMode(Banner.Mode.OFF)
+        return start(new SpringApplicationBuilder().initializers(starting -> ((GenericApplicationContext) starting)
+                .registerBean("dataSource", DataSource.class, () -> source,
+                        bean -> bean.setDestroyMethodName(AbstractBeanDefinition.INFER_METHOD))), properties);
+    }
+
+    static Shop start(SpringApplicationBuilder application, String... properties) {
+        return new Shop(application.sources(Starter.class, Orders.class).bannerMode(Banner.Mode.OFF)
                 .registerShutdownHook(false)
-                .initializers(starting -> ((GenericApplicationContext) starting).registerBean("dataSource",
-                        DataSource.class, () -> source,
-                        bean -> bean.setDestroyMethodName(AbstractBeanDefinition.INFER_METHOD)))
                 .properties("nebis.connections=application", "nebis.idempotent.defaults=0.4", "name=" + unique(),
                         "nebis.idempotent.datasources.primary.create-schema=true", "nebis.idempotent.scope=public",
                         "nebis.idempotent.table-name=${name}", "nebis.idempotent.service=${name}",

@@ -59,7 +59,8 @@ public final class Connectors {
     /** Asks for the pool before each connection, because the application may replace it. */
     static Connector following(Supplier<DataSource> pool) {
         Connector first = of(pool.get());
-        return new Connector(() -> of(pool.get()).open().call(), first.pooled(), first.lifetime());
+        return new Connector(() -> of(pool.get()).open().call(), first.pooled(), first.lifetime(),
+                () -> Pools.user(pool.get()));
     }
 
     static Connector of(String url, String username, Callable<String> password) {

@@ -51,8 +51,7 @@ final class DatabaseChoice {
         }
         CurrentPool current = pool == null || settings.hasAny(section, "username", "user") ? null
                 : new CurrentPool(bean, connection, pool);
-        RecordPlace place = current == null ? RecordPlace.BOTH : RecordPlace.of(connection, pool,
-                Objects.requireNonNullElse(settings.get("table-name"), "idempotent_record"), section);
+        RecordPlace place = current == null ? RecordPlace.BOTH : RecordPlace.of(connection, pool, table(), section);
         if (place == RecordPlace.POOL) {
             requireJdbc(connection);
             useJdbc(connection, current, "its pool selects another database or schema than its URL");
@@ -143,12 +142,15 @@ final class DatabaseChoice {
             return false;
         }
         remove(TLS_KEYS);
-        useHost(Connectors.of(pool), origin,
+        useHost(Connectors.following(() -> pool), origin,
                 product.startsWith("H2") ? "the database is H2" : "it shows no URL that a native driver can use");
         return true;
     }
 
     private String obstacle(JdbcConnection connection, DataSource pool) {
+        if (RecordPlace.needsRoleOfPool(connection, pool, table())) {
+            return "its pool sets a role for each connection";
+        }
         if (connection.hasCloudLogin() || Pools.computesPassword(Pools.innermost(pool))) {
             return "Java code supplies its login";
         }
@@ -200,6 +202,10 @@ final class DatabaseChoice {
         remove(TUNING_KEYS);
         settings.useHost(section, DRIVER, origin, () -> new JdbcHost(connector));
         ConnectionChoice.logApplication(section, origin, reason);
+    }
+
+    private String table() {
+        return Objects.requireNonNullElse(settings.get("table-name"), "idempotent_record");
     }
 
     private String value(String key) {

@@ -9,6 +9,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.util.ClassUtils;
 
@@ -20,6 +21,11 @@ public final class Pools {
 
     static String url(Object pool) {
         return Getters.text(pool, "getJdbcUrl", "getUrl", "getURL");
+    }
+
+    /** Returns the user with which the pool behind a data source opens new connections. */
+    public static String user(Object source) {
+        return Getters.text(byDefault(source), "getUsername", "getUser");
     }
 
     /** Returns a data source and those behind it. */
@@ -99,7 +105,8 @@ public final class Pools {
     }
 
     private static Object proxied(Object source) {
-        Object target = AopProxyUtils.getSingletonTarget(source);
+        Object target = source instanceof ScopedObject scoped ? scoped.getTargetObject()
+                : AopProxyUtils.getSingletonTarget(source);
         return target != null ? target : Getters.read(source, "getTargetDataSource", "getRealDataSource");
     }
 

@@ -26,26 +26,29 @@ enum RecordPlace {
 
     private static final Pattern SELECTS_PLACE = Pattern.compile("(?i)options|database|dbname");
     private static final Pattern CHANGES_PLACE = Pattern.compile("(?i)\\buse\\s|search_path|set\\s+schema");
-    private static final String ON_MYSQL = "SELECT DATABASE(), COUNT(*) FROM information_schema.tables "
+    private static final Pattern SETS_ROLE = Pattern.compile(
+            "(?i)\\bset\\s+(session\\s+)?(role|authorization)\\b|set_config\\s*\\(\\s*'role'|(-c\\s*|--)role=");
+    /** MySQL shows only the tables on which the session has a privilege. */
+    private static final String ON_MYSQL = "SELECT DATABASE(), COUNT(*), COUNT(*) FROM information_schema.tables "
             + "WHERE table_schema = DATABASE() AND table_name = ?";
     private static final String ON_POSTGRES = "SELECT COALESCE(MAX(relnamespace::regnamespace::text), "
-            + "current_schema()), COUNT(*) FROM pg_class WHERE oid = to_regclass(quote_ident(?))";
+            + "current_schema()), COUNT(*), COUNT(*) FILTER (WHERE has_table_privilege(oid, 'UPDATE')) "
+            + "FROM pg_class WHERE oid = to_regclass(quote_ident(?))";
 
-    private record Found(String name, boolean hasTable) { }
+    private record Found(String name, boolean hasTable, boolean mayUseTable) { }
 
     /** Asks the server, if the pool has a setting that could make a difference. */
     static RecordPlace of(JdbcConnection connection, DataSource pool, String table, String section) {
         if (connection.serverDriver() == null || !maySelectPlace(Pools.innermost(pool))) {
             return BOTH;
         }
-        String query = connection.serverDriver().equals("mysql") ? ON_MYSQL : ON_POSTGRES;
-        Found byPool = find(Connectors.of(pool), query, table);
+        Found byPool = find(Connectors.of(pool), connection, table);
         if (byPool == null) {
             throw new NebisStartupException("Nebis cannot tell which database or schema the pool of "
                     + connection.origin() + " selects, because it gave no connection.",
                     "Make the database available, or select it in the URL.");
         }
-        Found byUrl = find(Connectors.of(connection.url(), connection.username(), connection::password), query, table);
+        Found byUrl = findByUrl(connection, table);
         if (byUrl != null && Objects.equals(byUrl.name(), byPool.name())) {
             return BOTH;
         }
@@ -61,16 +64,45 @@ enum RecordPlace {
         return URL;
     }
 
+    /**
+     * Returns whether the pool sets a role that Nebis should use too. That is not so if the login can use a record
+     * table that the role cannot, because an instance with a native driver has then created it.
+     */
+    static boolean needsRoleOfPool(JdbcConnection connection, DataSource pool, String table) {
+        DataSource innermost = Pools.innermost(pool);
+        if (!SETS_ROLE.matcher(initialSql(innermost) + " " + options(innermost).get("options")).find()) {
+            return false;
+        }
+        Found byPool = find(Connectors.of(pool), connection, table);
+        if (byPool == null) {
+            return false;
+        }
+        Found byUrl = findByUrl(connection, table);
+        return byUrl == null || !byUrl.mayUseTable() || byPool.equals(byUrl);
+    }
+
     private static boolean maySelectPlace(DataSource pool) {
         return Getters.read(pool, "getCatalog", "getDefaultCatalog", "getDefaultSchema") != null
-                || Getters.read(pool, "getDataSourceProperties", "getConnectProperties") instanceof Map<?, ?> options
-                        && SELECTS_PLACE.matcher(options.keySet().toString()).find()
-                || CHANGES_PLACE.matcher(String.valueOf(
-                        Getters.read(pool, "getConnectionInitSql", "getConnectionInitSqls", "getInitSQL"))).find();
+                || SELECTS_PLACE.matcher(options(pool).keySet().toString()).find()
+                || CHANGES_PLACE.matcher(initialSql(pool)).find();
+    }
+
+    private static Map<?, ?> options(DataSource pool) {
+        return Getters.read(pool, "getDataSourceProperties", "getConnectProperties") instanceof Map<?, ?> options
+                ? options : Map.of();
+    }
+
+    private static String initialSql(DataSource pool) {
+        return String.valueOf(Getters.read(pool, "getConnectionInitSql", "getConnectionInitSqls", "getInitSQL"));
+    }
+
+    private static Found findByUrl(JdbcConnection database, String table) {
+        return find(Connectors.of(database.url(), database.username(), database::password), database, table);
     }
 
     /** Returns null if there is no connection. */
-    private static Found find(Connector connector, String query, String table) {
+    private static Found find(Connector connector, JdbcConnection database, String table) {
+        String query = database.serverDriver().equals("mysql") ? ON_MYSQL : ON_POSTGRES;
         try (HostThreads threads = new HostThreads("nebis-jdbc")) {
             return threads.call(() -> {
                 try (Connection connection = connector.open().call();
@@ -78,7 +110,7 @@ enum RecordPlace {
                     statement.setString(1, table);
                     ResultSet row = statement.executeQuery();
                     row.next();
-                    return new Found(row.getString(1), row.getInt(2) > 0);
+                    return new Found(row.getString(1), row.getInt(2) > 0, row.getInt(3) > 0);
                 }
             }, NebisSettings.DEFAULT_LIMIT.toMillis());
         } catch (ExecutionException | TimeoutException e) {

@@ -16,6 +16,7 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -110,8 +111,17 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
 
     private Optional<String> unwatched() {
         return names().stream().filter(name ->
-                !watched.contains(name) && (beans.containsSingleton(name) || !beans.containsLocalBean(name)))
+                !isWatched(name) && (beans.containsSingleton(name) || !beans.containsLocalBean(name)))
                 .findFirst();
+    }
+
+    /** No post-processor sees the proxy of a {@code @RefreshScope} bean, but each of its targets is watched. */
+    private boolean isWatched(String name) {
+        String target = ScopedProxyUtils.getTargetBeanName(name);
+        if (!watched.contains(name) && beans.containsLocalBean(target)) {
+            beans.getBean(target); // it may not have been created yet
+        }
+        return watched.contains(name) || watched.contains(target);
     }
 
     /** No other bean can then expect the class, so a proxy of its interfaces serves. */

@@ -14,6 +14,7 @@ final class JdbcSession {
     private static final int UNSUPPORTED = -1;
 
     private final Connection connection;
+    private final String user;
     private final boolean autoCommit;
     private final int networkTimeout;
     private final long openedAt = System.nanoTime();
@@ -26,8 +27,9 @@ final class JdbcSession {
     }
 
     /** Closes the connection if it cannot be prepared. */
-    JdbcSession(Connection connection) throws SQLException {
+    JdbcSession(Connection connection, String user) throws SQLException {
         this.connection = connection;
+        this.user = user;
         try {
             autoCommit = connection.getAutoCommit();
             networkTimeout = networkTimeoutOf(connection);
@@ -73,6 +75,11 @@ final class JdbcSession {
     /** Tells the driver that it may change servers now. Nothing is left to commit. */
     void transactionEnded() {
         attempt(connection::commit);
+    }
+
+    /** Returns the connector's user from before the connection was opened. */
+    String user() {
+        return user;
     }
 
     long ageNanos() {

@@ -9,11 +9,14 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The connections that the engine holds. One is always kept, so that requests and renewals continue while the
@@ -21,11 +24,13 @@ import java.util.function.BooleanSupplier;
  * opens or gives back. The monitor guards all fields, and no JDBC method is called while it is held.
  */
 final class JdbcSessions {
+    private static final Logger LOG = LoggerFactory.getLogger(JdbcSessions.class);
     /** The last one is only for renewals. */
     private static final int MAX_SESSIONS = 8;
     /** Includes the connections that are being opened or closed, which may hang. */
     private static final int MAX_CONNECTIONS = 32;
     private static final long TICK = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int TICKS_PER_USER_CHECK = 10;
     private static final long CHECK_AFTER_IDLE = TimeUnit.MILLISECONDS.toNanos(500);
     private static final long CLOSE_AFTER_IDLE = TimeUnit.MINUTES.toNanos(1);
     private static final long SLOW_CONNECT = TimeUnit.SECONDS.toNanos(2);
@@ -51,6 +56,8 @@ final class JdbcSessions {
     private SQLException connectFailure;
     private boolean servesRequests;
     private boolean closed;
+    /** The connector's user. It is read without the monitor. */
+    private volatile String user;
 
     private static final class Borrower {
         private final Purpose purpose;
@@ -64,6 +71,7 @@ final class JdbcSessions {
     JdbcSessions(Connector connector, Executor threads) {
         this.connector = connector;
         this.threads = threads;
+        readUser();
         threads.execute(this::upkeep);
     }
 
@@ -171,7 +179,7 @@ final class JdbcSessions {
     }
 
     private boolean isOld(JdbcSession session) {
-        return session.ageNanos() > connector.lifetime().toNanos();
+        return session.ageNanos() > connector.lifetime().toNanos() || !Objects.equals(session.user(), user);
     }
 
     private boolean isReplaced(JdbcSession session) {
@@ -192,7 +200,8 @@ final class JdbcSessions {
         JdbcSession session = null;
         SQLException failure = null;
         try {
-            session = new JdbcSession(connector.open().call());
+            String openedAs = user;
+            session = new JdbcSession(connector.open().call(), openedAs);
         } catch (Exception | Error e) {
             failure = asSqlException(e);
         }
@@ -249,13 +258,24 @@ final class JdbcSessions {
 
     private void upkeep() {
         try {
-            while (!stopUpkeep.tryAcquire(TICK, TimeUnit.NANOSECONDS)) {
+            for (long tick = 1; !stopUpkeep.tryAcquire(TICK, TimeUnit.NANOSECONDS); tick++) {
+                if (tick % TICKS_PER_USER_CHECK == 0) {
+                    readUser();
+                }
                 synchronized (this) {
                     dispatch();
                 }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+        }
+    }
+
+    private void readUser() {
+        try {
+            user = connector.user().get();
+        } catch (RuntimeException e) {  // a pool may be in the middle of its replacement
+            LOG.debug("The user of the pool could not be read: {}", e.getClass().getName());
         }
     }
 

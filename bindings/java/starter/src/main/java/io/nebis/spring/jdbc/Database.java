@@ -14,6 +14,7 @@ import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -44,6 +45,8 @@ final class Database {
     private final boolean tidb;
     /** Whether all tables with {@code claim: inside} have the AUTO_INCREMENT column {@code id}. */
     private volatile boolean generatesIds;
+    /** On PostgreSQL, the pool's latest user and the one before it. */
+    private volatile List<String> users;
 
     private Database(DataSource dataSource, DataSource pool, Connection connection) throws SQLException {
         DatabaseMetaData about = connection.getMetaData();
@@ -51,6 +54,7 @@ final class Database {
         this.pool = pool;
         product = about.getDatabaseProductName();
         identity = identityOf(connection);
+        users = isPostgres() ? List.of(about.getUserName()) : List.of();
         mariadb = about.getDatabaseProductVersion().contains("MariaDB");
         tidb = about.getDatabaseProductVersion().contains("TiDB");
         generatesIds = mariadb;
@@ -107,7 +111,7 @@ final class Database {
     boolean isInCurrentTransaction() {
         Connection connection = DataSourceUtils.getConnection(dataSource);
         try {
-            return identity.equals(identityOf(connection));
+            return identity.equals(identityOf(connection)) && (!isPostgres() || isOwnUser(connection));
         } catch (SQLException failure) {
             throw new UncategorizedSQLException("Identifying the database of the transaction", null, failure);
         } finally {
@@ -115,10 +119,23 @@ final class Database {
         }
     }
 
-    /** Drivers know these without a query. On PostgreSQL, the user also selects the schema. */
-    private String identityOf(Connection connection) throws SQLException {
-        DatabaseMetaData about = connection.getMetaData();
-        return about.getURL() + "\n" + connection.getCatalog() + "\n" + (isPostgres() ? about.getUserName() : "");
+    /** Drivers know these without a query. */
+    private static String identityOf(Connection connection) throws SQLException {
+        return connection.getMetaData().getURL() + "\n" + connection.getCatalog();
+    }
+
+    /** On PostgreSQL, the user also selects the schema. After a rotation, the pool has connections of two users. */
+    private boolean isOwnUser(Connection connection) throws SQLException {
+        String user = connection.getMetaData().getUserName();
+        List<String> known = users;
+        if (known.contains(user)) {
+            return true;
+        }
+        boolean rotated = user.equals(Pools.user(pool));
+        if (rotated) {
+            users = List.of(user, known.get(0));
+        }
+        return rotated;
     }
 
     /** Fails unless the application's own user may update the record table. */

@@ -13,5 +13,10 @@ interface Connector {
     /** Blocks until it is connected. A {@code LoginException} carries the server's error reply. */
     RedisStream connect(Endpoint endpoint) throws IOException, GeneralSecurityException;
 
+    /** Returns the user of new connections to the servers, or null if the engine logs in itself. */
+    default String user() {
+        return null;
+    }
+
     default void close() { }
 }

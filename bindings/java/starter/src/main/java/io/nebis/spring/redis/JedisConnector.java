@@ -69,6 +69,11 @@ final class JedisConnector implements Connector {
     }
 
     @Override
+    public String user() {
+        return serversOf(factory).getUsername();
+    }
+
+    @Override
     public RedisStream connect(Endpoint endpoint) throws IOException, LoginException {
         JedisClientConfig config = currentConfig(endpoint.sentinel());
         Socket socket = new DefaultJedisSocketFactory(new HostAndPort(endpoint.host(), endpoint.port()), config)

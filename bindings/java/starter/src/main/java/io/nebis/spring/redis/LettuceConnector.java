@@ -35,6 +35,7 @@ import org.springframework.util.function.SingletonSupplier;
  * factory's resends unanswered commands after a reconnect, and a claim that is sent twice finds itself in progress.
  */
 final class LettuceConnector implements Connector {
+    private final LettuceConnectionFactory factory;
     private final LettuceClientConfiguration settings;
     private final Supplier<RedisCredentialsProvider> forServers;
     private final Supplier<RedisCredentialsProvider> forSentinels;
@@ -42,6 +43,7 @@ final class LettuceConnector implements Connector {
     private final Set<CompletableFuture<Void>> closing = ConcurrentHashMap.newKeySet();
 
     private LettuceConnector(LettuceConnectionFactory factory) {
+        this.factory = factory;
         settings = factory.getClientConfiguration();
         RedisCredentialsProviderFactory credentials = settings.getRedisCredentialsProviderFactory()
                 .orElseGet(FixedCredentials::new);
@@ -67,6 +69,11 @@ final class LettuceConnector implements Connector {
     private static RedisConfiguration serversOf(LettuceConnectionFactory factory) {
         return factory.isRedisSentinelAware() ? factory.getSentinelConfiguration()
                 : Objects.requireNonNullElse(factory.getClusterConfiguration(), factory.getStandaloneConfiguration());
+    }
+
+    @Override
+    public String user() {
+        return ((RedisConfiguration.WithAuthentication) serversOf(factory)).getUsername();
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +30,7 @@ public final class RedisConnections extends RedisHost {
     private static final long KEEP_SECONDS = 30;
     /** Reached only with a small share of a CPU; a silent server meets the limits of the connector first. */
     private static final long WARM_UP_SECONDS = 60;
+    private static final long USER_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Connector connector;
     private final ExecutorService threads;
@@ -36,6 +38,9 @@ public final class RedisConnections extends RedisHost {
     private final Map<Long, RedisStream> streams = new ConcurrentHashMap<>();
     /** Attempts that outlasted their caller. The next caller takes over, so a slow login succeeds in the end. */
     private final Map<Endpoint, CompletableFuture<RedisStream>> late = new ConcurrentHashMap<>();
+    private final AtomicLong userCheckedAt = new AtomicLong(System.nanoTime());
+    /** The user with which a server last accepted a connection. */
+    private volatile String acceptedUser;
 
     RedisConnections(Connector connector) {
         this.connector = connector;
@@ -84,7 +89,13 @@ public final class RedisConnections extends RedisHost {
         try {
             return CompletableFuture.supplyAsync(() -> {
                 try {
-                    return connector.connect(endpoint);
+                    String user = connector.user();
+                    RedisStream stream = connector.connect(endpoint);
+                    stream.openedWith(endpoint, user);
+                    if (!endpoint.sentinel()) {
+                        acceptedUser = user;
+                    }
+                    return stream;
                 } catch (IOException | GeneralSecurityException e) {
                     throw new CompletionException(e);
                 }
@@ -138,7 +149,29 @@ public final class RedisConnections extends RedisHost {
 
     @Override
     protected byte[] receive(long connection, int capacity, long timeoutMillis) throws IOException {
-        return stream(connection).receive(capacity, timeoutMillis);
+        RedisStream stream = stream(connection);
+        // The engine makes this call before it reuses an idle connection, and opens another one if it fails.
+        if (capacity == 1 && timeoutMillis == 0 && hasEarlierUser(stream)) {
+            throw new EOFException("the application has a new user");
+        }
+        return stream.receive(capacity, timeoutMillis);
+    }
+
+    /** A connection stays until a server has accepted the new user, which is tried once a second. */
+    private boolean hasEarlierUser(RedisStream stream) {
+        String user = connector.user();
+        if (stream.endpoint().sentinel() || Objects.equals(user, stream.user())) {
+            return false;
+        }
+        if (Objects.equals(user, acceptedUser)) {
+            return true;
+        }
+        long last = userCheckedAt.get();
+        long now = System.nanoTime();
+        if (now - last > USER_CHECK_NANOS && userCheckedAt.compareAndSet(last, now)) {
+            discard(start(stream.endpoint()));
+        }
+        return false;
     }
 
     private RedisStream stream(long connection) throws EOFException {

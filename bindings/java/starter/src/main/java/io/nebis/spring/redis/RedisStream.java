@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.redis;
 
+import io.nebis.jni.RedisHost.Endpoint;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,6 +21,8 @@ abstract class RedisStream {
     private final BlockingQueue<byte[]> arrived = new LinkedBlockingQueue<>();
     private final AtomicLong queuedBytes = new AtomicLong();
     private ByteBuffer unread = ByteBuffer.wrap(NOTHING);
+    private Endpoint endpoint;
+    private String user;
 
     abstract void send(byte[] commands, long timeoutMillis) throws IOException, TimeoutException;
 
@@ -27,6 +30,21 @@ abstract class RedisStream {
 
     /** Does not block. */
     abstract void disconnect();
+
+    /** Call it before another thread gets the stream. */
+    final void openedWith(Endpoint server, String login) {
+        endpoint = server;
+        user = login;
+    }
+
+    final Endpoint endpoint() {
+        return endpoint;
+    }
+
+    /** Returns what {@link Connector#user} returned. */
+    final String user() {
+        return user;
+    }
 
     final void close() {
         arrived.add(NOTHING);
