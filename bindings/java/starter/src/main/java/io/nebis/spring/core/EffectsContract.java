@@ -10,6 +10,7 @@ import io.nebis.spring.effects.R2dbcWatcher;
 import io.nebis.spring.effects.ResultRules;
 import io.nebis.spring.effects.StepRequestRules;
 import io.nebis.spring.guess.GuessedRules;
+import io.nebis.spring.support.SuspendFunctions;
 import java.util.List;
 
 /**
@@ -75,7 +76,10 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
     private static String obstacle(IdempotentMethod method, Collaborators shared) {
         R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
         if (ProtectedMethod.returnsMono(method.method())) {
-            return r2dbc.obstacle();
+            String obstacle = r2dbc.obstacle();
+            return obstacle == null || !SuspendFunctions.isSuspend(method.method()) ? obstacle
+                    : "a suspend function runs as a Mono, and " + obstacle + " (for JDBC or JPA, move @Idempotent to "
+                            + "a function without suspend)";
         }
         if (method.returnsFuture()) {
             return "its future may be completed by another thread";

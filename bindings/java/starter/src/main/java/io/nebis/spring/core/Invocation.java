@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
+import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
 import io.nebis.spring.web.InboundRequest;
@@ -36,7 +37,7 @@ final class Invocation implements IdempotentInvocation {
 
     static Invocation ofStep(ProtectedMethod step, MethodInvocation target, StepCaller caller) {
         Invocation invocation = new Invocation(step, target, CurrentRequest.get(), null, true);
-        invocation.stepCall = new StepCall(step, caller, target.getArguments());
+        invocation.stepCall = new StepCall(step, caller, invocation.arguments());
         return invocation;
     }
 
@@ -137,7 +138,7 @@ final class Invocation implements IdempotentInvocation {
 
     @Override
     public Object[] arguments() {
-        return target.getArguments();
+        return SuspendFunctions.withoutContinuation(owner.method(), target.getArguments());
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.ListenerMethod;
 import io.nebis.spring.listener.Subscriptions;
+import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
@@ -100,6 +101,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
             throw new IllegalArgumentException("the mode is atomic, but the method has no transaction on the database "
                     + "of the records; add @Transactional, or use the mode execute");
         }
+        SuspendChecks.checkCallerIsVisible(this, shared.beans());
         requests.registered(operation);
         plan.registered(operation);
 
@@ -158,8 +160,10 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         return listener == null || RunningAttempt.isActive() ? null : Delivery.to(listener);
     }
 
+    /** Advice sees the result of a suspend function as a Mono too. */
     static boolean returnsMono(Method method) {
-        return "reactor.core.publisher.Mono".equals(method.getReturnType().getName());
+        return "reactor.core.publisher.Mono".equals(method.getReturnType().getName())
+                || SuspendFunctions.isSuspend(method);
     }
 
     /** Starts to claim the key. */

@@ -6,6 +6,7 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.caller.RecordedCaller;
+import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.InboundRequest;
 import java.util.Arrays;
 import java.util.Collections;
@@ -42,7 +43,7 @@ final class ResumedAttempt extends BackgroundAttempt {
         inner.addAdvice((MethodInterceptor) this::enter);
         List<Object> advice = inner.getInterceptorsAndDynamicInterceptionAdvice(method.method(), method.targetClass());
         target = new ReflectiveMethodInvocation(proxy, AopProxyUtils.getSingletonTarget(proxy), method.method(),
-                arguments, method.targetClass(), advice) { };
+                SuspendFunctions.withContinuation(method.method(), arguments), method.targetClass(), advice) { };
         results = new AttemptResults(method, new Invocation(method, target, InboundRequest.NONE, null, false), null);
     }
 

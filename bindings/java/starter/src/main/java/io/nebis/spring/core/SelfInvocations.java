@@ -23,6 +23,8 @@ import org.springframework.asm.Type;
 
 /** Finds calls such as {@code this.pay()} in a bean's byte code. They bypass the proxy. */
 final class SelfInvocations {
+    /** Kotlin moves the body of an open suspend function to a static method, whose name has this suffix. */
+    static final String SUSPEND_BODY = "$suspendImpl";
     /** For each opcode of the JVM specification: 4 plus the number of slots by which it grows the stack. */
     private static final String GROWTH =
             "4555555556655566555445656544444444444444444444343433333232344444444444444444444101011113255566643232"
@@ -68,6 +70,10 @@ final class SelfInvocations {
                 @Override
                 public MethodVisitor visitMethod(int access, String name, String type, String generic,
                                                  String[] thrown) {
+                    if (!inner && name.endsWith(SUSPEND_BODY)) {
+                        return visitMethod(0, name.substring(0, name.length() - SUSPEND_BODY.length()),
+                                "(" + type.substring(type.indexOf(';') + 1), generic, thrown);
+                    }
                     String caller = className + "." + name.replaceFirst("^lambda\\$(.*)\\$\\d+$", "$1") + "()";
                     return (access & (Opcodes.ACC_STATIC | Opcodes.ACC_BRIDGE)) != 0 ? null
                             : new Tracker(caller, inner ? null : targets.get(name + type), inner,

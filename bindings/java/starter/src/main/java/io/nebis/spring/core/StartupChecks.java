@@ -5,6 +5,7 @@ import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.key.Parameters;
+import io.nebis.spring.support.SuspendFunctions;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -14,7 +15,6 @@ import java.util.List;
 import java.util.Set;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
-import org.springframework.core.KotlinDetector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ReflectionUtils;
@@ -118,12 +118,17 @@ final class StartupChecks {
             return "a proxy cannot intercept a package-private method of another package; make it public";
         }
         Class<?> stored = ValueCodec.storedClass(method, type);
-        if (KotlinDetector.isSuspendingFunction(method) || Supertypes.include(stored, DEFERRED)) {
+        if (Supertypes.include(stored, DEFERRED)) {
             return "its work goes on after it returns (" + stored.getSimpleName() + "), and only Mono, "
                     + "CompletableFuture and CompletionStage are followed to their end; return one of those or the "
                     + "value itself";
         }
-        if (ProtectedMethod.returnsMono(method) && MethodKind.of(method, type) == MethodKind.LISTENER) {
+        boolean isListener = MethodKind.of(method, type) == MethodKind.LISTENER;
+        if (SuspendFunctions.isSuspend(method)) {
+            return !isListener ? SuspendChecks.fault(method) : "a suspend listener cannot hold back a message that is "
+                    + "still in progress; remove suspend, and use runBlocking";
+        }
+        if (isListener && ProtectedMethod.returnsMono(method)) {
             return "a listener's Mono cannot hold back a message that is still in progress; call block() on it";
         }
         return null;

@@ -7,6 +7,7 @@ import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.json.JsonComparison;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.json.ValueJson;
+import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.HttpValues;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -204,6 +205,9 @@ final class ValueCodec {
 
     /** Returns the declared type without a future around it. */
     static Type valueType(Method method, Class<?> targetClass) {
+        if (SuspendFunctions.isSuspend(method)) {
+            return GenericTypeResolver.resolveType(SuspendFunctions.resultType(method), targetClass);
+        }
         Type declared = GenericTypeResolver.resolveType(method.getGenericReturnType(), targetClass);
         boolean mono = "reactor.core.publisher.Mono".equals(method.getReturnType().getName());
         return mono || returnsFuture(method) ? content(declared) : declared;

@@ -3,6 +3,7 @@ package io.nebis.spring.key;
 
 import io.nebis.spring.json.ArgumentSubstitutes;
 import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.support.SuspendFunctions;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
 import java.util.Arrays;
@@ -39,7 +40,7 @@ public final class Parameters {
 
     /** Reads a method's parameters, including the annotations on the methods that it overrides. */
     public Parameters(Method method) {
-        parameters = new AnnotatedMethod(method).getMethodParameters();
+        parameters = SuspendFunctions.withoutContinuation(method, new AnnotatedMethod(method).getMethodParameters());
         String[] compiled = new DefaultParameterNameDiscoverer().getParameterNames(method);
         named = compiled != null;
         names = new String[parameters.length];

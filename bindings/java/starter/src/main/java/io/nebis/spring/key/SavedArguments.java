@@ -60,7 +60,7 @@ public final class SavedArguments {
         this.json = json;
         parameters = new Parameters(method);
         signature = Arrays.toString(method.getParameterTypes()) + Arrays.toString(parameters.names());
-        codecs = new FieldJson.Codec[method.getParameterCount()];
+        codecs = new FieldJson.Codec[parameters.names().length];
         for (int i = 0; i < codecs.length; i++) {
             if (maySave(i)) {
                 codecs[i] = json.codec(method.getGenericParameterTypes()[i], targetClass, targetClass.getClassLoader());

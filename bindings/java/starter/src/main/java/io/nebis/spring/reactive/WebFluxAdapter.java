@@ -4,6 +4,7 @@ package io.nebis.spring.reactive;
 import io.nebis.jni.Response;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.caller.ReactiveCaller;
+import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.Handlers;
 import io.nebis.spring.web.HttpValues;
@@ -92,7 +93,9 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
         request.update(exchange);
         request.protect(response);
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        Mono<HandlerResult> called = method.getMethod().getReturnType() == Mono.class
+        boolean reactive =
+                method.getMethod().getReturnType() == Mono.class || SuspendFunctions.isSuspend(method.getMethod());
+        Mono<HandlerResult> called = reactive
                 ? adapterFor(method).handle(exchange, method) : ContextCallers.find().flatMap(caller -> {
                     request.continueUntil(ended); // cancelling would interrupt the worker
                     return onWorkers.obtain().handle(exchange,
@@ -140,8 +143,19 @@ public final class WebFluxAdapter implements HandlerAdapter, Ordered {
         };
         return ContextCallers.find().flatMap(caller -> onWorkers.obtain().handle(request.exchange(),
                         Handlers.unvalidated(method, withCaller(method, caller, request, response), onlyRepeats)))
+                .flatMap(result -> SuspendFunctions.isSuspend(method.getMethod()) ? awaited(result) : Mono.just(result))
                 .onErrorComplete(failure -> !response.wasCalled()).filter(result -> response.wasCalled())
                 .switchIfEmpty(Mono.fromRunnable(() -> response.setStatusCode(refusalStatus)));
+    }
+
+    /** Spring calls a suspend function only when it subscribes to the result. */
+    private static Mono<HandlerResult> awaited(HandlerResult result) {
+        if (!(result.getReturnValue() instanceof Mono<?> value)) {
+            return Mono.just(result);
+        }
+        return value.materialize().map(signal -> new HandlerResult(result.getHandler(),
+                Mono.just(signal).dematerialize(), result.getReturnTypeSource(), result.getBindingContext())
+                .setExceptionHandler(result.getExceptionHandler()));
     }
 
     private HandlerResult guard(HandlerResult result, WebFluxRequest request, HandlerMethod method) {
