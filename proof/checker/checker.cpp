@@ -285,9 +285,8 @@ private:
 
     /// A failover has brought an earlier attempt back, and its resolver finds the effect of the forgotten one.
     bool has_only_later_forgotten_effects(const RowState& now) const {
-        return std::ranges::all_of(tokens_, [&](std::uint64_t token) {
-            return token > now.version && key_.forgotten.claims.contains(token);
-        });
+        return std::ranges::all_of(
+            tokens_, [&](std::uint64_t token) { return token > now.version && key_.forgotten.claims.contains(token); });
     }
 
     /// What a final status says about the effect of its attempt.

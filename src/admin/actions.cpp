@@ -244,8 +244,9 @@ Result<ActionResult> Admin::purge(const Action& action) const {
     const auto needed = admin::is_needed_by_request(change->fleet, change->found.view);
     if (!needed) return needed.error();
     if (*needed)
-        return admin::invalid(admin::step_is_needed,
-                              "to change its outcome or value, settle the step; to end the request, settle the request");
+        return admin::invalid(
+            admin::step_is_needed,
+            "to change its outcome or value, settle the step; to end the request, settle the request");
     runtime::RecordTarget target = change->target();
     if (auto added = admin::add_lock_service(*state_, change->fleet, change->operation, change->found.table, target);
         !added)

@@ -341,10 +341,10 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
      .after = "The outcome is unknown.",
      .to_override = "[read-only functions](../guide/spring-writes.md#read-only-functions)"},
     {.flag = NEBIS_FLAG(refuses_calls_outside_steps),
-     .subject = "Spring Cloud: a call with a key from a plain `\"database\"` method",
+     .subject = "Spring Cloud: a call with a key from a `\"database\"` method",
      .level = DefaultChange::Level::operation,
      .before = "It is sent. After a failure, the retry may send it with another key.",
-     .after = "It is refused before it is sent. It belongs in [a step](../guide/spring-cloud.md).",
+     .after = "It is refused before it is sent. It belongs in [an `\"external\"` step](../guide/spring-cloud.md).",
      .to_override = "mark the call as a read"},
 });
 static_assert(changes_of_0_5.size() <= 8, "each row is a behaviour that must be tested both ways for good");
