@@ -231,6 +231,16 @@ class LoginsTest {
     }
 
     @Test
+    void aLoginThatCanUseTheTableKeepsTheNativeDriverAlthoughItsRoleCanToo() {
+        HikariDataSource pool = poolOf("postgres", createMember("postgres"));
+        pool.setConnectionInitSql("SET ROLE app");
+        try (Shop shop = Shop.start(pool, createTables("postgres", "auto"))) {
+            assertThat(shop.usesJdbc()).isFalse();
+            shop.assertWorks();
+        }
+    }
+
+    @Test
     void aTableThatOnlyTheLoginCanUseStaysWithTheNativeDriver() {
         String role = Shop.unique();
         String user = createMember("postgres");

@@ -65,8 +65,8 @@ enum RecordPlace {
     }
 
     /**
-     * Returns whether the pool sets a role that Nebis should use too. That is not so if the login can use a record
-     * table that the role cannot, because an instance with a native driver has then created it.
+     * Returns whether the pool sets a role that Nebis should use too. On PostgreSQL, a role replaces the login's
+     * privileges. So a login that can use the record table keeps it, because the role may lack the other tables.
      */
     static boolean needsRoleOfPool(JdbcConnection connection, DataSource pool, String table) {
         DataSource innermost = Pools.innermost(pool);
@@ -78,7 +78,7 @@ enum RecordPlace {
             return false;
         }
         Found byUrl = findByUrl(connection, table);
-        return byUrl == null || !byUrl.mayUseTable() || byPool.equals(byUrl);
+        return byUrl == null || !byUrl.mayUseTable() || connection.serverDriver().equals("mysql");
     }
 
     private static boolean maySelectPlace(DataSource pool) {
