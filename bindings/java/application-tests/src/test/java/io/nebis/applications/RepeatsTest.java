@@ -236,6 +236,13 @@ class RepeatsTest {
     }
 
     @Test
+    void aRequestWithAKeyBetweenTwoClicksCountsIfItsMethodHasAWindow() {
+        app.post("/disable", body, "X-User-Id", user);
+        app.post("/enable", body, "X-User-Id", user, "Idempotency-Key", App.unique());
+        assertProblem("duplicate", app.post("/disable", body, "X-User-Id", user));
+    }
+
+    @Test
     void visitorsBehindOneProxyDoNotUndoEachOthersRequests() {
         var first = click(app, "/disable", 1, "ann").join();
         click(app, "/enable", 2, "bob").join();

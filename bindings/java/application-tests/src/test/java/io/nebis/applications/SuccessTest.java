@@ -278,7 +278,8 @@ class SuccessTest {
     }
 
     @Test
-    void aRollbackBeforeTheMarkFreesTheKey() {
+    void aFailureBeforeTheMarkFreesTheKey() {
+        send("/marking", () -> ResponseEntity.status(402).body("balance too low"));
         AtomicReference<IdempotentContext> failed = new AtomicReference<>();
         failAfter("/marking", () -> {
             pay();
@@ -287,7 +288,7 @@ class SuccessTest {
         assertThatThrownBy(failed.get()::markEffectStart).hasMessageContaining("must not start");
         failAfter("/marking", () -> IdempotentContext.current().markEffectStart());
         assertProblem("outcome-unknown", send("/marking", this::pay));
-        assertThat(RUNS).hasValue(2);
+        assertThat(RUNS).hasValue(3);
     }
 
     @Test

@@ -10,7 +10,6 @@ import feign.RequestLine;
 import feign.Target;
 import io.nebis.jni.Attempt;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import java.nio.charset.StandardCharsets;
@@ -123,7 +122,7 @@ class ClientsTest {
     void aDatabaseMethodMayOnlyRead(Kind client) {
         for (Map<String, String> headers : List.of(Map.<String, String>of(), Map.of(Call.KEY, "mine"))) {
             work = () -> client.pay("tea", headers);
-            assertThatThrownBy(() -> orders().strict(order)).isInstanceOf(IdempotentException.class)
+            assertThatThrownBy(() -> orders().strict(order)).isInstanceOf(IllegalStateException.class)
                     .hasMessageContainingAll("the service bank", "@IdempotentStep", "OutgoingCalls.READ");
         }
         assertThat(Bank.SEEN).isEmpty();

@@ -3,7 +3,6 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.spring.IdempotentContext;
-import io.nebis.spring.IdempotentException;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.support.CallingAttempt;
 import java.util.concurrent.atomic.AtomicReference;
@@ -64,7 +63,7 @@ final class OutsideEffects implements CallingAttempt {
                     + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "
                     + "with the header OutgoingCalls.READ.";
             if (method.has(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS)) {
-                throw new IdempotentException("misconfigured", problem, 0, null, null);
+                throw new IllegalStateException(problem); // Nebis' own exceptions would ask the client to retry
             }
             method.operation().reportUnenforced(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS, problem);
         }

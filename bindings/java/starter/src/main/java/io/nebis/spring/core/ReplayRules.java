@@ -74,6 +74,8 @@ final class ReplayRules {
             invocation.arrived(new Arrival(System.currentTimeMillis(),
                     followsSeries && !invocation.isNested() ? seriesOf(invocation) : null,
                     invocation.exchange() == null ? null : unusedKeyOf(invocation.request())));
+        } else if (followsSeries && invocation.owner().hasWindow() && !invocation.isNested()) {
+            seriesOf(invocation); // a request with a key may undo an earlier one too
         }
     }
 

@@ -245,8 +245,10 @@ final class RequestBuilder {
         boolean keyIsContent = bare && !token && !(takesHeaderKey && header(arguments, "Idempotency-Key") != null);
         boolean anonymous = scope.apply(request, token);
         Visitor visitor = null;
-        if (keyIsContent) {
+        if (keyIsContent || invocation.owner().hasWindow()) {
             addSeries(request);
+        }
+        if (keyIsContent) {
             visitor = anonymous ? invocation.owner().visitors().identify(request, invocation) : null;
         }
         if (webFlux && !returnsMono && bare && kind == MethodKind.CONTROLLER) {

@@ -10,7 +10,8 @@ public final class BeforeEffectRules extends ExternalRules {
 
     @Override
     public Verdict ofValue(Object value, Response stored, Returned returned) {
-        return returned == Returned.AFTER_ROLLBACK ? Verdict.ifWritten(Certainty.DONE, Certainty.DONE, Certainty.DONE)
+        boolean failed = returned == Returned.AFTER_ROLLBACK || stored.status() >= 400;
+        return failed ? Verdict.ifWritten(Certainty.DONE, Certainty.DONE, Certainty.DONE)
                 : super.ofValue(value, stored, returned);
     }
 
