@@ -22,24 +22,53 @@ class Chart(AdminTest):
         return self.run_program(HELM, *command.split(), CHART, "--kube-version=1.29.0",
                                 *(f"--set={value}" for value in [*DOCUMENTED, *values]))
 
+    def objects(self, *values):
+        rendered = self.helm("template shop", *values)
+        self.assertEqual(rendered.returncode, 0, rendered.stderr)
+        return {one["kind"]: one for one in yaml.safe_load_all(rendered.stdout)}
+
+    def test_an_upgrade_leaves_the_old_pods_their_settings(self):
+        names = []
+        for value in "app.healthPath=/health", "app.healthPath=/ready", "app.healthPath=/ready,replicas=3":
+            objects = self.objects(value)
+            metadata = objects["ConfigMap"]["metadata"]
+            settings, secret = objects["Deployment"]["spec"]["template"]["spec"]["volumes"]
+            self.assertEqual(settings["configMap"]["name"], metadata["name"])
+            self.assertEqual(metadata["annotations"]["helm.sh/resource-policy"], "keep")
+            self.assertEqual(secret["secret"]["secretName"], "shop-nebis", "a changed Secret reaches running pods")
+            names.append(metadata["name"])
+        self.assertNotEqual(names[0], names[1])
+        self.assertEqual(names[1], names[2])
+
+    def test_pod_fields_and_trusted_proxies(self):
+        objects = self.objects("serviceAccountName=shop", "podAnnotations.a=b", "podLabels.team=pay", "podLabels.app=x",
+                               "podSecurityContext.fsGroup=2000", "nodeSelector.disk=ssd", "tolerations[0].key=spot",
+                               "trustedProxies={10.42.0.0/16}")
+        pod = objects["Deployment"]["spec"]["template"]
+        self.assertEqual(pod["metadata"], {"labels": {"app": "shop", "team": "pay"}, "annotations": {"a": "b"}})
+        fields = {"serviceAccountName": "shop", "securityContext": {"fsGroup": 2000}, "nodeSelector": {"disk": "ssd"},
+                  "tolerations": [{"key": "spot"}]}
+        self.assertEqual({name: pod["spec"][name] for name in fields}, fields)
+        settings = yaml.safe_load(objects["ConfigMap"]["data"]["nebis.yaml"])
+        self.assertEqual(settings["nebis"]["idempotent"]["gateway"]["trusted-proxies"], ["10.42.0.0/16"])
+
     def test_lint(self):
         result = self.helm("lint --strict")
         self.assertEqual(result.returncode, 0, result.stdout)
 
     def test_mistakes_name_their_remedy(self):
         for value, remedy in (("image=", "set image"), ("store.url=", "set store.url"), ("app.port=8080", "listen"),
+                              ("app.prot=1", "prot"), ("replica=3", "replica"), ("app.port=http", "port"),
                               ("store.url=postgres://nebis:hidden@db/nebis", "db-password")):
             error = self.helm("template shop", value).stderr
             self.assertIn(remedy, error)
             self.assertNotIn("hidden", error)
 
     def test_the_rendered_pod_protects_its_service(self):
-        rendered = self.helm("template shop", f"store.url=postgres://nebis@{os.environ['NEBIS_TEST_POSTGRES']}/nebis",
-                             f"app.port={self.service.url.rpartition(':')[2]}", "settings.max-response-bytes=2000000",
-                             "settings.gateway.listen=127.0.0.1:0", "settings.gateway.admin=127.0.0.1:0",
-                             "settings.gateway.drain-notice-millis=0")
-        self.assertEqual(rendered.returncode, 0, rendered.stderr)
-        objects = {one["kind"]: one for one in yaml.safe_load_all(rendered.stdout)}
+        objects = self.objects(f"store.url=postgres://nebis@{os.environ['NEBIS_TEST_POSTGRES']}/nebis",
+                               f"app.port={self.service.url.rpartition(':')[2]}", "settings.max-response-bytes=2000000",
+                               "settings.gateway.listen=127.0.0.1:0", "settings.gateway.admin=127.0.0.1:0",
+                               "settings.gateway.drain-notice-millis=0", "trustedProxies={10.42.0.0/16}")
         pod = objects["Deployment"]["spec"]["template"]["spec"]
         [migration, app], [gateway] = pod["initContainers"], pod["containers"]
         self.assertEqual(app["restartPolicy"], "Always")

@@ -23,6 +23,10 @@ store:
 # All its keys are files in /run/secrets/nebis.
 secretName: ""
 
+# The addresses or networks of the Ingress controller or other proxies in front, such as [10.42.0.0/16].
+# The gateway replaces the X-Forwarded-For, -Proto and -Host of every other client.
+trustedProxies: []
+
 # How long a stopping pod waits for running requests.
 drainSeconds: 30
 
@@ -30,6 +34,7 @@ drainSeconds: 30
 # `service` is the release's name. Set it if releases of one name share a database, or before you rename a release.
 settings: {}
 
+# Of the gateway's container.
 resources:
   requests: {cpu: 100m, memory: 256Mi}
   limits: {memory: 256Mi}
@@ -37,3 +42,15 @@ resources:
 service:
   type: ClusterIP
   port: 80
+  annotations: {}
+
+# Fields of the pod.
+podAnnotations: {}
+podLabels: {}
+podSecurityContext: {}
+serviceAccountName: ""
+priorityClassName: ""
+nodeSelector: {}
+affinity: {}
+tolerations: []
+topologySpreadConstraints: []

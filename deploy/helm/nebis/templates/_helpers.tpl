@@ -9,6 +9,9 @@ nebis:
       drain-notice-millis: 5s
       drain-timeout-millis: {{ .Values.drainSeconds | int }}s
       max-buffered-bytes: 128MiB
+      {{- with .Values.trustedProxies }}
+      trusted-proxies: {{ toJson . }}
+      {{- end }}
       upstreams:
         default:
           urls: ["http://127.0.0.1:{{ .Values.app.port | int }}"]
@@ -30,6 +33,10 @@ nebis:
 {{- end -}}
 {{- $own := dict "nebis" (dict "idempotent" .Values.settings) }}
 {{- mergeOverwrite (include "nebis.settings" . | fromYaml) $own | toYaml }}
+{{- end }}
+
+{{- define "nebis.configMap" -}}
+{{ .Release.Name }}-nebis-{{ include "nebis.file" . | sha256sum | trunc 10 }}
 {{- end }}
 
 {{- define "nebis.container" -}}

@@ -17,11 +17,19 @@ spec:
       app: {{ .Release.Name | quote }}
   template:
     metadata:
-      labels:
-        app: {{ .Release.Name | quote }}
-      annotations:  # some settings need a restart
-        checksum/settings: {{ include "nebis.file" . | sha256sum | quote }}
+      labels: {{ merge (dict "app" .Release.Name) (.Values.podLabels | default dict) | toJson }}
+      {{- with .Values.podAnnotations }}
+      annotations: {{ toJson . }}
+      {{- end }}
     spec:
+      {{- with .Values.podSecurityContext }}
+      securityContext: {{ toJson . }}
+      {{- end }}
+      {{- range $field := list "serviceAccountName" "priorityClassName" "nodeSelector" "affinity" "tolerations" "topologySpreadConstraints" }}
+      {{- with get $.Values $field }}
+      {{ $field }}: {{ toJson . }}
+      {{- end }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ add .Values.drainSeconds 30 }}
       imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
       initContainers:
@@ -60,7 +68,7 @@ spec:
       volumes:
         - name: nebis
           configMap:
-            name: {{ .Release.Name }}-nebis
+            name: {{ include "nebis.configMap" . }}
         - name: nebis-secrets
           secret:
             secretName: {{ .Values.secretName | default (print .Release.Name "-nebis") | quote }}
