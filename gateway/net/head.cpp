@@ -3,6 +3,7 @@
 
 #include "base/ascii.hpp"
 #include "base/number.hpp"
+#include "net/framing.hpp"
 
 #include <algorithm>
 #include <array>
@@ -51,7 +52,8 @@ std::optional<Field> parse_field(std::string_view line) noexcept {
 /// Sorts the fields of one head into its members.
 class FieldReader {
 public:
-    FieldReader(Head& head, bool is_request) : head_(head), is_request_(is_request) {}
+    FieldReader(Head& head, bool is_request)
+        : head_(head), is_request_(is_request), framing_(head.version, is_request) {}
 
     std::optional<Fault> read(std::string_view lines) {
         for (auto line = next_line(lines); !line.empty(); line = next_line(lines)) {
@@ -67,33 +69,20 @@ public:
                 return malformed("Connection names a header that the message depends on");
             std::erase_if(head_.fields, [&](const Field& field) { return equal_ignoring_case(field.name, name); });
         }
-        if (chunked_ && head_.content_length) return malformed("both Content-Length and Transfer-Encoding are present");
-        head_.framing = chunked_ ? Framing::chunked : head_.content_length ? Framing::length : Framing::none;
+        if (auto fault = framing_.check()) return fault;
+        head_.host = framing_.host.value_or(std::string_view());
+        head_.content_length = framing_.content_length;
+        head_.framing = framing_.chunked ? Framing::chunked : head_.content_length ? Framing::length : Framing::none;
         head_.keep_alive = !close_ && (head_.version == 11 || keep_alive_);
         if (!upgrade_ || head_.version == 10) head_.upgrade = {};
         return std::nullopt;
     }
 
-    bool has_host() const noexcept { return has_host_; }
-
 private:
     std::optional<Fault> take(const Field& field) {
         const auto is = [&](std::string_view name) { return equal_ignoring_case(field.name, name); };
-        if (is_request_ && is("Host")) {
-            if (std::exchange(has_host_, true)) return malformed("there are two Host headers");
-            head_.host = field.value;
-        } else if (is("Content-Length")) {
-            const auto length = base::parse_number<std::uint64_t>(field.value);
-            if (!length || field.value.size() > 18) return malformed("Content-Length is not a number");
-            if (head_.content_length && (is_request_ || head_.content_length != length))
-                return malformed("there are two Content-Length headers");
-            head_.content_length = length;
-        } else if (is("Transfer-Encoding")) {
-            if (std::exchange(chunked_, true)) return malformed("there are two Transfer-Encoding headers");
-            if (head_.version == 10) return malformed("HTTP/1.0 does not support Transfer-Encoding");
-            if (!equal_ignoring_case(field.value, "chunked"))
-                return malformed("the only supported transfer coding is 'chunked'");
-        } else if (is("Connection")) {
+        if (framing_.reads(field.name)) return framing_.take(field.name, field.value);
+        if (is("Connection")) {
             read_connection(field.value);
         } else if (is("Upgrade")) {
             head_.upgrade = field.value;
@@ -136,8 +125,9 @@ private:
 
     Head& head_;
     const bool is_request_;
+    http::FramingFields framing_;
     std::vector<std::string_view> named_;
-    bool has_host_ = false, chunked_ = false, close_ = false, keep_alive_ = false, upgrade_ = false;
+    bool close_ = false, keep_alive_ = false, upgrade_ = false;
 };
 
 std::optional<Fault> read_version(std::string_view text, Head& head) {
@@ -160,14 +150,13 @@ std::optional<Fault> read_target(Head& head) {
         const auto authority = rest.substr(2, rest.find_first_of("/?", 2) - 2);
         if (authority.empty() || (!head.host.empty() && !equal_ignoring_case(authority, head.host)))
             return malformed("the request target and the Host header name different hosts");
+        if (!http::valid_authority(authority)) return malformed("the request target has no valid host and port");
         head.host = authority;
         rest.remove_prefix(2 + authority.size());
     }
     head.path = base::next_piece(rest, '?');
     head.query = rest;
     if (head.path.empty()) head.path = "/";
-    if (!head.host.empty() && !http::valid_authority(head.host))
-        return malformed("the Host header is not a valid host and port");
     return std::nullopt;
 }
 
@@ -206,9 +195,7 @@ std::optional<Fault> parse_request(std::string_view bytes, Head& head) {
     head.target = base::next_piece(line, ' ');
     if (auto fault = read_version(line, head)) return fault;
     if (head.method == "CONNECT") return Fault{"not-implemented", "CONNECT is not supported"};
-    FieldReader reader(head, true);
-    if (auto fault = reader.read(rest)) return fault;
-    if (!reader.has_host() && head.version == 11) return malformed("the Host header is missing");
+    if (auto fault = FieldReader(head, true).read(rest)) return fault;
     return read_target(head);
 }
 

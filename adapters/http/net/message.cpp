@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "message.hpp"
 
+#include "framing.hpp"
 #include "headers.hpp"
 #include "identify/senders/sender.hpp"
 #include "nebis/http.hpp"
@@ -8,7 +9,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <ctime>
 #include <utility>
@@ -33,20 +33,6 @@ std::string_view date_now() {
         made_at = now;
     }
     return text.data();
-}
-
-bool digits(std::string_view text) noexcept {
-    return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
-}
-
-/// RFC 9112, 6.1 and 6.3: unless `chunked` is the last coding, the end of the body cannot be found.
-std::optional<Fault> check_transfer_coding(std::string_view value) {
-    if (same_name(value, "chunked")) return std::nullopt;
-    const auto codings = list_items(value);
-    const auto chunked = [](std::string_view coding) { return same_name(coding, "chunked"); };
-    if (codings.size() < 2 || !chunked(codings.back()) || std::ranges::count_if(codings, chunked) > 1)
-        return Fault{"bad-request", "Transfer-Encoding must end with 'chunked' and name it once"};
-    return Fault{"not-implemented", "the only supported transfer coding is 'chunked'"};
 }
 
 }  // namespace
@@ -94,24 +80,11 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
     if (head.method == "CONNECT") return Fault{"not-implemented", "the method is not supported"};
 
     HeadFacts facts;
-    const Header* host = nullptr;
-    std::size_t lengths = 0;
-    std::size_t codings = 0;
+    FramingFields framing(head.version, true);
     std::size_t types = 0;
     for (const auto& header : *head.headers) {
-        if (same_name(header.name, "Host")) {
-            if (host != nullptr) return bad("there are two Host headers");
-            host = &header;
-        } else if (same_name(header.name, "Content-Length")) {
-            if (++lengths > 1) return bad("there are two Content-Length headers");
-            if (!digits(header.value) || header.value.size() > 18) return bad("Content-Length is not a number");
-            facts.content_length = 0;
-            std::from_chars(header.value.data(), header.value.data() + header.value.size(), *facts.content_length);
-        } else if (same_name(header.name, "Transfer-Encoding")) {
-            if (++codings > 1) return bad("there are two Transfer-Encoding headers");
-            if (head.version == 10) return bad("HTTP/1.0 does not support Transfer-Encoding");
-            if (auto fault = check_transfer_coding(header.value)) return *std::move(fault);
-            facts.chunked = true;
+        if (framing.reads(header.name)) {
+            if (auto fault = framing.take(header.name, header.value)) return *std::move(fault);
         } else if (same_name(header.name, "Content-Type")) {
             if (++types > 1) return bad("there are two Content-Type headers");
             facts.content_type = header.value;
@@ -120,9 +93,10 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
             facts.expects_continue = true;
         }
     }
-    if (facts.chunked && facts.content_length) return bad("the request has both Content-Length and Transfer-Encoding");
-    if (host == nullptr && head.version == 11) return bad("the Host header is missing");
-    if (host != nullptr && !valid_authority(host->value)) return bad("the Host header is not a valid host and port");
+    if (auto fault = framing.check()) return *std::move(fault);
+    if (framing.host && framing.host->empty()) return bad("the Host header is empty");  // a proxy passes that on
+    facts.content_length = framing.content_length;
+    facts.chunked = framing.chunked;
 
     if (head.method == "OPTIONS" && head.target == "*") {
         facts.target.path = "*";
@@ -130,7 +104,7 @@ std::variant<HeadFacts, Fault> check_head(const Head& head) {
     }
     auto target = parse_target(head.target);
     if (!target) return bad(target.error().message());
-    if (!target->authority.empty() && host != nullptr && !same_name(target->authority, host->value))
+    if (!target->authority.empty() && framing.host && !same_name(target->authority, *framing.host))
         return bad("the request target and the Host header name different hosts");
     facts.target = std::move(*target);
     return facts;
