@@ -6,7 +6,7 @@ nebis_library(nebis_gateway STATIC
     setup/keys.cpp setup/paths.cpp setup/route.cpp setup/route_callers.cpp setup/route_moves.cpp setup/router.cpp setup/setup.cpp setup/upstream.cpp
     proxy/acceptor.cpp proxy/access_log.cpp proxy/attempt.cpp proxy/client.cpp proxy/connect.cpp proxy/forwarding.cpp
     proxy/metrics.cpp proxy/protection.cpp proxy/relay.cpp proxy/stripe.cpp proxy/worker.cpp
-    proxy/body_budget.cpp
+    proxy/body_budget.cpp proxy/deliveries.cpp
     upstream/balancer.cpp upstream/health_check.cpp upstream/pool.cpp
     process/file_watch.cpp process/memory_limit.cpp process/standby.cpp
     admin/access.cpp admin/api.cpp admin/input.cpp admin/password_hash.cpp admin/password_login.cpp admin/problem.cpp

@@ -129,6 +129,10 @@ struct Gateway::State {
 
     void warn_of_restart(const Configuration& configuration) const {
         auto keys = configuration.needs_restart(started_with);
+        // The engine keeps these, but the routes read them again.
+        for (const char* key : {"http.unbound-names", "http.documentation-url", "http.replayed-header",
+                                "http.replay-headers", "http.in-progress-status", "http.mismatch-status"})
+            std::erase(keys, key);
         for (const char* key : {"gateway.listen", "gateway.admin", "gateway.threads", "dashboard.base-path"})
             if (configuration.text(key) != started_with.text(key)) keys.emplace_back(key);
         std::string list;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "binding_processor.hpp"
 #include "consumer_loop.hpp"
 #include "nebis/messaging_source.hpp"
 #include "parked/review.hpp"
@@ -33,7 +34,9 @@ Consumer::Consumer(Processor processor, Settings settings, MakeSource make_sourc
     : state_(new State{std::move(processor), std::move(settings), std::move(make_source)}) {}
 
 Consumer::Consumer(Processor processor, Settings settings, std::string dead_letter, MakeSource make_source)
-    : state_(new State{std::move(processor), std::move(settings), std::move(make_source), std::move(dead_letter)}) {}
+    : state_(new State{std::move(processor), std::move(settings), std::move(make_source), std::move(dead_letter)}) {
+    state_->origin = BindingProcessor::origin(state_->processor);
+}
 
 Result<void> Consumer::run() const {
     const SignalWatch watch;

@@ -13,6 +13,7 @@ struct Consumer::State {
     Settings settings;
     MakeSource make_source;
     std::string dead_letter = {};
+    std::string origin = {};  ///< the virtual host or namespace of that queue
     std::recursive_timed_mutex reviewing = {};
     /// Set if the program makes the requests itself: returns the trace id of a parked copy.
     std::function<std::string(const Message&)> find_trace_id = {};

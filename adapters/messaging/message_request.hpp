@@ -32,6 +32,7 @@ public:
     /// these messages cause a read of the store.
     MessageRequest of(const Message& message) const;
     const std::string& group() const noexcept { return group_; }
+    const std::string& origin() const noexcept { return origin_; }
 
 private:
     std::shared_ptr<const identify::RequestForms> forms_for(const Message& message, std::string_view exact_id) const;

@@ -525,6 +525,8 @@ Processor BindingProcessor::make(const Engine& engine, const Operation& operatio
 
 ExpiryGuard& BindingProcessor::expiry(const Processor& processor) { return processor.state_->expiry; }
 
+const std::string& BindingProcessor::origin(const Processor& processor) { return processor.state_->requests.origin(); }
+
 void BindingProcessor::count(const Processor& processor, const Message& message, const Decision& decision) {
     count_decision(*processor.state_, message, decision);
 }

@@ -161,6 +161,7 @@ ExitCode test_gateway(const Configuration& configuration, const Drivers& drivers
     if (!routes) return report(routes.error());
     for (const std::string& warning : configuration.warnings()) warn(warning);
     for (const std::string& warning : routes->warnings()) warn(warning);
+    if (!routes->notice().empty()) std::fprintf(stderr, "nebis: note: %s\n", routes->notice().c_str());
     ExitCode code = ExitCode::done;
     for (const ConnectionProblem& problem : check_connections(configuration, drivers, routes->policies())) {
         if (problem.fatal)

@@ -12,7 +12,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
+#include <iostream>
 #include <memory>
+#include <sstream>
 #include <system_error>
 
 namespace nebis::app {
@@ -24,10 +26,27 @@ constexpr const char* why_defaults = "Keeps this release's behaviour when you up
 
 struct InitFlags {
     std::string store, upstream;
+    std::string header, cookie;  ///< the users' credential
     bool print = false;
+
+    bool needs_credential() const { return !upstream.empty() && header.empty() && cookie.empty(); }
 };
 
 std::string yaml_string(const std::string& text) { return boost::json::serialize(boost::json::string(text)); }
+
+std::string first_caller(const InitFlags& flags) {
+    std::string text =
+        "      callers:\n"
+        "        users:  # A stored response goes only to a retry with the same credential.\n"
+        "          type: credential-bound\n";
+    if (!flags.header.empty()) text += "          header: " + yaml_string(flags.header) + "\n";
+    if (!flags.cookie.empty()) text += "          cookie: " + yaml_string(flags.cookie) + "\n";
+    if (!flags.needs_credential()) return text;
+    return text +
+           "          # Name that credential. Otherwise any cookie that changes between tries refuses a retry.\n"
+           "          # header: Authorization\n"
+           "          # cookie: sid\n";
+}
 
 std::string first_yaml(const InitFlags& flags) {
     std::string text = std::string(
@@ -45,12 +64,17 @@ std::string first_yaml(const InitFlags& flags) {
     text += "        create-schema: true\n";
     if (flags.upstream.empty()) return text;
     return text +
-           "    gateway:  # Protects every POST and PATCH that has an Idempotency-Key header.\n"
+           "    gateway:\n"
            "      listen: 127.0.0.1:8080  # Write 0.0.0.0:8080 for clients on other machines.\n"
            "      upstream: " +
            yaml_string(flags.upstream) +
            "  # Clients must not reach it directly.\n"
-           "      # admin: 127.0.0.1:9090  # The dashboard, /healthz and /metrics.\n";
+           "      # admin: 127.0.0.1:9090  # The dashboard, /healthz and /metrics.\n" +
+           first_caller(flags) +
+           "      routes:  # Add further routes here.\n"
+           "        default:  # Protects every other POST and PATCH that has an Idempotency-Key header.\n"
+           "          caller: users\n"
+           "          key-required: false\n";
 }
 
 std::string first_properties(const InitFlags& flags) {
@@ -95,13 +119,39 @@ std::error_code write_new_file(const std::filesystem::path& file, const std::str
     return failure;
 }
 
+std::string check_credential_name(const std::string& name) {
+    constexpr std::size_t max_bytes = 128;
+    const bool is_token = std::ranges::all_of(name, [](char c) {
+        return c > ' ' && c <= '~' && std::string_view("\"(),/:;<=>?@[\\]{}").find(c) == std::string_view::npos;
+    });
+    return is_token && !name.empty() && name.size() <= max_bytes ? "" : "write only the name, without its value";
+}
+
+/// Leaves the flags as they are if the user does not know.
+void ask_for_credential(InitFlags& flags) {
+    constexpr int max_questions = 3;
+    std::cerr << "A stored response goes only to the user who sent the request. What identifies your users?\n";
+    for (int i = 0; i < max_questions; ++i) {
+        std::cerr << "Type `header Authorization`, or `cookie` and its name, or nothing to decide later: ";
+        std::string line, kind, name, more;
+        std::getline(std::cin, line);
+        std::istringstream(line) >> kind >> name >> more;
+        if (kind.empty()) return;
+        if ((kind != "header" && kind != "cookie") || !check_credential_name(name).empty() || !more.empty()) continue;
+        (kind == "header" ? flags.header : flags.cookie) = name;
+        return;
+    }
+}
+
 struct InitKind {
     const char *name, *description, *file, *next;
     std::string (*text)(const InitFlags&);
 };
 
-ExitCode run_init(const InitKind& kind, const InitFlags& flags) {
+ExitCode run_init(const InitKind& kind, InitFlags flags) {
     if (const auto checked = check_init_flags(flags); !checked) return report(checked.error());
+    const bool is_interactive = !flags.print && isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0;
+    if (flags.needs_credential() && is_interactive && ::access(kind.file, F_OK) != 0) ask_for_credential(flags);
     const std::string text = kind.text(flags), file = kind.file;
     if (flags.print) {
         print_line(text.substr(0, text.size() - 1));
@@ -112,7 +162,12 @@ ExitCode run_init(const InitKind& kind, const InitFlags& flags) {
         print_note("nebis: cannot create " + file + ": " + failure.message() + "; --print shows the settings to add");
         return failure == std::errc::file_exists ? ExitCode::refused : ExitCode::failed;
     }
-    print_line("Wrote " + file + (may_have_password ? ", which only you can read" : "") + ". Next, " + kind.next);
+    const char* const name_credential =
+        flags.needs_credential() ? "name your users' credential in it, as `header` or `cookie` under\n"
+                                   "callers.users. Otherwise a cookie that changes between tries refuses a retry. Then "
+                                 : "";
+    print_line("Wrote " + file + (may_have_password ? ", which only you can read" : "") + ". Next, " + name_credential +
+               kind.next);
     return ExitCode::done;
 }
 
@@ -136,11 +191,15 @@ void add_init(CLI::App& app, ExitCode& code) {
         return command;
     };
 #ifdef NEBIS_BUILD_GATEWAY
-    add({"gateway", "Write nebis.yaml for the gateway", "nebis.yaml", "run:\n  nebis gateway --config nebis.yaml",
-         first_yaml})
-        ->add_option("--upstream", flags->upstream, "The service's URL")
+    auto* for_gateway = add({"gateway", "Write nebis.yaml for the gateway", "nebis.yaml",
+                             "run:\n  nebis gateway --config nebis.yaml", first_yaml});
+    for_gateway->add_option("--upstream", flags->upstream, "The service's URL")
         ->required()
         ->check(check_url_characters);
+    for_gateway->add_option("--header", flags->header, "The header that identifies a user, such as Authorization")
+        ->check(check_credential_name);
+    for_gateway->add_option("--cookie", flags->cookie, "The cookie that identifies a user, such as sid")
+        ->check(check_credential_name);
 #endif
     add({"spring", "Write src/main/resources/application.properties", "src/main/resources/application.properties",
          "add io.nebis:nebis-spring-boot-starter, and annotate a method:\n"
@@ -154,7 +213,7 @@ void add_init(CLI::App& app, ExitCode& code) {
         "Without --store, Spring uses the application's database, and the others use\n"
         "the SQLite file nebis.db. No file is overwritten.\n\n"
         "Examples:\n"
-        "  nebis init gateway --upstream http://127.0.0.1:3000\n"
+        "  nebis init gateway --upstream http://127.0.0.1:3000 --header Authorization\n"
         "  nebis init cpp --store 'postgres://shop:${DB_PASSWORD}@db/shop'\n\n"
         "Exit codes: 0 written, 2 usage, 4 the file exists, 5 invalid URL.");
 }

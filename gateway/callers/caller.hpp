@@ -44,6 +44,7 @@ struct Identity {
     std::string shown = {};            ///< the verified name for `headers.caller`; empty if there is none
     std::vector<Header> headers = {};  ///< `forward-auth`: the identity headers of its response, for the service
     std::string subscription = {};     ///< for a webhook: what tells this copy of an event from another subscriber's
+    std::string endpoint = {};         ///< for a webhook: a digest of the query, if that selects the endpoint
 };
 
 /// The result of a check, and what an authentication service has for the client.

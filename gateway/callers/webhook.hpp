@@ -16,6 +16,7 @@ namespace nebis::gateway::callers {
 struct WebhookSettings {
     std::string secrets;                         ///< one on each line, or PEM blocks
     std::string header, algorithm, signed_text;  ///< for the provider "hmac"; `header` also for "token"
+    std::size_t max_body_bytes = 0;              ///< of a body that is decompressed
 };
 
 /// A delivery's signatures, before they are checked.
@@ -43,6 +44,9 @@ struct WebhookProvider {
     /// Tells apart the copies of one event that go to one path. It is the same in every redelivery, and may be empty.
     /// Null if the provider sends nothing of the kind.
     std::string (*subscription)(const Request& request) = nullptr;
+    /// The provider sends an event to each of several URLs, never changes their queries, and signs the time. Without
+    /// the time, a captured delivery could be sent again with another query for ever.
+    bool query_selects_endpoint = false;
 };
 
 std::span<const WebhookProvider> webhook_providers() noexcept;

@@ -45,7 +45,7 @@ std::string_view next_part(std::string_view& rest) {
 /// Returns the value of `name=value` in a signature header; empty if there is none.
 std::string_view signature_part(std::string_view header, std::string_view name) {
     while (!header.empty())
-        if (auto value = next_part(header); base::next_piece(value, '=') == name) return value;
+        if (auto value = next_part(header); base::next_piece(value, '=') == name) return base::trim(value);
     return {};
 }
 
@@ -56,7 +56,7 @@ Result<SignedDelivery> read_body_signature(const Request& request, std::string_v
         auto item = next_part(rest);
         if (const auto mark = item.find('='); mark != std::string_view::npos && mark + 2 < item.size())
             item.remove_prefix(mark + 1);  // not the padding of base64
-        delivery.signatures.emplace_back(item);
+        delivery.signatures.emplace_back(base::trim(item));
     }
     if (delivery.signatures.empty()) return unsigned_delivery(header);
     delivery.texts.push_back({{}, request.body});
@@ -192,7 +192,7 @@ using WebhookKeys = WebhookProvider::Keys;
 constexpr std::chrono::days one_week(7);
 
 constexpr auto all_webhook_providers = std::to_array<WebhookProvider>({
-    {"stripe", WebhookKeys::text, "#request.id", std::chrono::days(30), read_stripe, is_2xx, stripe_subscription},
+    {"stripe", WebhookKeys::text, "#request.id", std::chrono::days(30), read_stripe, is_2xx, stripe_subscription, true},
     {"github", WebhookKeys::text, "#headers['X-GitHub-Delivery']", one_week, read_github, is_2xx, github_subscription},
     // One action in a shop may cause deliveries for several topics.
     {"shopify", WebhookKeys::text,
@@ -200,7 +200,7 @@ constexpr auto all_webhook_providers = std::to_array<WebhookProvider>({
      "(#headers['X-Shopify-Event-Id'] ?: #headers['X-Shopify-Webhook-Id'] ?: #headers['Shopify-Webhook-Id'])",
      one_week, read_shopify, is_2xx, shopify_subscription},
     {"standard-webhooks", WebhookKeys::standard, "#headers['webhook-id'] ?: #headers['svix-id']", one_week,
-     read_standard, is_2xx},
+     read_standard, is_2xx, nullptr, true},
     {"wechat-pay", WebhookKeys::rsa, "#request.id", one_week, read_wechat_pay, is_wechat_pay_success},
     {"alipay", WebhookKeys::rsa, "#request.notify_id", one_week, read_alipay, is_alipay_success},
     {"hmac", WebhookKeys::text, "", one_week, read_generic, is_2xx},

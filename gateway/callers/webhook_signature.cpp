@@ -7,6 +7,7 @@
 #include "callers/jwt_keys.hpp"
 #include "callers/openssl_support.hpp"
 #include "callers/webhook.hpp"
+#include "identify/body/content_encoding.hpp"
 
 #include <openssl/evp.h>
 
@@ -18,6 +19,8 @@ namespace {
 
 constexpr std::int64_t max_delivery_age_seconds = 300;
 constexpr std::size_t max_webhook_keys = 8, max_webhook_signatures = 8, max_subscription_bytes = 64;
+constexpr std::size_t endpoint_digits = 16;
+constexpr const char* wrong_signature = "the signature does not match the route's secret";
 /// A public key needs a copy of the text, and one pass over it for each signature.
 constexpr std::size_t max_public_key_body_bytes = 2 << 20;
 
@@ -93,7 +96,39 @@ public:
     WebhookCaller(const WebhookProvider& provider, WebhookSettings settings, std::vector<JwsKey> keys)
         : provider_(provider), settings_(std::move(settings)), keys_(std::move(keys)) {}
 
+    /// Some senders sign a body before they compress it. Decompressing is too slow for an I/O thread.
     std::optional<Result<Identity>> identify(const Request& request, const Origin&) const override {
+        const Result<bool> is_signed = has_valid_signature(request);
+        if (!is_signed) return is_signed.error();
+        if (*is_signed) return identity_of(request);
+        if (provider_.keys == WebhookProvider::Keys::token)
+            return unauthenticated("the token is not the route's secret");
+        if (!header_values(request.headers, "Content-Encoding").empty()) return std::nullopt;
+        return unauthenticated(wrong_signature);
+    }
+
+    Result<Identity> identify_blocking(const Request& request, const Origin& origin) const override {
+        if (auto identity = identify(request, origin)) return *std::move(identity);
+        auto body = nebis::identify::decoded_body(request, settings_.max_body_bytes);
+        if (!body)
+            return unauthenticated(std::string(wrong_signature) +
+                                   ", and the body is not gzip or deflate data within max-request-bytes");
+        Request plain{.path = request.path,
+                      .query = request.query,
+                      .content_type = request.content_type,
+                      .body = *std::move(body),
+                      .headers = request.headers};
+        std::erase_if(plain.headers,
+                      [](const Header& header) { return base::equal_ignoring_case(header.name, "Content-Encoding"); });
+        return *identify(plain, origin);
+    }
+
+    std::string challenge(const Request&) const override { return "Signature"; }
+    std::string rule() const override { return "webhook " + std::string(provider_.name); }
+
+private:
+    /// **Errors**: "unauthenticated", if no signature could be valid whatever the body is.
+    Result<bool> has_valid_signature(const Request& request) const {
         const auto delivery = provider_.read(request, settings_);
         if (!delivery) return delivery.error();
         if (delivery->signatures.size() > max_webhook_signatures)
@@ -102,16 +137,10 @@ public:
             return unauthenticated("the delivery's time differs from the gateway's by more than five minutes");
         for (const auto& text : delivery->texts)
             for (const JwsKey& key : keys_)
-                if (verifies(key, text, delivery->signatures)) return identity_of(request);
-        return unauthenticated(provider_.keys == WebhookProvider::Keys::token
-                                   ? "the token is not the route's secret"
-                                   : "the signature does not match the route's secret");
+                if (verifies(key, text, delivery->signatures)) return true;
+        return false;
     }
 
-    std::string challenge(const Request&) const override { return "Signature"; }
-    std::string rule() const override { return "webhook " + std::string(provider_.name); }
-
-private:
     /// A provider sends one event to each endpoint that subscribed to it, so each path has its own keys.
     Identity identity_of(const Request& request) const {
         const std::string name(provider_.name);
@@ -119,6 +148,9 @@ private:
         if (provider_.subscription) identity.subscription = provider_.subscription(request);
         if (identity.subscription.size() > max_subscription_bytes || !base::is_printable(identity.subscription))
             identity.subscription = base::to_hex(base::sha256(identity.subscription));
+        // The query may hold a token, and the secret would not do, because it is rotated.
+        if (provider_.query_selects_endpoint && !request.query.empty())
+            identity.endpoint = base::to_hex(base::sha256(request.query)).substr(0, endpoint_digits);
         return identity;
     }
 

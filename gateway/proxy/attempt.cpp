@@ -4,6 +4,7 @@
 #include "base/ascii.hpp"
 #include "headers.hpp"
 #include "proxy/body_budget.hpp"
+#include "proxy/deliveries.hpp"
 #include "proxy/dtm.hpp"
 #include "proxy/forwarding.hpp"
 #include "proxy/replay.hpp"
@@ -169,6 +170,7 @@ void EngineCall::complete(const Completion& completion) {
         return completion.fail(std::current_exception());
     }
     kept->headers.insert(kept->headers.end(), cookies.begin(), cookies.end());
+    add_delivery_digests(*kept, client_);
     completion.answer(*std::move(kept));
 }
 
@@ -186,6 +188,7 @@ void EngineCall::respond(Answer answer) {
     const bool replays = outcome == Outcome::replayed && !answer.response.tombstone && !answer.rejected;
     const bool is_problem = !replays && !(relay_ && outcome == Outcome::fresh) && !answer.produced;
     if (answer.request_id.empty()) answer.request_id = http::random_request_id();
+    if (route_.webhook) check_delivery_digests(answer, client_);
     std::vector<Header> cookies;
     if (replays && route_.replays_cookies)
         cookies = renamed_headers(answer.response.headers, http::stored_cookie_header, "Set-Cookie");

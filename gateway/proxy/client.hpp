@@ -35,12 +35,12 @@ public:
     const http::Cors* cors() const noexcept;
 
     /// Runs `work`, which must own its data, on a thread that may block. Returns nothing if too many requests wait
-    /// already, the gateway stops first, or `work` throws.
+    /// already, the gateway stops first, or `work` throws. `pool` replaces `Shared::blocking`.
     template <class T>
-    Task<std::optional<T>> run_blocking(std::function<T()> work) {
+    Task<std::optional<T>> run_blocking(std::function<T()> work, base::HandlerPool* pool = nullptr) {
         Mailbox<std::optional<std::optional<T>>> result(worker.loop, waiter);
         if (worker.shared.blocked_requests >= Shared::most_blocked_requests) co_return std::nullopt;
-        post_blocking(std::move(work), result.sender());
+        post_blocking(pool ? *pool : *worker.shared.blocking, std::move(work), result.sender());
         ++worker.shared.blocked_requests;
         while (!*result && !worker.aborting) co_await waiter.until(Time::max());
         --worker.shared.blocked_requests;
@@ -74,8 +74,9 @@ public:
 
 private:
     template <class T>
-    void post_blocking(std::function<T()> work, typename Mailbox<std::optional<std::optional<T>>>::Sender sender) {
-        worker.shared.blocking->post([work = std::move(work), sender] {
+    static void post_blocking(base::HandlerPool& pool, std::function<T()> work,
+                              typename Mailbox<std::optional<std::optional<T>>>::Sender sender) {
+        pool.post([work = std::move(work), sender] {
             std::optional<T> value;
             try {
                 value.emplace(work());

@@ -22,6 +22,9 @@ std::string Shared::metrics(const Engine& serving) const {
     family("upstream_failures_total", "counter", "Requests that got no complete response from the upstream.");
     constexpr std::array kinds{"unreachable", "broken", "broken_reused", "timeout"};
     for (std::size_t i = 0; i < kinds.size(); ++i) sample(upstream_failures[i], "kind", kinds[i]);
+    family("differing_deliveries_total", "counter",
+           "Webhook deliveries that got the replay of one that they differ from.");
+    sample(differing_deliveries);
     family("reloads_total", "counter", "Reloads of the configuration.");
     sample(reloads, "result", "ok");
     sample(failed_reloads, "result", "failed");

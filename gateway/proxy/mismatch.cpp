@@ -3,6 +3,7 @@
 
 #include "base/digest.hpp"
 #include "headers.hpp"
+#include "identify/body/canonical.hpp"
 #include "identify/request_forms.hpp"
 #include "nebis/store.hpp"
 #include "path.hpp"
@@ -68,7 +69,16 @@ Mismatch explain_mismatch(const Engine& engine, const Operation& operation, Requ
         record = engine.inspect(operation, request).value();
     }
     if (same_binding) return {Cause::other_request};
-    return {Cause::other_credential, status >= 300 ? status : 0};
+    Mismatch mismatch{Cause::other_credential, status >= 300 ? status : 0};
+    set_redirects(request, followed);
+    if (const std::string stored = identify::claimed_marks(engine, operation, request); !stored.empty())
+        mismatch.differences = identify::differing_fields(stored, identify::proxied_form(request)->marks);
+    return mismatch;
+}
+
+bool is_key_reserved(const Engine& engine, const Operation& operation, const Request& request) {
+    const std::optional<Record> record = engine.inspect(operation, request).value();
+    return record && record->request_hash == identify::reserved_key_hash;
 }
 
 }  // namespace nebis::gateway

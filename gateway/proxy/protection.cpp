@@ -55,20 +55,20 @@ Request request_of(const Client& client, const Match& match) {
 
 std::function<CallerCheck()> identify_job(const Route& route, Request request, Origin origin) {
     const auto check = route.caller_for(request).check;
-    std::string().swap(request.body);
+    if (!route.webhook) std::string().swap(request.body);
     request.method.resize(std::min(request.method.find(' '), request.method.size()));  // without the override
     return [caller = check, request = std::move(request), origin = std::move(origin)] {
         return caller->check_blocking(request, origin);
     };
 }
 
-void refuse_caller(Client& client, const Request& request, std::optional<CallerCheck> check) {
+void refuse_caller(Client& client, const Request& request, const std::optional<CallerCheck>& check) {
     if (!check) return client.refuse("unavailable", "the caller could not be checked");
     const Error& error = check->identity.error();
     if (error.code() == "unauthenticated" || error.code() == "forbidden") {
         Response response = client.problem(error.code(), error.message());
         if (check->refusal) {
-            response = *std::move(check->refusal);
+            response = *check->refusal;
             response.headers = http::end_to_end(std::move(response.headers));
         } else if (error.code() == "unauthenticated") {
             response.headers.push_back(
@@ -85,7 +85,7 @@ void refuse_caller(Client& client, const Request& request, std::optional<CallerC
     client.refuse("unavailable", error.message());
 }
 
-void issue_token(Client& client, const Request& request) {
+void send_token(Client& client, const Request& request) {
     const Operation& operation = client.route->operation;
     const auto token = client.setup->engine->create_token(operation, request.principal, request.tenant);
     if (!token) return client.refuse("unavailable", token.error().message());
@@ -116,12 +116,57 @@ std::function<bool()> roll_out_job(const Client& client, Request request) {
     };
 }
 
-void warn_once(const Client& client, std::atomic_flag& reported, std::string_view message, std::string_view hint) {
+void warn_once(const Client& client, std::atomic_flag& reported, std::string_view message, std::string_view hint,
+               std::string_view names = {}) {
     if (reported.test() || reported.test_and_set()) return;
-    const std::string detail =
-        std::string(client.request.method).append(" ").append(client.request.path.substr(0, 200));
+    std::string detail = std::string(client.request.method).append(" ").append(client.request.path.substr(0, 200));
+    if (!names.empty()) detail.append(": ").append(names);
     telemetry::log_of(*client.setup->engine)
         .log.write({.level = telemetry::Level::warn, .message = message, .detail = detail, .hint = hint});
+}
+
+void report_binding_gaps(const Client& client, const Request& request, const BindingGaps& gaps) {
+    const Route& route = *client.route;
+    if (gaps.lacks_credential)
+        return warn_once(client, *route.reported_no_credential,
+                         "a protected request has no credential that the gateway recognizes as a user's",
+                         "another user with the same request and key may get its response; name the caller's `header` "
+                         "or `cookie`, or write `caller: public`");
+    // For a request with a sender, the engine compares the cookies or reports them.
+    if (gaps.ignored_cookies.empty() || request.sender || route.reported_ignored_cookies->test()) return;
+    const std::string caller = "gateway.callers." + route.caller_for(request).name;
+    warn_once(client, *route.reported_ignored_cookies,
+              "cookies are not compared, because the request has a credential header",
+              "if one of them tells users apart, set `" + caller + ".cookie` to its name; otherwise set `" + caller +
+                  ".header`, such as to Authorization",
+              gaps.ignored_cookies);
+}
+
+std::string remedy_for_other_credential(const RouteCaller& caller) {
+    if (!caller.binding.finds_credentials) return "let the client send the same host name and account with each try";
+    if (caller.type == "credential-bound" && caller.binding.header.empty() && caller.binding.cookie.empty())
+        return "name the users' credential, such as with `gateway.callers." + caller.name +
+               ".header: Authorization` or `.cookie: sid`, so that other credentials and cookies are not compared";
+    return "identify the users with a jwt or forward-auth caller, whose credential may change between tries";
+}
+
+void log_other_credential(const Client& client, const RouteCaller& caller, const Mismatch& mismatch) {
+    telemetry::Event event{.level = telemetry::Level::warn,
+                           .message = "a request was refused, because its key belongs to another sender",
+                           .operation = client.route->name,
+                           .request_id = client.request_id};
+    if (!client.worker.shared.other_credential_lines.admit(event)) return;
+    const std::string detail = identify::describe_differences(mismatch.differences);
+    const std::string hint = identify::hint_for_differences(mismatch.differences, remedy_for_other_credential(caller));
+    event.detail = detail.empty() ? std::string_view("the record does not say which field differs") : detail;
+    event.hint = hint;
+    telemetry::log_of(*client.setup->engine).log.write(event);
+}
+
+std::function<bool()> reservation_job(const Client& client, Request request) {
+    return [engine = *client.setup->engine, operation = client.route->operation, request = std::move(request)] {
+        return is_key_reserved(engine, operation, request);
+    };
 }
 
 std::function<Mismatch()> mismatch_job(const Client& client, Request request) {
@@ -168,15 +213,197 @@ void treat_body_as_bytes(Request& request) {
                   [](const Header& header) { return http::same_name(header.name, "Content-Encoding"); });
 }
 
+/// Why a request does not get to the engine.
+struct Refusal {
+    std::function<void()> send;
+    std::optional<telemetry::Would> would = {};  ///< what observe mode counts in its place; without it, it is sent
+    bool is_outside_roll_out = false;            ///< no instance can have enforced a request like this
+};
+
+/// The phases of one protected request, in their order.
+class Protection {
+public:
+    Protection(Client& client, const Match& match) : client_(client), match_(match), route_(*client.route) {}
+
+    Task<std::optional<Refusal>> read_body();
+    Task<std::optional<Refusal>> identify_caller();
+    void issue_token() const { send_token(client_, request_); }
+    /// True for a webhook's handshake, and for a key outside the roll-out.
+    Task<bool> is_exempt();
+    std::optional<Refusal> check_key_form() const;
+    /// These two return false if the request is to be forwarded without protection.
+    Task<bool> ask_engine();
+    bool send_or_count(const Refusal& refusal) const;
+
+private:
+    bool never_refuses() const { return route_.observes && !match_.issues_token; }
+    Request repeated_request(unsigned redirects = 0) const;
+    Task<std::optional<Answer>> first_answer(EngineCall& call);
+    /// Returns true if it has refused the request. Otherwise `answer` is the one to send.
+    Task<bool> examine_mismatch(EngineCall& call, std::optional<Answer>& answer);
+
+    Client& client_;
+    const Match& match_;
+    const Route& route_;
+    Request request_;
+    const RouteCaller* route_caller_ = nullptr;
+    Identity caller_;
+    bool compares_bytes_ = false;
+};
+
+Task<std::optional<Refusal>> Protection::read_body() {
+    using telemetry::Would;
+    const std::size_t limit = route_.operation.max_request_bytes();
+    std::optional<Fault> fault = take_body(client_, limit);
+    if (!fault && !client_.upload.done()) fault = co_await read_rest_of_body(client_, limit);
+    if (!fault) co_return std::nullopt;
+    Refusal refusal;
+    refusal.send = [&client = client_, fault = *fault] {
+        client.keep_alive = false;
+        if (!fault.word.empty()) client.refuse(fault.word, fault.detail);
+    };
+    if (fault->word == "overloaded") refusal.would = Would::refuse_unavailable;
+    if (fault->word == "body-too-large" || fault->word == "request-timeout") refusal.would = Would::refuse_request;
+    refusal.is_outside_roll_out = fault->word == "body-too-large" && route_.enforce_percent < 100 && !route_.webhook;
+    co_return refusal;
+}
+
+Task<std::optional<Refusal>> Protection::identify_caller() {
+    request_ = request_of(client_, match_);
+    route_caller_ = &route_.caller_for(request_);
+    const Origin origin{client_.peer, client_.trusted, client_.socket.secure(), std::string(client_.request.target)};
+    std::optional<CallerCheck> check;
+    if (auto identity = route_caller_->check->identify(request_, origin)) {
+        check = CallerCheck{*std::move(identity)};
+    } else {
+        // A webhook's check decompresses the body, which only a few threads may do at once.
+        base::HandlerPool* const pool = route_.webhook ? client_.worker.shared.hashing.get() : nullptr;
+        auto job = client_.run_blocking(identify_job(route_, request_, origin), pool);
+        check = co_await job;
+    }
+    if (!check || !check->identity) {
+        Refusal refusal;
+        const bool is_unavailable = !check || check->identity.error().code() == "unavailable";
+        refusal.would = is_unavailable ? telemetry::Would::refuse_unavailable : telemetry::Would::refuse_caller;
+        refusal.is_outside_roll_out = !may_be_rolled_out(client_, request_);
+        refusal.send = [this, check] { refuse_caller(client_, request_, check); };
+        co_return refusal;
+    }
+    caller_ = *std::move(check->identity);
+    client_.auth_cookies = std::move(check->cookies);
+    const BindingGaps gaps = apply_identity(request_, caller_, route_, client_.request.host);
+    set_sender(request_, route_, gaps, client_.peer);
+    report_binding_gaps(client_, request_, gaps);
+    co_return std::nullopt;
+}
+
+Task<bool> Protection::is_exempt() {
+    if (route_.passes_handshakes) {
+        auto job = client_.run_blocking(handshake_job(client_, request_));
+        const std::optional<bool> has_no_id = co_await job;
+        if (has_no_id.value_or(false)) {
+            telemetry::metrics_of(route_.operation).keyless.add();
+            client_.worker.shared.handshake_log.write(
+                route_.name, request_.request_id,
+                "this is normal for a handshake; otherwise correct the route's key rule");
+            co_return true;
+        }
+    }
+    if (route_.enforce_percent == 100 || !is_slow_to_hash(client_))
+        co_return !is_rolled_out(*client_.setup, route_, request_);
+    auto job = client_.run_blocking(roll_out_job(client_, request_));
+    const std::optional<bool> rolled_out = co_await job;
+    co_return !rolled_out.value_or(true);
+}
+
+std::optional<Refusal> Protection::check_key_form() const {
+    if (!route_.needs_quoted_key || !has_unquoted_key(client_)) return std::nullopt;
+    const auto send = [this] {
+        const Error error =
+            Error(ErrorKind::rejected_input, "header " + route_.key_header + ": the key must be in double quotes")
+                .with_code("key-invalid");
+        client_.outcome = "refused";
+        client_.send(http::problem_for(error, *route_.presentation, request_.request_id));
+    };
+    return Refusal{send, telemetry::Would::refuse_key};
+}
+
+bool Protection::send_or_count(const Refusal& refusal) const {
+    if (refusal.is_outside_roll_out && !match_.issues_token) return false;
+    if (refusal.would && never_refuses()) {
+        count_would(client_, *refusal.would);
+        return false;
+    }
+    refusal.send();
+    return true;
+}
+
 /// The engine has consumed the first copy.
-Request repeated_request(const Client& client, const Match& match, const Identity& caller, bool as_bytes,
-                         unsigned redirects) {
-    Request request = request_of(client, match);
-    const bool has_credential = apply_identity(request, caller, *client.route, client.request.host);
-    set_sender(request, *client.route, has_credential, client.peer);
-    if (as_bytes) treat_body_as_bytes(request);
+Request Protection::repeated_request(unsigned redirects) const {
+    Request request = request_of(client_, match_);
+    const BindingGaps gaps = apply_identity(request, caller_, route_, client_.request.host);
+    set_sender(request, route_, gaps, client_.peer);
+    if (compares_bytes_) treat_body_as_bytes(request);
     set_redirects(request, redirects);
     return request;
+}
+
+Task<std::optional<Answer>> Protection::first_answer(EngineCall& call) {
+    const bool has_plain_key = identify::has_endpoint(request_, identify::RequestForms::Proxied::Endpoint::plain);
+    std::optional<Answer> answer = co_await call.run(std::move(request_));
+    // It is for the service to reject the body.
+    compares_bytes_ = answer && has_invalid_body(*answer) && !route_.key_header.empty();
+    if (compares_bytes_) answer = co_await call.run(repeated_request());
+    if (!has_plain_key || !answer || !answer->error || answer->error->code() != "scheme-unknown") co_return answer;
+    // The event has come to an endpoint with a query first, so this copy needs a key of its own too.
+    auto lookup = client_.run_blocking(reservation_job(client_, repeated_request()));
+    const std::optional<bool> is_reserved = co_await lookup;
+    if (!is_reserved.value_or(false)) co_return answer;
+    caller_.endpoint = "-";
+    answer = co_await call.run(repeated_request());
+    co_return answer;
+}
+
+/// A mismatch tells the client to use a new key, so it is never a guess.
+Task<bool> Protection::examine_mismatch(EngineCall& call, std::optional<Answer>& answer) {
+    for (unsigned redirects = 0, round = 0; answer && answer->outcome == Outcome::mismatch; ++round) {
+        auto lookup = client_.run_blocking(mismatch_job(client_, repeated_request(redirects)));
+        const std::optional<Mismatch> found = co_await lookup;
+        if (!found || found->cause == Mismatch::Cause::other_credential) {
+            client_.outcome = found ? "other_credential" : "unavailable";
+            client_.request_id = answer->request_id;
+            if (found) log_other_credential(client_, *route_caller_, *found);
+            client_.send(found ? client_.problem("other-credential", {}, found->original_status)
+                               : client_.problem("unavailable"));
+            co_return true;
+        }
+        if (found->cause == Mismatch::Cause::other_request) break;
+        if (found->cause == Mismatch::Cause::may_run && round < 2) {
+            redirects = found->redirects;
+            answer = co_await call.run(repeated_request(redirects));
+        } else {
+            answer->outcome = Outcome::in_progress;
+            answer->message.clear();
+        }
+    }
+    co_return false;
+}
+
+Task<bool> Protection::ask_engine() {
+    EngineCall call(client_, caller_);
+    std::optional<Answer> answer = co_await first_answer(call);
+    if (answer && answer->outcome == Outcome::mismatch) {
+        const bool is_refused = co_await examine_mismatch(call, answer);
+        if (is_refused) co_return true;
+    }
+    if (!answer) {
+        client_.keep_alive = false;
+        co_return true;
+    }
+    client_.would = answer->would;
+    if (never_refuses() && !call.was_granted()) co_return false;
+    call.respond(*std::move(answer));
+    co_return true;
 }
 
 }  // namespace
@@ -205,122 +432,20 @@ void count_would(Client& client, telemetry::Would would) {
 }
 
 Task<bool> protect(Client& client, const Match& match) {
-    using telemetry::Would;
-    const Route& route = *client.route;
-    const bool never_refuses = route.observes && !match.issues_token;
-    auto fault = take_body(client, route.operation.max_request_bytes());
-    if (!fault && !client.upload.done())
-        fault = co_await read_rest_of_body(client, route.operation.max_request_bytes());
-    if (fault) {
-        // Such a body has never had a record, so it is outside any roll-out.
-        if (fault->word == "body-too-large" && route.enforce_percent < 100 && !route.webhook && !match.issues_token)
-            co_return false;
-        if (never_refuses &&
-            (fault->word == "body-too-large" || fault->word == "overloaded" || fault->word == "request-timeout")) {
-            count_would(client, fault->word == "overloaded" ? Would::refuse_unavailable : Would::refuse_request);
-            co_return false;
-        }
-        client.keep_alive = false;
-        if (!fault->word.empty()) client.refuse(fault->word, std::move(fault->detail));
-        co_return true;
-    }
-
-    Request request = request_of(client, match);
-    const Origin origin{client.peer, client.trusted, client.socket.secure(), std::string(client.request.target)};
-    std::optional<CallerCheck> check;
-    if (auto identity = route.caller_for(request).check->identify(request, origin)) {
-        check = CallerCheck{*std::move(identity)};
-    } else {
-        auto job = client.run_blocking(identify_job(route, request, origin));
-        check = co_await job;
-    }
-    if (!check || !check->identity) {
-        if (!match.issues_token && !may_be_rolled_out(client, request)) co_return false;
-        if (never_refuses)
-            count_would(client, !check || check->identity.error().code() == "unavailable" ? Would::refuse_unavailable
-                                                                                          : Would::refuse_caller);
-        else
-            refuse_caller(client, request, std::move(check));
-        co_return !never_refuses;
-    }
-    const Identity& caller = *check->identity;
-    client.auth_cookies = std::move(check->cookies);
-    const bool has_credential = apply_identity(request, caller, route, client.request.host);
-    set_sender(request, route, has_credential, client.peer);
-    if (!has_credential)
-        warn_once(client, *route.reported_no_credential,
-                  "a protected request has no credential that the gateway recognizes as a user's",
-                  "another user with the same request and key may get its response; name the caller's `header` or "
-                  "`cookie`, or write `caller: public`");
+    Protection protection(client, match);
+    std::optional<Refusal> refusal = co_await protection.read_body();
+    if (!refusal) refusal = co_await protection.identify_caller();
+    if (refusal) co_return protection.send_or_count(*refusal);
     if (match.issues_token) {
-        issue_token(client, request);
+        protection.issue_token();
         co_return true;
     }
-    if (route.passes_handshakes) {
-        auto job = client.run_blocking(handshake_job(client, request));
-        const std::optional<bool> has_no_id = co_await job;
-        if (has_no_id.value_or(false)) {
-            telemetry::metrics_of(route.operation).keyless.add();
-            client.worker.shared.handshake_log.write(
-                route.name, request.request_id,
-                "this is normal for a handshake; otherwise correct the route's key rule");
-            co_return false;
-        }
-    }
-    if (route.enforce_percent < 100 && is_slow_to_hash(client)) {
-        auto job = client.run_blocking(roll_out_job(client, request));
-        const std::optional<bool> rolled_out = co_await job;
-        if (!rolled_out.value_or(true)) co_return false;
-    } else if (!is_rolled_out(*client.setup, route, request)) {
-        co_return false;
-    }
-    if (route.needs_quoted_key && has_unquoted_key(client)) {
-        if (never_refuses) {
-            count_would(client, Would::refuse_key);
-            co_return false;
-        }
-        const Error error =
-            Error(ErrorKind::rejected_input, "header " + route.key_header + ": the key must be in double quotes")
-                .with_code("key-invalid");
-        client.outcome = "refused";
-        client.send(http::problem_for(error, *route.presentation, request.request_id));
-        co_return true;
-    }
-
-    EngineCall call(client, caller);
-    std::optional<Answer> answer = co_await call.run(std::move(request));
-    // It is for the service to reject the body.
-    const bool as_bytes = answer && has_invalid_body(*answer) && !route.key_header.empty();
-    if (as_bytes) answer = co_await call.run(repeated_request(client, match, caller, as_bytes, 0));
-    // A mismatch tells the client to use a new key, so it is never a guess.
-    for (unsigned redirects = 0, round = 0; answer && answer->outcome == Outcome::mismatch; ++round) {
-        auto lookup =
-            client.run_blocking(mismatch_job(client, repeated_request(client, match, caller, as_bytes, redirects)));
-        const std::optional<Mismatch> found = co_await lookup;
-        if (!found || found->cause == Mismatch::Cause::other_credential) {
-            client.outcome = found ? "other_credential" : "unavailable";
-            client.request_id = answer->request_id;
-            client.send(found ? client.problem("other-credential", {}, found->original_status)
-                              : client.problem("unavailable"));
-            co_return true;
-        }
-        if (found->cause == Mismatch::Cause::other_request) break;
-        if (found->cause == Mismatch::Cause::may_run && round < 2) {
-            redirects = found->redirects;
-            answer = co_await call.run(repeated_request(client, match, caller, as_bytes, redirects));
-        } else {
-            answer->outcome = Outcome::in_progress;
-            answer->message.clear();
-        }
-    }
-    if (!answer) {
-        client.keep_alive = false;
-        co_return true;
-    }
-    client.would = answer->would;
-    if (never_refuses && !call.was_granted()) co_return false;
-    call.respond(*std::move(answer));
-    co_return true;
+    const bool is_exempt = co_await protection.is_exempt();
+    if (is_exempt) co_return false;
+    refusal = protection.check_key_form();
+    if (refusal) co_return protection.send_or_count(*refusal);
+    const bool is_answered = co_await protection.ask_engine();
+    co_return is_answered;
 }
 
 }  // namespace nebis::gateway

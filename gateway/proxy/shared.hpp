@@ -38,6 +38,10 @@ struct Shared {
     http::FailureLog webhook_log{log_engine, telemetry::Level::warn, "a webhook delivery was refused"};
     http::FailureLog handshake_log{log_engine, telemetry::Level::warn,
                                    "a webhook delivery without an event id was passed on unprotected"};
+    http::FailureLog other_delivery_log{
+        log_engine, telemetry::Level::warn,
+        "a webhook delivery was not passed on: it has the key of an earlier one, but differs from it"};
+    telemetry::LogLimit other_credential_lines;
     http::FailureLog connection_log{log_engine, telemetry::Level::warn, "an HTTP connection failed"};
 
     std::atomic<bool> stopping{false};
@@ -46,7 +50,7 @@ struct Shared {
     std::atomic<std::size_t> body_memory{0}, max_body_memory{SIZE_MAX};
     std::array<std::atomic<std::uint64_t>, 6> responses{};  ///< by the first digit of the status; 0: none was sent
     std::array<std::atomic<std::uint64_t>, 4> upstream_failures{};
-    std::atomic<std::uint64_t> reloads{0}, failed_reloads{0};
+    std::atomic<std::uint64_t> reloads{0}, failed_reloads{0}, differing_deliveries{0};
     std::atomic<bool> last_reload_succeeded{true};
 };
 

@@ -19,6 +19,20 @@ std::string qualified_principal(const Route& route, const RouteCaller& caller, c
     return is_plain ? principal : caller.name + "#" + principal;
 }
 
+/// Gives each copy of an event its own caller, and notes those that earlier releases gave it.
+void add_subscription(Request& request, identify::RequestForms& forms, const Identity& identity,
+                      const callers::WebhookProvider& provider) {
+    using Endpoint = identify::RequestForms::Proxied::Endpoint;
+    if (provider.query_selects_endpoint)
+        forms.proxied->endpoint = identity.endpoint.empty() ? Endpoint::plain : Endpoint::own;
+    if (identity.subscription.empty() && identity.endpoint.empty()) return;
+    forms.previous_caller = {request.principal, request.tenant};
+    request.principal += "?" + identity.subscription;
+    if (identity.endpoint.empty()) return;
+    if (!identity.subscription.empty()) forms.proxied->principal_of_0_4 = request.principal;
+    request.principal += "#" + identity.endpoint;
+}
+
 }  // namespace
 
 Request engine_request(const Head& head, const Match& match, std::string body,
@@ -46,28 +60,28 @@ Request engine_request(const Head& head, const Match& match, std::string body,
     return request;
 }
 
-bool apply_identity(Request& request, const Identity& identity, const Route& route, std::string_view host) {
+BindingGaps apply_identity(Request& request, const Identity& identity, const Route& route, std::string_view host) {
     const RouteCaller& caller = route.caller_for(request);
     request.principal = qualified_principal(route, caller, identity.principal);
     request.binding = identity.binding;
     request.tenant = route.hosts.empty() ? identity.tenant : host_name(host) + "/" + identity.tenant;
-    const auto binding = caller.binding.of(request);
+    auto binding = caller.binding.of(request);
     auto forms = std::make_shared<identify::RequestForms>();
     forms->proxied = identify::RequestForms::Proxied{binding.digest, route.writes_scheme_4};
-    if (!identity.subscription.empty()) {
-        forms->previous_caller = {request.principal, request.tenant};
-        request.principal += "?" + identity.subscription;
-    }
+    if (route.webhook)
+        add_subscription(request, *forms, identity, *route.webhook);
+    else
+        forms->proxied->marks = std::move(binding.marks);
     request.forms = std::move(forms);
-    return !binding.lacks_credential;
+    return {binding.lacks_credential, std::move(binding.ignored_cookies)};
 }
 
-void set_sender(Request& request, const Route& route, bool has_credential, const std::string& peer) {
+void set_sender(Request& request, const Route& route, const BindingGaps& gaps, const std::string& peer) {
     const RouteCaller& caller = route.caller_for(request);
     // dtm retries a branch from any of its servers.
     if (caller.type != "credential-bound" || route.dtm) return;
     const bool is_named = !caller.binding.header.empty() || !caller.binding.cookie.empty();
-    if (is_named ? has_credential : !route.key_header.empty()) return;  // the request hash binds enough
+    if (is_named ? !gaps.lacks_credential : !route.key_header.empty()) return;  // the request hash binds enough
     request.sender =
         std::make_shared<identify::Sender>(identify::Sender{.entry_point = identify::Sender::EntryPoint::gateway,
                                                             .address = peer,

@@ -13,11 +13,15 @@ namespace nebis::gateway {
 Request engine_request(const Head& head, const Match& match, std::string body,
                        const std::function<bool(std::string_view name)>& withheld);
 
-/// Returns false if the route depends on a credential and the request has none that the gateway recognizes.
-bool apply_identity(Request& request, const Identity& identity, const Route& route, std::string_view host);
-/// Lets the engine compare senders if the route does not know its caller. `has_credential` is the result of
-/// `apply_identity`.
-void set_sender(Request& request, const Route& route, bool has_credential, const std::string& peer);
+/// What may let one user get another's response.
+struct BindingGaps {
+    bool lacks_credential;        ///< the route depends on one, and the request has none that the gateway recognizes
+    std::string ignored_cookies;  ///< their names
+};
+
+BindingGaps apply_identity(Request& request, const Identity& identity, const Route& route, std::string_view host);
+/// After `apply_identity`: lets the engine compare senders if the route does not know its caller.
+void set_sender(Request& request, const Route& route, const BindingGaps& gaps, const std::string& peer);
 /// After `apply_identity`: selects the record of the request that has followed this many stored redirects.
 void set_redirects(Request& request, unsigned count);
 

@@ -66,9 +66,9 @@ public:
         : configuration_(configuration), policy_(policy) {}
 
     /// A policy would override a value that was written for all operations, so the gateway's defaults check this first.
-    bool written(std::string_view key) const {
-        return configuration_.has(key) ||
-               configuration_.has("operations." + policy_.operation + "." + std::string(key));
+    bool written(std::string_view key) const { return configuration_.has(key) || written_for_route(key); }
+    bool written_for_route(std::string_view key) const {
+        return configuration_.has("operations." + policy_.operation + "." + std::string(key));
     }
     std::string text(std::string_view key) const { return configuration_.operation_text(policy_, key).value(); }
     [[noreturn]] void refuse(std::string_view key, std::string_view message, std::string hint) const {
@@ -181,6 +181,8 @@ void choose_key(const Section& section, const OperationKeys& keys, Route& route,
         // The named providers put an id into every delivery.
         const bool knows_id = !route.webhook->event_id.empty();
         route.policy.key_required = knows_id;
+        route.compares_deliveries =
+            !knows_id || std::ranges::any_of(sources, [&](const char* key) { return keys.written_for_route(key); });
         route.passes_handshakes = keys.text("key-required") == "false";
         if (knows_id)
             route.policy.key = std::string(route.webhook->event_id);

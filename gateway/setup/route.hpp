@@ -58,13 +58,16 @@ struct Route {
     bool stripe = false;
     bool dtm = false;
     const callers::WebhookProvider* webhook = nullptr;
-    bool passes_handshakes = false;  ///< a verified delivery without an event id is only forwarded
+    bool passes_handshakes = false;    ///< a verified delivery without an event id is only forwarded
+    bool compares_deliveries = false;  ///< a webhook's key rule is the user's, so it may give two events one key
     bool writes_scheme_4 = true;
     base::Behaviours behaviours = {};
     bool replays_cookies = false;
     AcceptEncoding accept_encoding = AcceptEncoding::identity;
     /// Whether the log has said that a request had no recognized credential.
     std::shared_ptr<std::atomic_flag> reported_no_credential = std::make_shared<std::atomic_flag>();
+    /// Whether it has said that a request's cookies were not compared.
+    std::shared_ptr<std::atomic_flag> reported_ignored_cookies = std::make_shared<std::atomic_flag>();
     /// Whether it has said that a request had its key in another header.
     std::shared_ptr<std::atomic_flag> reported_other_header = std::make_shared<std::atomic_flag>();
     // These need the engine.

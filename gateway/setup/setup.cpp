@@ -122,6 +122,7 @@ void read_routes(const Section& gateway, Setup& setup) {
     if (keeps_default_route(gateway, setup)) setup.routes.push_back(read_route(gateway, "default", parts, true));
     setup.router.add(setup.routes, gateway);
     setup.warnings = route_warnings(gateway, setup.routes);
+    setup.notice = route_notice(gateway, setup.routes);
 
     for (const auto& [name, caller] : parts.callers) {
         const std::string type = gateway.text("callers." + name + ".type");
@@ -187,6 +188,10 @@ Result<void> register_routes(Setup& setup, const Setup* replaced, const Configur
     for (const std::string& warning : setup.warnings)
         telemetry::log_of(engine).log.write(
             {.level = telemetry::Level::warn, .message = "configuration", .detail = warning});
+    if (!setup.notice.empty())
+        telemetry::log_of(engine).log.write(
+            {.level = telemetry::Level::info, .message = "configuration", .detail = setup.notice});
+    if (replaced) setup.token_lifetime = replaced->token_lifetime;  // the engine keeps its own until a restart
     setup.engine = engine;
     setup.cors.emplace(engine, setup.presentation);
     return {};

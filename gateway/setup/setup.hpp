@@ -47,6 +47,7 @@ struct Setup {
     std::vector<Route> routes;
     Router router;
     std::vector<std::string> warnings;  ///< about the routes
+    std::string notice;                 ///< see `route_notice`
     /// Whether the log has said that a request with a key matched no route.
     mutable std::atomic_flag reported_unrouted_key;
     std::vector<std::shared_ptr<const Upstream>> upstreams;

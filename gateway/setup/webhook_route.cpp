@@ -56,13 +56,15 @@ void read_webhook(const Section& section, Route& route) {
         webhook.refuse("header", "applies only to the provider hmac or token", "remove it");
     for (const char* key : {"algorithm", "signed-text"})
         if (name != "hmac" && webhook.has(key)) webhook.refuse(key, "applies only to the provider hmac", "remove it");
-    auto caller = callers::make_webhook_caller(*provider, {read_webhook_secrets(webhook), webhook.text("header"),
-                                                           webhook.text("algorithm"), webhook.text("signed-text")});
+    set_webhook_policy(section.configuration(), *provider, route.policy);
+    const std::string max_bytes = section.configuration().operation_text(route.policy, "max-request-bytes").value();
+    auto caller = callers::make_webhook_caller(
+        *provider, {read_webhook_secrets(webhook), webhook.text("header"), webhook.text("algorithm"),
+                    webhook.text("signed-text"), std::stoull(max_bytes)});
     const bool blames_file = !caller && caller.error().code() == "secret" && webhook.has("secret-file");
     route.callers.push_back(
         {.type = "webhook", .check = webhook.checked(std::move(caller), blames_file ? "secret-file" : "")});
     route.webhook = &*provider;
-    set_webhook_policy(section.configuration(), *provider, route.policy);
 }
 
 Certainty webhook_certainty(const callers::WebhookProvider& provider, const http::Reply& reply) {

@@ -21,7 +21,9 @@ struct ParkedMessage {
     std::string id = {};  ///< 16 hex digits; the header `nebis-parked-id`
     std::string operation = {};
     std::string group = {};
-    std::string dead_letter = {};  ///< the broker's name, '/', and the queue or topic that has the message
+    /// The broker's name, '/', and the queue or topic that has the message. '@' and the virtual host follow, except for
+    /// the first one that the operation has consumed.
+    std::string dead_letter = {};
     std::string reason = {};
     std::string detail = {};  ///< empty if `log.exception-text` is off or records are sealed
     std::string position = {};
@@ -29,6 +31,7 @@ struct ParkedMessage {
     StoreMillis parked_at = 0;
     /// Why it stayed parked at the last try: a reason as in `messaging::Decision`, "not-found" or "broker-error".
     std::string last_result = {};
+    std::string virtual_host = {};  ///< or namespace; empty if the broker has none
 };
 
 /// An empty member matches every message.

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The members of Engine that find a record by its request.
+#include "identify/senders/field_marks.hpp"
 #include "nebis/engine.hpp"
 #include "payload/record_details.hpp"
 #include "runtime/context/previous_key.hpp"
@@ -71,6 +72,13 @@ Result<std::optional<Record>> Engine::inspect(const Operation& operation, const 
     auto found = runtime::find_record(*target->store, target->trace_id);
     if (found && *found) payload::take_details(**found);
     return found;
+}
+
+std::string identify::claimed_marks(const Engine& engine, const Operation& operation, const Request& request) {
+    const auto target = target_of(*engine.core(), operation, request);
+    if (!target) return {};
+    const auto found = runtime::find_record(*target->store, target->trace_id);
+    return found && *found ? payload::read_details(**found).marks : std::string();
 }
 
 Result<bool> Engine::settle(const Operation& operation, const Request& request, const Resolution& resolution,

@@ -6,5 +6,5 @@ nebis_core_part(identify
             expression/expression_lexer.cpp expression/expression_parser.cpp expression/key_expression.cpp
             expression/key_parts.cpp expression/key_rule_lint.cpp
             senders/field_roles.cpp senders/field_selection.cpp senders/hash_binding.cpp senders/response_binding.cpp
-            senders/spring_owner.cpp
+            senders/field_marks.cpp senders/spring_owner.cpp
     LINK OpenSSL::Crypto ZLIB::ZLIB EXPAT::EXPAT)

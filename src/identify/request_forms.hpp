@@ -11,6 +11,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace nebis::identify {
 
@@ -38,11 +39,22 @@ struct RequestForms {
         bool writes_scheme_4 = true;
         /// How many stored redirects led to this request. Each step has its own record under the one key.
         unsigned redirects = 0;
+        std::string marks = {};  ///< of the fields that `binding` covers; see senders/field_marks.hpp
+
+        /// For a webhook whose provider tells endpoints apart by their query. Release 0.4.0 gave them all one key.
+        enum class Endpoint : std::uint8_t {
+            none,
+            plain,  ///< it has no query and keeps that key, as a first origin does
+            own,    ///< it has its own key, and reserves that of release 0.4.0
+        };
+        Endpoint endpoint = Endpoint::none;
+        std::string principal_of_0_4 = {};  ///< set if it is neither the request's nor that of `previous_caller`
     };
     /// For a message from a broker that has virtual hosts or namespaces. See admin/consumers/origins.hpp.
     struct Origin {
         std::string name;  ///< part of the trace id; empty for the operation's first origin
         bool redelivered = false;
+        std::vector<std::string> earlier_names = {};  ///< `name` under each of the operation's previous names
     };
 
     std::optional<Proxied> proxied = {};
@@ -74,7 +86,8 @@ struct RequestForms {
     std::optional<Origin> origin = {};
 };
 
-/// Stored with the responses of an operation's first origin, to tell them from those of a release without origins.
+/// Stored with the claims and responses of an operation's first origin, to tell them from those of a release without
+/// origins.
 inline constexpr std::string_view first_origin_header = "Nebis-First-Origin";
 
 inline std::size_t sent_size(const Request& request) noexcept {
@@ -91,6 +104,10 @@ inline bool is_of_first_origin(const Response& stored) noexcept {
 
 inline const RequestForms::Proxied* proxied_form(const Request& request) noexcept {
     return request.forms && request.forms->proxied ? &*request.forms->proxied : nullptr;
+}
+
+inline bool has_endpoint(const Request& request, RequestForms::Proxied::Endpoint endpoint) noexcept {
+    return proxied_form(request) && proxied_form(request)->endpoint == endpoint;
 }
 
 inline const Request* received_form(const Request& request) noexcept {

@@ -175,6 +175,10 @@ std::vector<Identity> Identification::identities_of_older_forms(const Identity& 
             all.insert(all.begin(), *std::move(identity));  // every instance reserves the oldest key first
     };
     if (key_changed) add();
+    if (forms.proxied && !forms.proxied->principal_of_0_4.empty()) {
+        older.principal = forms.proxied->principal_of_0_4;
+        add();
+    }
     if (forms.previous_caller) {
         older.principal = forms.previous_caller->principal;
         older.tenant = forms.previous_caller->tenant;

@@ -95,6 +95,10 @@ void append_field(std::string& line, std::string_view name, std::string_view val
     append_pair(line, name, base::valid_text(value, max_field_bytes) + "…");
 }
 
+void append_binding(std::string& line, std::span<const Header> binding) {
+    for (const Header& header : binding) append_detail(line, "sender", header.name + ":" + header.value);
+}
+
 void append_steps(std::string& line, const StoredSteps& steps) {
     std::string names;
     for (const std::string& name : steps.names) names.append(names.empty() ? "" : ",").append(name);
@@ -104,7 +108,7 @@ void append_steps(std::string& line, const StoredSteps& steps) {
     if (steps.keys_from_run) append_detail(line, "keys", "run");
     if (steps.journal_bytes) append_detail(line, "journal", std::to_string(*steps.journal_bytes));
     if (steps.saved_bytes > 0) append_detail(line, "saved", std::to_string(steps.saved_bytes));
-    for (const Header& header : steps.binding) append_detail(line, "sender", header.name + ":" + header.value);
+    append_binding(line, steps.binding);
 }
 
 void append_parent(std::string& line, const StoredParent& parent) {
@@ -153,6 +157,7 @@ RecordDetails read_details(const Record& record) {
                                             {"tenant", &details.tenant},
                                             {"caller", &details.caller},
                                             {"key", &details.key},
+                                            {"marks", &details.marks},
                                             {"run", &details.steps.run},
                                             {"parent", &details.parent.trace_id},
                                             {"parent-run", &details.parent.run},
@@ -162,6 +167,8 @@ RecordDetails read_details(const Record& record) {
     }
     return details;
 }
+
+std::vector<Header> claimed_binding(const Record& record) { return read_details(record).steps.binding; }
 
 SnapshotParts split_snapshot(const Record& record, const StoredSteps& steps) noexcept {
     std::string_view rest = record.request_body;

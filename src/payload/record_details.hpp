@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,7 +29,7 @@ struct StoredSteps {
     std::string run;  ///< random, and part of each step's trace id; empty if the request has no steps
     std::vector<std::string> names;
     std::int64_t resume_millis = 0;  ///< after its creation, all finished steps are certainly kept for this long
-    std::vector<Header> binding;     ///< of the sender, who alone may resume it
+    std::vector<Header> binding;     ///< of the sender, who alone may resume it; also without steps
     /// The rules of `enforces_step_rules` hold until it ends. The line then has `enforced` in place of `resume`, so
     /// release 0.4.0 finds no time to resume it.
     bool enforced = false;
@@ -50,6 +51,7 @@ struct RecordDetails {
     std::string tenant, caller, key;  ///< only if the trace id is a digest
     bool caller_is_secret = false;    ///< the caller is a credential, and was left out
     std::vector<Header> fields;
+    std::string marks;  ///< of a gateway's request; see identify/senders/field_marks.hpp
     StoredSteps steps;
     StoredParent parent;
 };
@@ -59,6 +61,7 @@ bool is_field_name(std::string_view name) noexcept;
 /// These append to a line, and skip an empty value. A field's value is trimmed and shortened to 256 bytes.
 void append_detail(std::string& line, std::string_view name, std::string_view value);
 void append_field(std::string& line, std::string_view name, std::string_view value);
+void append_binding(std::string& line, std::span<const Header> binding);
 void append_steps(std::string& line, const StoredSteps& steps);
 void append_parent(std::string& line, const StoredParent& parent);
 
@@ -72,6 +75,8 @@ std::size_t details_size(std::string_view stored, const RequestHash& hash) noexc
 
 /// Reads the line of an opened record.
 RecordDetails read_details(const Record& record);
+/// The headers that bind a response to the request's sender. Empty if the claim has stored none.
+std::vector<Header> claimed_binding(const Record& record);
 /// The parts of the column `request_body`. A part is short or empty if the column was cut.
 struct SnapshotParts {
     std::string_view line, journal, saved, body;

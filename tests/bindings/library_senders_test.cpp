@@ -48,5 +48,31 @@ TEST(LibrarySenders, pass_the_common_cases) {
     EXPECT_EQ(std::system(command.c_str()), 0);
 }
 
+TEST(LibrarySenders, a_settled_response_goes_only_to_the_sender_that_claimed_the_key) {
+    const Engine engine = Engine::make({.store = memory::store(),
+                                        .configuration = "nebis: {idempotent: {defaults: 0.4}}",
+                                        .options = {.sets = {}, .use_environment = false}})
+                              .value();
+    const Operation order = engine.operation({.operation = "order", .key = "#body.item"}).value();
+    const auto from = [](const char* address) {
+        Request request =
+            request_from("POST", "/", 11, {{"Host", "a"}, {"Content-Type", "application/json"}}, R"({"item":"tea"})")
+                .value();
+        set_client_address(request, address);
+        return request;
+    };
+    const Request ann = from("192.0.2.1"), bob = from("192.0.2.2");
+    const Handler lost([](const Request&, Execution&) -> Response { throw OutcomeUnknown("no reply"); });
+    ASSERT_TRUE(engine.run(order, ann, lost).handler_ran);
+    const Response receipt{201, {}, "receipt"};
+    ASSERT_TRUE(engine.settle(order, bob, {Resolution::Kind::happened, receipt}, "paid").value());
+
+    const Answer refused = engine.run(order, bob, lost);
+    ASSERT_TRUE(refused.error);
+    EXPECT_EQ(refused.error->code(), "other-credential");
+    EXPECT_EQ(refused.response.body, "");
+    EXPECT_EQ(engine.run(order, ann, lost).response, receipt);
+}
+
 }  // namespace
 }  // namespace nebis::http

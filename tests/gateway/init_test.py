@@ -1,8 +1,11 @@
 #!/usr/bin/env python3
 """`nebis init` writes files that work, and overwrites none."""
 import os
+import pty
+import subprocess
 
-from support import DEFAULTS, HERE, NEBIS, GatewayTest, main
+from support import DEFAULTS, ENVIRONMENT, HERE, NEBIS, GatewayTest, main
+from wire import PATIENCE
 
 PROPERTIES = "src/main/resources/application.properties"
 
@@ -25,6 +28,31 @@ class Init(GatewayTest):
             (self.folder / "nebis.yaml").unlink()
         self.assert_runs(len(stores))
 
+    def test_a_named_credential_and_a_further_route(self):
+        self.assertNotIn("name your users", self.init("gateway", "--upstream", self.service.url, "--cookie", "sid"))
+        with open(self.folder / "nebis.yaml", "a") as file:
+            file.write("        events: {paths: [/hooks], webhook: {provider: stripe, secret: s}}\n")
+        self.launch("--config", "nebis.yaml", "--listen", "127.0.0.1:0")
+        first = self.assert_fresh(self.post(headers={"Cookie": "sid=ada; _dd_s_v2=1"}))
+        self.assert_replay(self.post(headers={"Cookie": "sid=ada; _dd_s_v2=2"}), first)
+        self.assert_problem(self.post(headers={"Cookie": "sid=bob"}), 409, "other-credential")
+        self.assert_problem(self.post(target="/hooks"), 401, "unauthenticated")
+        self.assert_fresh(self.post(None))
+
+    def test_it_asks_for_the_credential_or_names_it_as_the_next_step(self):
+        file = self.folder / "nebis.yaml"
+        self.assertIn("name your users' credential", self.init("gateway", "--upstream", self.service.url))
+        unnamed = file.read_text()
+        for typed, named in (b"Bearer hidden\nheader X-Token\n", True), (b"\n", False):
+            file.unlink()
+            keyboard, terminal = pty.openpty()
+            self.addCleanup(os.close, keyboard)
+            self.addCleanup(os.close, terminal)
+            os.write(keyboard, typed)
+            subprocess.run([NEBIS, "init", "gateway", "--upstream", self.service.url], cwd=self.folder, env=ENVIRONMENT,
+                           stdin=terminal, stdout=terminal, stderr=terminal, timeout=PATIENCE, check=True)
+            self.assertIn('header: "X-Token"' if named else unnamed, file.read_text())
+
     def test_each_file_is_valid_private_and_kept(self):
         for kind, file in ("cpp", "nebis.yaml"), ("spring", PROPERTIES):
             self.assertNotIn("hidden", self.init(kind, "--store", "mysql://shop:hidden@127.0.0.1:9/shop"))
@@ -39,6 +67,7 @@ class Init(GatewayTest):
         self.init("spring", "--store", "redis://db\nserver.port=1", code=2)
         self.init("gateway", "--upstream", "ftp://127.0.0.1", code=5)
         self.init("gateway", "--upstream", "", code=2)
+        self.init("gateway", "--upstream", self.service.url, "--header", "Authorization: Bearer a", code=2)
         self.assertEqual(list(self.folder.iterdir()), [])
 
     def test_the_tutorials_show_what_it_writes(self):

@@ -25,6 +25,15 @@ class RouteChecks(GatewayTest):
         eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
         self.assertIn("no route is protected", self.gateway.log())
 
+    def test_a_first_route_says_that_other_paths_are_not_protected(self) -> None:
+        events = {"events": {"paths": "/hooks", "webhook": {"provider": "stripe", "secret": "s"}}}
+        for routes, text in (events, "only webhooks are protected"), ({"pay": route()}, "match no route are not"):
+            self.assert_check(0, text, routes=routes)
+            self.start(routes=routes)
+            eventually(lambda text=text: text in self.gateway.log(), "the line at the start")
+            self.configure(routes=routes | {"default": {"protect": False}})
+            self.assertEqual(self.run_program(NEBIS, "gateway", "-t", "--config", "nebis.yaml").stderr, "")
+
     def test_patterns_of_other_routers(self) -> None:
         for path in ("/orders/[0-9]+/pay", "/orders/[id]", "/(a|b)", "/orders$", "/a/.+", "/a/:id.json", "/a/{rest+}"):
             self.assert_check(0, "another router", routes={"pay": route([path])}, top=OLDEST)

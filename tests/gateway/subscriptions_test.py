@@ -1,19 +1,33 @@
 #!/usr/bin/env python3
 """One event for two subscriptions, and senders that the gateway has no provider for."""
+import contextlib
+import gzip
+import hmac
 import json
+import sqlite3
 import time
 
-from deliveries import SECRET, WebhookTest, mac
+from deliveries import SECRET, WebhookTest, encoded, mac
 from support import eventually, main
 
 
+def with_checksum(data):
+    """Appends the CRC-32C that ends a stored response."""
+    crc = 0xFFFFFFFF
+    for byte in data:
+        crc ^= byte
+        for _ in range(8):
+            crc = crc >> 1 ^ 0x82F63B78 * (crc & 1)
+    return data + (crc ^ 0xFFFFFFFF).to_bytes(4, "little")
+
+
 class Subscriptions(WebhookTest):
-    def copy(self, provider, subscription, counter=0):
+    def copy(self, provider, subscription, counter=0, query=""):
         """Delivers the event e1. Without a subscription, it has the key that release 0.3.0 gave every copy."""
         if provider == "stripe":
             body = json.dumps({"id": "e1", "pending_webhooks": counter, "api_version": subscription})
             now = int(time.time())
-            return self.deliver(provider, (body.encode(), {
+            return self.deliver(provider + query, (body.encode(), {
                 "Stripe-Signature": f"t={now},v1={mac(f'{now}.{body}').hex()}"}))
         body, headers = self.signed(provider, "e1", counter)
         name = "X-GitHub-Hook-ID" if provider == "github" else "X-Shopify-Webhook-Id"
@@ -29,8 +43,59 @@ class Subscriptions(WebhookTest):
                 self.assertIn("e1", self.service.last.get("Idempotency-Key"))
                 for name, response in first.items():
                     self.assert_replay(self.copy(provider, name, 1), response)
-                self.assertGreaterEqual(self.copy(provider, None).status, 500, "an older instance must not run it")
+                self.assertEqual(self.reserved_keys(provider), 1, "an older instance must not run it")
+        for provider in "github", "shopify":
+            self.assertGreaterEqual(self.copy(provider, None).status, 500)
         self.assert_runs(6)
+
+    def reserved_keys(self, provider):
+        with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database:
+            query = "SELECT count(*) FROM idempotent_record WHERE biz_type = ? AND status = 5"
+            return database.execute(query, [provider]).fetchone()[0]
+
+    def start_endpoints(self, *secrets):
+        (self.folder / "secrets").write_text("".join(f"whsec_{encoded(one)}\n" for one in secrets))
+        webhook = {"provider": "standard-webhooks", "secret_file": "secrets"}
+        self.start(store="sqlite", routes={"events": {"paths": "/events", "webhook": webhook}})
+
+    def to_endpoint(self, query, secret, event="e1"):
+        now = str(int(time.time()))
+        signature = encoded(mac(f"{event}.{now}.{{}}", secret))
+        return self.settled(None, b"{}", {"webhook-id": event, "webhook-timestamp": now,
+                                          "webhook-signature": f"v1,{signature}"}, target="/events" + query)
+
+    def test_each_query_is_an_endpoint_whatever_its_secret_is(self):
+        self.start_endpoints(b"old")
+        queries = ["?for=billing", "?for=mail", ""]
+        firsts = {(event, query): self.assert_fresh(self.to_endpoint(query, b"old", event))
+                  for event, order in (("e1", queries), ("e2", queries[::-1])) for query in order}
+        self.assertEqual(self.reserved_keys("events"), 1, "release 0.4.0 must not run e1 again")
+        self.gateway.stop()
+        self.start_endpoints(b"new", b"newer")
+        for (event, query), first in firsts.items():
+            self.assert_replay(self.to_endpoint(query, b"newer", event), first)
+        self.assert_runs(6)
+
+    def test_stripe_endpoints_with_one_api_version(self):
+        self.start_providers(store="sqlite")
+        self.service.handler = self.service.create
+        firsts = {query: self.assert_fresh(self.copy("stripe", "2024-06-20", 0, query)) for query in ("?a", "", "?b")}
+        for query, first in firsts.items():
+            self.assert_replay(self.copy("stripe", "2024-06-20", 1, query), first)
+        self.assertEqual(self.reserved_keys("stripe"), 2, "those of releases 0.3.0 and 0.4.0")
+
+    def test_a_redelivery_with_a_query_finds_the_record_of_release_0_4(self):
+        self.start_endpoints(b"old")
+        first = self.assert_fresh(self.to_endpoint("", b"old"))
+        self.gateway.stop()
+        # Release 0.4.0 has the same key for every query, and does not note whose record it is.
+        with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database, database:
+            [(stored,)] = database.execute("SELECT response_body FROM idempotent_record")
+            unmarked = with_checksum(stored[:-4].replace(b"Nebis-First-Origin", b"Some-Other-Header1"))
+            database.execute("UPDATE idempotent_record SET request_body = NULL, response_body = ?", [unmarked])
+        self.start_endpoints(b"old")
+        self.assert_replay(self.to_endpoint("?for=billing", b"old"), first)
+        self.assert_runs(1)
 
     def test_a_redelivery_finds_the_record_of_an_older_release(self):
         for checks in True, False:
@@ -96,6 +161,44 @@ class OtherSenders(WebhookTest):
             self.assert_replay(self.deliver("events", (body.encode(), {"Signature": right})), first)
             wrong = right.replace("=7", "=8", 1)
             self.assertEqual(self.deliver("events", (body.encode(), {"Signature": wrong})).status, 401)
+
+    def test_a_key_that_is_too_wide_is_logged_and_counted(self):
+        self.start_sender({"provider": "hmac", "header": "Signature"}, key_expression="#request.record")
+
+        def send(state, query=""):
+            body = json.dumps({"record": 7, "state": state})
+            return self.settled(None, body.encode(), {"Signature": mac(body).hex()}, target="/events" + query)
+
+        first = self.assert_fresh(send("open"))
+        for state, query, count in ("open", "", 0), ("paid", "", 1), ("open", "?for=mail", 2):
+            replay = send(state, query)
+            self.assert_replay(replay, first)
+            self.assertEqual(self.gateway.metric("nebis_gateway_differing_deliveries_total"), count)
+            self.assertEqual([first.get("Nebis-Delivery"), replay.get("Nebis-Delivery")], [None, None])
+        eventually(lambda: "its query differs" in self.gateway.log(), "the log")
+        self.assertIn("the key rule is too wide", self.gateway.log())
+
+    def test_a_signature_of_the_body_before_or_after_compression(self):
+        self.start_sender({"provider": "hmac", "header": "Signature"}, key_expression="#request.id",
+                          max_request_bytes=10_000)
+
+        def send(body, signed):
+            signature = hmac.digest(SECRET.encode(), signed, "sha256").hex()
+            return self.settled(None, body, {"Signature": signature, "Content-Encoding": "gzip"}, target="/events")
+
+        plain, large = b'{"id":"e1"}', b'{"id":"e2"}' + b" " * 10_000
+        packed = gzip.compress(plain)
+        first = self.assert_fresh(send(packed, plain))
+        self.assertEqual(self.service.last.body, packed)
+        self.assert_replay(send(packed, packed), first)
+        for body, signed in (packed, b"other"), (packed[:-4], plain), (gzip.compress(large), large):
+            self.assert_problem(send(body, signed), 401, "unauthenticated")
+        self.assert_runs(1)
+
+    def test_a_blank_after_the_label(self):
+        self.start_sender({"provider": "hmac", "header": "Signature"}, key_expression="#request.id")
+        body = '{"id":"e1"}'
+        self.assert_fresh(self.deliver("events", (body.encode(), {"Signature": "sha256= " + encoded(mac(body))})))
 
     def test_a_plain_token(self):
         for settings, name, scheme in ({"header": "X-Gitlab-Token"}, "X-Gitlab-Token", ""), \

@@ -72,6 +72,38 @@ TEST_F(MessageProcessor, each_origin_has_its_own_keys_and_finds_the_records_from
     EXPECT_THAT(ran_, ElementsAre("1", "2", "2", "1"));
 }
 
+TEST_F(MessageProcessor, a_renamed_operation_finds_each_origin_s_records_whichever_starts_first) {
+    const auto from = [this](const char* origin, const char* name, std::vector<std::string> previous = {}) {
+        engine_ = test::sqlite_engine(folder_).value();
+        Policy policy{.operation = name};
+        policy.previous_names = std::move(previous);
+        return Processor::make(engine_, "group", std::move(policy), recorder(), {}, origin).value();
+    };
+    const auto message = [](const std::string& id) { return Message{.id = id, .body = "{}"}; };
+    EXPECT_THAT(words(from("north", "points"), {message("1"), message("2")}), ElementsAre("ack", "ack"));
+    EXPECT_EQ(word(from("south", "points").process(message("3"))), "ack");
+    from("south", "swapped");  // this name has its own first origin
+    for (const char* name : {"bonus", "swapped"}) {
+        ran_.clear();
+        const Processor south = from("south", name, {"points"}), north = from("north", name, {"points"});
+        EXPECT_THAT(words(south, {message("3"), message("2")}), ElementsAre("ack", "ack")) << name;
+        EXPECT_THAT(words(north, {message("1"), message("2")}), ElementsAre("ack", "ack")) << name;
+        EXPECT_THAT(ran_, ElementsAre("2")) << name;
+    }
+}
+
+TEST_F(MessageProcessor, a_settled_record_of_the_first_origin_does_not_answer_another) {
+    const Message message{.id = "1", .body = "{}", .redelivered = true};
+    const MessageHandler lost = [](const Message&) { throw OutcomeUnknown("no reply"); };
+    const auto north = Processor::make(engine_, "group", {.operation = "points"}, lost, {}, "north").value();
+    const auto south = Processor::make(engine_, "group", {.operation = "points"}, recorder(), {}, "south").value();
+    north.process(message);
+    const Resolution happened{Resolution::Kind::happened, {200, {}, {}}};
+    ASSERT_TRUE(engine_.settle(north.operation(), north.request(message), happened, "checked").value());
+    EXPECT_EQ(word(south.process(message)), "ack");
+    EXPECT_THAT(ran_, ElementsAre("1"));
+}
+
 TEST_F(MessageProcessor, an_unknown_outcome_from_before_origins_holds_only_a_redelivery) {
     const Message first{.id = "1", .body = "{}"}, again{.id = "1", .body = "{}", .redelivered = true};
     make([](const Message&) { throw OutcomeUnknown("no reply"); }).process(first);

@@ -2,6 +2,7 @@
 #include "messages.hpp"
 #include "messaging/fixture.hpp"
 #include "messaging/rabbitmq_broker.hpp"
+#include "nebis/parked.hpp"
 #include "prefetch_window.hpp"
 #include "support/metric.hpp"
 
@@ -91,6 +92,46 @@ TEST_F(RabbitMq, equal_messages_of_two_virtual_hosts_both_run) {
         ASSERT_TRUE(reaches("acknowledged", 2)) << host;
         EXPECT_EQ(effects_.all().size(), ++runs) << host;
     }
+}
+
+TEST_F(RabbitMq, a_request_about_a_parked_message_waits_for_the_consumer_of_its_virtual_host) {
+    const std::string address = rabbitmq_broker().server().address();
+    const auto consume = [&](const std::string& host) {
+        engine_ = open_engine(write_configuration(
+            folder_,
+            "servers: ['" + address + "'], user: admin, password: admin-secret, virtual-host: '" + host + "'"));
+        return std::make_unique<Running>(consumer(effects_.handler()));
+    };
+    const auto listed = [&] { return list_parked(Admin(engine_), {}).value(); };
+    std::size_t count = 0;
+    for (const std::string host : {"/", "tenant"}) {
+        const auto admin =
+            rabbitmq::Connection::open(
+                {.servers = {address}, .user = "admin", .password = "admin-secret", .virtual_host = host}, false)
+                .value();
+        admin->ensure_queue(route_.group).value();
+        amqp_basic_publish(admin->get(), channel, amqp_empty_bytes, bytes_of(route_.group), 0, 0, nullptr,
+                           bytes_of("no key"));
+        const auto running = consume(host);
+        ++count;
+        ASSERT_TRUE(eventually([&] { return listed().size() == count; })) << host;
+    }
+    const std::vector<ParkedMessage> both = listed();
+    ASSERT_EQ(both[0].virtual_host + " " + both[1].virtual_host, "/ tenant");
+    const std::string request =
+        request_parked_action(Admin(engine_), both, ParkedAction::discard, {.record_id = {}, .reason = "unwanted"})
+            .value();
+    const auto state = [&](ParkedMessage message) {
+        return check_parked_action(Admin(engine_), request, message).value();
+    };
+
+    auto running = consume("/");
+    ASSERT_TRUE(eventually([&] { return state(both[0]) == ParkedState::removed; }));
+    running.reset();
+    EXPECT_EQ(state(both[1]), ParkedState::queued);
+    EXPECT_EQ(listed().at(0).last_result, "");
+    running = consume("tenant");
+    EXPECT_TRUE(eventually([&] { return state(both[1]) == ParkedState::removed; }));
 }
 
 TEST_F(RabbitMq, a_wrong_setting_ends_the_first_connection_with_its_remedy) {

@@ -39,7 +39,7 @@ std::string random_id() { return base::to_hex(base::new_owner_id().bytes).substr
 admin::ParkedIndex index_of(const Consumer::State& consumer) {
     const Processor& processor = consumer.processor;
     return {processor.engine(), processor.operation(), processor.group(),
-            consumer.settings.name + '/' + consumer.dead_letter};
+            consumer.settings.name + '/' + consumer.dead_letter, consumer.origin};
 }
 
 std::string current_trace_id(const Processor& processor, const Message& message) {

@@ -70,6 +70,8 @@ private:
         auto known = entries_.extract(name);
         const bool listed = known && known.mapped().message.last_result != "not-found";
         Job job = start(name, listed ? known.mapped() : entry_of(index_, message, trace_id_of(message)));
+        job.entry.message.virtual_host = index_.queue().virtual_host;
+        if (!listed && index_.has_own_names()) changes_.entries[index_.shared_name(job.entry.message)].reset();
         const bool remove = job.request ? carry_out(job, message) : take_up(job, message);
         if (removed_.size() + kept_.size() < max_listed_parked) (remove ? removed_ : kept_).insert(name);
         if (remove)

@@ -43,11 +43,19 @@ void print_parked(const ParkedList& messages, std::size_t limit) {
     if (messages.empty()) return;
     const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now()).time_since_epoch();
     std::vector<Row> rows{{"ID", "OPERATION", "GROUP", "PARKED AS", "AGE", "RECORD", "DETAIL"}};
-    for (const ParkedMessage& one : std::span(messages).first(std::min(limit, messages.size())))
+    const auto shown = std::span(messages).first(std::min(limit, messages.size()));
+    const bool shows_hosts = std::ranges::any_of(
+        shown, [](const ParkedMessage& one) { return !one.virtual_host.empty() && one.virtual_host != "/"; });
+    constexpr std::ptrdiff_t host_column = 2;
+    if (shows_hosts) rows.back().insert(rows.back().begin() + host_column, "VIRTUAL HOST");
+    for (const ParkedMessage& one : shown) {
         rows.push_back({one.id, one.operation, one.group, one.reason,
                         short_duration(now - std::chrono::milliseconds(one.parked_at)),
                         one.record_id.empty() ? "-" : one.record_id,
                         (one.last_result.empty() ? "" : "(last try: " + one.last_result + ") ") + one.detail});
+        if (shows_hosts)
+            rows.back().insert(rows.back().begin() + host_column, one.virtual_host.empty() ? "-" : one.virtual_host);
+    }
     print_rows(rows);
     if (messages.size() > limit)
         print_note(std::to_string(messages.size() - limit) + " more; see `nebis parked list --limit N`");

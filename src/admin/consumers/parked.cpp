@@ -89,6 +89,7 @@ std::string to_json(const ParkedMessage& message) {
     json.text("dead_letter", message.dead_letter).text("reason", message.reason).text("detail", message.detail);
     json.text("position", message.position).text("record_id", message.record_id);
     json.text("parked_at", format_time(message.parked_at)).text("last_result", message.last_result);
+    json.text("virtual_host", message.virtual_host);
     return json.str();
 }
 

@@ -2,6 +2,7 @@
 #include "admin/consumers/parked_index.hpp"
 
 #include "admin/admin_state.hpp"
+#include "admin/consumers/origins.hpp"
 #include "admin/consumers/unfinished.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 
@@ -25,12 +26,20 @@ Result<void> write_parked_pages(std::vector<Item>& items, const Write& write) {
 
 }  // namespace
 
-ParkedIndex::ParkedIndex(Engine engine, Operation operation, std::string group, std::string dead_letter)
+ParkedIndex::ParkedIndex(Engine engine, Operation operation, std::string group, std::string dead_letter,
+                         std::string origin)
     : engine_(std::move(engine)),
       operation_(std::move(operation)),
+      shared_dead_letter_(std::move(dead_letter)),
       queue_{.operation = operation_.state()->stored_name,
              .group = std::move(group),
-             .dead_letter = std::move(dead_letter)} {}
+             .dead_letter = shared_dead_letter_ + (is_further_origin(operation_, origin) ? '@' + origin : ""),
+             .virtual_host = std::move(origin)} {}
+
+std::string ParkedIndex::shared_name(ParkedMessage message) const {
+    message.dead_letter = shared_dead_letter_;
+    return parked_name(message);
+}
 
 bool ParkedIndex::is_missing(const Error& error) { return lacks_admin_tables(error); }
 

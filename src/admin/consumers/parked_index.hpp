@@ -18,13 +18,18 @@ public:
         std::vector<AuditEntry> audits;
     };
 
-    ParkedIndex(Engine engine, Operation operation, std::string group, std::string dead_letter);
+    /// `origin` is the queue's virtual host or namespace, if it has one.
+    ParkedIndex(Engine engine, Operation operation, std::string group, std::string dead_letter, std::string origin);
 
     /// True if the store has no admin tables, so that trying again does not help.
     static bool is_missing(const Error& error);
 
     /// Returns a message with only the members that name this queue.
     const ParkedMessage& queue() const noexcept { return queue_; }
+    /// False if the queue's notes have the names of release 0.4.0, which gave all origins the same.
+    bool has_own_names() const noexcept { return queue_.dead_letter != shared_dead_letter_; }
+    /// The name that release 0.4.0 gave this message's entry.
+    std::string shared_name(ParkedMessage message) const;
     /// Clears what it has written.
     Result<void> write(Changes& changes, std::chrono::milliseconds step_limit = std::chrono::seconds(5)) const;
 
@@ -49,6 +54,7 @@ public:
 private:
     const Engine engine_;
     const Operation operation_;
+    const std::string shared_dead_letter_;
     const ParkedMessage queue_;
     const std::string prefix_ = parked_prefix(queue_);
 };

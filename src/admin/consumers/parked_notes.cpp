@@ -39,6 +39,7 @@ Note parked_note(const ParkedEntry& entry) {
     json.text("position", message.position).text("record_id", message.record_id).number("time", message.parked_at);
     json.text("result", message.last_result).text("trace_id", entry.trace_id).text("answered", entry.answered);
     json.number("tries", entry.tries).number("next_try", entry.next_try).number("missing_since", entry.missing_since);
+    json.text("virtual_host", message.virtual_host);
     return {parked_topic, parked_name(message), json.str(), parked_entry_retention.count()};
 }
 
@@ -55,7 +56,8 @@ ParkedEntry read_parked_entry(std::string_view text) {
                         .position = field("position"),
                         .record_id = field("record_id"),
                         .parked_at = static_cast<StoreMillis>(number("time")),
-                        .last_result = field("result")},
+                        .last_result = field("result"),
+                        .virtual_host = field("virtual_host")},
             .trace_id = field("trace_id"),
             .answered = field("answered"),
             .tries = static_cast<std::uint32_t>(number("tries")),

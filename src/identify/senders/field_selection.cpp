@@ -27,7 +27,7 @@ FieldSelection::FieldSelection(const FieldRule& rule, std::span<const Header> he
         else if (base::equal_ignoring_case(name, "Cookie"))
             add_cookies(value);
         else
-            add(name, value, false);
+            add(name, value);
     }
     // Without a recognized credential, any unfamiliar header may be one.
     std::erase_if(fields_, [this](const BoundField& field) {
@@ -46,13 +46,15 @@ void FieldSelection::add_cookies(std::string_view list) {
         const std::string_view pair = base::trim(base::next_piece(list, ';'));
         std::string_view value = pair;
         const std::string_view name = base::trim(base::next_piece(value, '='));
-        add(name, base::trim(value), true);
+        add(name, base::trim(value), pair);
         if (takes_all_cookies_ && !pair.empty() && !is_changing_cookie(name) && !rule_.is_unbound(name))
-            fields_.push_back({FieldRole::credential, true, hyphenated(name), pair});
+            fields_.push_back({FieldRole::credential, true, hyphenated(name), pair, loggable_cookie_name(pair)});
     }
 }
 
-void FieldSelection::add(std::string_view name, std::string_view value, bool is_cookie) {
+/// `cookie` is the whole "name=value" of a cookie, and empty for a header.
+void FieldSelection::add(std::string_view name, std::string_view value, std::string_view cookie) {
+    const bool is_cookie = !cookie.empty();
     if (value.empty() || name.empty()) return;
     has_named_ = has_named_ || (is_cookie ? name == rule_.cookie : is_spelling_of(name, rule_.header));
     const FieldRole role = role_of(name, !rule_.finds_credentials);
@@ -62,8 +64,24 @@ void FieldSelection::add(std::string_view name, std::string_view value, bool is_
     has_unfamiliar_ = has_unfamiliar_ || role == FieldRole::unfamiliar;
     has_credential_ = has_credential_ || role == FieldRole::credential;
     has_user_ = has_user_ || (role == FieldRole::credential && !words.ends_with("key-"));
+    const std::string_view sent_name = is_cookie ? loggable_cookie_name(cookie) : name;
     if (!is_cookie || (role != FieldRole::unfamiliar && !takes_all_cookies_))
-        fields_.push_back({role, is_cookie, std::move(words), value});
+        fields_.push_back({role, is_cookie, std::move(words), value, sent_name});
+    else if (!takes_all_cookies_ && !is_named_)
+        note_ignored_cookie(sent_name);
+}
+
+void FieldSelection::note_ignored_cookie(std::string_view name) {
+    constexpr std::size_t max_bytes = 256;
+    const bool fits = ignored_cookies_.size() + name.size() < max_bytes;
+    if (fits && !name.empty() && base::is_printable(name) && !is_changing_cookie(name))
+        ignored_cookies_.append(ignored_cookies_.empty() ? "" : ", ").append(name);
+}
+
+std::string_view loggable_cookie_name(std::string_view pair) noexcept {
+    const std::size_t mark = pair.find('=');
+    const bool has_value = pair.find_first_not_of('=', mark) != std::string_view::npos;  // not base64's padding
+    return has_value ? base::trim(pair.substr(0, mark)) : std::string_view();
 }
 
 void sort_by_name(std::vector<BoundField>& fields) {

@@ -16,6 +16,8 @@ struct BoundField {
     bool is_cookie;
     std::string name;  ///< hyphenated
     std::string_view value;
+    std::string_view sent_name = {};  ///< for the log
+    bool is_in_query = false;
 };
 
 /// Which headers and cookies to select. Those of tenants and accounts always count.
@@ -43,10 +45,13 @@ public:
     /// The request has no common credential header, so a cookie of any name may be its session.
     bool takes_all_cookies() const { return takes_all_cookies_; }
     bool recognizes_user() const { return is_named_ ? has_named_ : has_user_ || (has_credential_ && !has_unfamiliar_); }
+    /// The first few cookies of unfamiliar names that were left out because the request has a credential header.
+    const std::string& ignored_cookies() const { return ignored_cookies_; }
 
 private:
     void add_cookies(std::string_view list);
-    void add(std::string_view name, std::string_view value, bool is_cookie);
+    void add(std::string_view name, std::string_view value, std::string_view cookie = {});
+    void note_ignored_cookie(std::string_view name);
 
     const FieldRule rule_;
     const bool is_named_;
@@ -54,7 +59,11 @@ private:
     bool has_named_ = false, has_credential_ = false, has_user_ = false, has_unfamiliar_ = false;
     std::string_view host_, forwarded_host_;
     std::vector<BoundField> fields_;
+    std::string ignored_cookies_;
 };
+
+/// The name in "name=value". Empty if the text may be a value without a name, which must not be logged.
+std::string_view loggable_cookie_name(std::string_view pair) noexcept;
 
 void sort_by_name(std::vector<BoundField>& fields);
 /// Appends the fields in a form that differs for any other list.

@@ -2,7 +2,7 @@
 #include "identify/senders/hash_binding.hpp"
 
 #include "base/digest.hpp"
-#include "identify/senders/field_selection.hpp"
+#include "identify/senders/field_marks.hpp"
 
 #include <algorithm>
 
@@ -20,9 +20,15 @@ HashBinding::Binding HashBinding::of(const Request& request) const {
     base::append_framed(text, secret);  // the digest is cut in half, so a secret prefix serves as its key
     // The caller's own digest would include the cookies that change.
     base::append_framed(text, selection.takes_all_cookies() ? std::string_view() : request.binding);
-    base::append_framed(text, selection.host());
+    const std::string host = selection.host();
+    base::append_framed(text, host);
     append_fields(text, selection.fields());
-    Binding binding{{}, finds_credentials && !selection.recognizes_user()};
+    FieldMarks marks(secret);
+    marks.add(FieldKind::header, "Host", host);
+    marks.add(selection.fields());
+    if (!request.binding.empty() && (!header.empty() || !cookie.empty()))
+        marks.add(FieldKind::caller, "credential", request.binding);
+    Binding binding{{}, finds_credentials && !selection.recognizes_user(), marks.take(), selection.ignored_cookies()};
     std::copy_n(base::sha256(text).begin(), binding.digest.size(), binding.digest.begin());
     return binding;
 }

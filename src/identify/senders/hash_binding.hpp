@@ -19,6 +19,8 @@ struct HashBinding {
         std::array<unsigned char, 16> digest;
         /// No credential was recognized, or only an API key beside an unfamiliar field that may name the user.
         bool lacks_credential;
+        std::string marks;            ///< of what `digest` covers; see field_marks.hpp
+        std::string ignored_cookies;  ///< see `FieldSelection`
     };
 
     /// Covers the caller's credential, the host name, and the headers and cookies that the members select.

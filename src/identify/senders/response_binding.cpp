@@ -61,9 +61,11 @@ public:
         return parts;
     }
 
-    std::string digest(SenderPart part) const {
+    std::string digest(SenderPart part) const { return digest(part, fields(part)); }
+
+    std::string digest(SenderPart part, std::span<const BoundField> fields) const {
         std::string text;
-        append_fields(text, fields(part));
+        append_fields(text, fields);
         if (part == SenderPart::host) text = host();
         if (text.empty()) return text;
         std::string keyed;  // the digest is cut in half, so a secret prefix serves as its key
@@ -72,11 +74,12 @@ public:
         return base::to_hex(std::span(digest).first(sender_digest_bytes));
     }
 
-    std::vector<BoundField> fields(SenderPart part) const {
+    std::vector<BoundField> fields(SenderPart part, std::string* ignored_cookies = nullptr) const {
         switch (part) {
             case SenderPart::accounts: return FieldSelection(rule_, headers_).fields();
             case SenderPart::credentials:
-            case SenderPart::unfamiliar: return with_caller(suspected_fields(part == SenderPart::unfamiliar));
+            case SenderPart::unfamiliar:
+                return with_caller(suspected_fields(part == SenderPart::unfamiliar, ignored_cookies));
             case SenderPart::everything: return with_caller(all_fields());
             default: return {};
         }
@@ -130,11 +133,13 @@ private:
         return address.substr(0, address.find(has_port ? ':' : ']'));
     }
 
-    std::vector<BoundField> suspected_fields(bool keeps_unfamiliar) const {
+    std::vector<BoundField> suspected_fields(bool keeps_unfamiliar, std::string* ignored_cookies) const {
         FieldRule rule = rule_;
         rule.finds_credentials = true;
         rule.keeps_unfamiliar = keeps_unfamiliar;
-        std::vector<BoundField> fields = FieldSelection(rule, headers_).fields();
+        const FieldSelection selection(rule, headers_);
+        if (ignored_cookies != nullptr) *ignored_cookies = selection.ignored_cookies();
+        std::vector<BoundField> fields = selection.fields();
         // A servlet container may start an empty session between two tries.
         const bool skips_session = !keeps_unfamiliar && sender_.entry_point == Sender::EntryPoint::spring;
         std::erase_if(fields, [&](const BoundField& field) {
@@ -149,7 +154,8 @@ private:
         std::vector<BoundField> fields;
         const auto add = [&](std::string_view name, std::string_view value, bool is_cookie = false) {
             if (!value.empty() && !rule_.is_unbound(name))
-                fields.push_back({FieldRole::unfamiliar, is_cookie, hyphenated(name), value});
+                fields.push_back({FieldRole::unfamiliar, is_cookie, hyphenated(name), value,
+                                  is_cookie ? loggable_cookie_name(value) : name});
         };
         add("X-Forwarded-For", client_address());
         for (const auto& [name, value] : headers_) {
@@ -172,14 +178,17 @@ private:
 
     /// Adds what is known apart from the headers.
     std::vector<BoundField> with_caller(std::vector<BoundField> fields) const {
-        const auto add = [&](std::string name, std::string_view value) {
-            if (!value.empty()) fields.push_back({FieldRole::credential, false, std::move(name), value});
-        };
         for (std::string_view rest = sender_.headers ? sender_.query : request_.query; !rest.empty();) {
             const std::string_view pair = base::next_piece(rest, '&');
             const std::string_view name = pair.substr(0, pair.find('='));
-            if (role_of(name) == FieldRole::credential && !rule_.is_unbound(name)) add(hyphenated(name), pair);
+            if (role_of(name) == FieldRole::credential && !rule_.is_unbound(name))
+                fields.push_back({FieldRole::credential, false, hyphenated(name), pair, name, true});
         }
+        const auto add = [&](std::string_view name, std::string_view value) {
+            if (!value.empty())
+                fields.push_back(
+                    {FieldRole::credential, false, std::string(name), value, name.substr(1, name.size() - 2)});
+        };
         add("(session)", sender_.session);
         add("(principal)", principal());
         add("(tenant)", tenant());
@@ -220,14 +229,20 @@ void for_each_part(const Response& stored, const Visit& visit) {
 }  // namespace
 
 std::vector<Header> binding_of(const Request& request, KeyRule::Kind key_source, std::string_view key,
-                               const SharingRules& rules) {
+                               const SharingRules& rules, std::string* ignored_cookies) {
     std::vector<Header> binding;
     if (rules.scope == Scope::shared) return binding;
     const SenderFields sender(request, rules);
     std::string text;
-    for (const SenderPart part : sender.parts(key_source, key))
-        text.append(text.empty() ? "" : ",").append({static_cast<char>(part), '='}).append(sender.digest(part));
+    FieldMarks marks(request.sender->secret);
+    for (const SenderPart part : sender.parts(key_source, key)) {
+        const std::vector<BoundField> fields = sender.fields(part, ignored_cookies);
+        text.append(text.empty() ? "" : ",").append({static_cast<char>(part), '='}).append(sender.digest(part, fields));
+        marks.add(fields);
+    }
     if (!text.empty()) binding.push_back({std::string(sender_header), std::move(text)});
+    if (std::string marked = marks.take(); !marked.empty())
+        binding.push_back({std::string(sender_header), std::move(marked)});
     if (SpringOwner owner = spring_owner_of(request, rules); !owner.digest.empty())
         binding.push_back({std::string(spring_owner_header), std::move(owner.digest)});
     return binding;
@@ -236,6 +251,7 @@ std::vector<Header> binding_of(const Request& request, KeyRule::Kind key_source,
 void add_binding(Response& response, std::span<const Header> binding) {
     if (binding.empty()) return;
     remove_binding(response);
+    std::erase_if(response.headers, [](const Header& one) { return one.name == spring_resolved_header; });
     response.headers.insert(response.headers.end(), binding.begin(), binding.end());
 }
 
@@ -258,9 +274,31 @@ bool may_receive(const Response& stored, const Request& request, const SharingRu
     const bool resolved = stored_header(stored, spring_resolved_header) != nullptr;
     if (!first && !resolved) return true;
     const SpringOwner owner = spring_owner_of(request, rules);
-    // A resolver does not know who sent the first request.
+    // The claim of an earlier release does not say who sent the first request.
     if (resolved && owner.personal) return false;
     return !first || owner.digest.empty() || base::constant_time_equal(first->value, owner.digest);
+}
+
+std::vector<FieldDifference> differences_from(const Response& stored, const Request& request,
+                                              const SharingRules& rules) {
+    const SenderFields sender(request, rules);
+    FieldMarks marks(request.sender->secret);
+    bool had_fields = false, host_differs = false;
+    for_each_part(stored, [&](SenderPart part, std::string_view digest) {
+        if (part == SenderPart::host)
+            host_differs = sender.digest(part) != digest;
+        else
+            had_fields = had_fields || !digest.empty();
+        marks.add(sender.fields(part));
+    });
+    std::vector<std::string_view> values;
+    for (const Header& header : stored.headers)
+        if (header.name == sender_header) values.emplace_back(header.value);
+    const bool has_marks = values.size() > 1;
+    if (had_fields && !has_marks) return {};
+    std::vector<FieldDifference> differences = differing_fields(has_marks ? values[1] : "", marks.take());
+    if (host_differs) differences.push_back({FieldKind::header, "Host"});
+    return differences;
 }
 
 std::string compared_names(const Response& stored, const Request& request, const SharingRules& rules) {
@@ -270,8 +308,12 @@ std::string compared_names(const Response& stored, const Request& request, const
     for_each_part(stored, [&](SenderPart part, std::string_view digest) {
         if (sender.digest(part) == digest) return;
         if (part == SenderPart::host) add("host");
-        for (const BoundField& field : sender.fields(part))
-            add(field.name.starts_with('-') ? field.name.substr(1, field.name.size() - 2) : field.name);
+        for (const BoundField& field : sender.fields(part)) {
+            if (field.sent_name.empty())
+                add("a cookie without a name");
+            else
+                add(field.name.starts_with('-') ? field.name.substr(1, field.name.size() - 2) : field.name);
+        }
     });
     return names;
 }

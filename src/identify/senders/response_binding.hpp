@@ -2,6 +2,7 @@
 #pragma once
 
 #include "base/defaults/behaviours.hpp"
+#include "identify/senders/field_marks.hpp"
 #include "nebis/answer.hpp"
 #include "nebis/policy.hpp"
 
@@ -17,6 +18,9 @@
 /// what the first request said about its sender; nothing gives an empty digest. A repeat must have the same digest for
 /// each stored part, whatever its own settings and key source are. None of this is in the key, so a value that changes
 /// between tries refuses a request and never runs it twice.
+///
+/// A second header of that name has the marks of the fields (field_marks.hpp). Release 0.4.0 reads only the first, and
+/// removes both. The claim stores these headers too, for a response that an operator or a resolver gives later.
 namespace nebis::identify {
 
 struct SharingRules {
@@ -28,15 +32,19 @@ struct SharingRules {
 };
 
 /// Returns the headers to store with the response to a request that has a sender; none if anyone may get it.
+/// `ignored_cookies` gets those of `FieldSelection`, if they could be all that tells two senders apart.
 std::vector<Header> binding_of(const Request& request, KeyRule::Kind key_source, std::string_view key,
-                               const SharingRules& rules);
-/// Puts these headers into a response, in place of any that it has of their names.
+                               const SharingRules& rules, std::string* ignored_cookies = nullptr);
+/// Puts these headers into a response, in place of whatever it says about its sender.
 void add_binding(Response& response, std::span<const Header> binding);
 void remove_binding(Response& response) noexcept;
 
 /// Returns whether a request that has a sender may get this stored response.
 bool may_receive(const Response& stored, const Request& request, const SharingRules& rules);
-/// For the log: the names of the request's headers and cookies in the parts that differ. It has none of their values.
+/// For the log: the fields in which the request differs from the first. Empty if the response does not tell.
+std::vector<FieldDifference> differences_from(const Response& stored, const Request& request,
+                                              const SharingRules& rules);
+/// For a response without marks: the names of the request's headers and cookies in the parts that differ.
 std::string compared_names(const Response& stored, const Request& request, const SharingRules& rules);
 
 }  // namespace nebis::identify

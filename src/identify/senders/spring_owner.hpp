@@ -8,7 +8,7 @@
 namespace nebis::identify {
 
 inline constexpr std::string_view spring_owner_header = "Nebis-Owner";
-/// Marks a response that the starter's resolver made.
+/// Marks a response that the starter's resolver made, unless the claim says who sent the request.
 inline constexpr std::string_view spring_resolved_header = "Nebis-Resolved";
 
 /// Returns the tenant with the tenant and user ids of headers such as X-Tenant-Id appended. A header is not verified,

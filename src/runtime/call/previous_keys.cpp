@@ -2,6 +2,7 @@
 #include "runtime/call/previous_keys.hpp"
 
 #include "base/owner_id.hpp"
+#include "identify/request_forms.hpp"
 #include "nebis/split.hpp"
 
 #include <thread>
@@ -50,7 +51,7 @@ void KeyReservation::job_done(const std::shared_ptr<Job>& job, std::optional<Err
 
 KeyReservation::Step KeyReservation::send() {
     StoreClient& store = *shard_->store;
-    if (keys_[next_].name) {
+    if (reads_next()) {
         const FindRequest find{keys_[next_].identity.trace_id};
         if (store.direct()) return evaluate(store.find(find, deadline_, Clock::now()));
         return submit(std::make_shared<StoreJob>(find, deadline_, shared_from_this()));
@@ -90,7 +91,7 @@ KeyReservation::Step KeyReservation::pause() {
 
 KeyReservation::Step KeyReservation::evaluate(StoreJob& job, std::optional<Error> lost) {
     if (lost) return failed(*std::move(lost));
-    if (keys_[next_].name) return evaluate(std::move(std::get<Result<FindOutcome>>(job.out)));
+    if (reads_next()) return evaluate(std::move(std::get<Result<FindOutcome>>(job.out)));
     return evaluate(std::move(std::get<Result<BeginOutcome>>(job.out)));
 }
 
@@ -106,12 +107,17 @@ KeyReservation::Step KeyReservation::evaluate(Result<BeginOutcome> outcome) {
     // Another transaction is inserting this key, or the store's clock has jumped.
     if (outcome->kind == Kind::in_progress || outcome->kind == Kind::late) return Step::pause;
     if (outcome->kind != Kind::other_scheme) outcome->record.reset();
+    // Only its bodies tell whether the record is that of another endpoint.
+    needs_whole_record_ =
+        outcome->record && identify::has_endpoint(*ctx_.request, identify::RequestForms::Proxied::Endpoint::own);
+    if (needs_whole_record_) return Step::send;
     return use_or_skip(outcome->record);
 }
 
 KeyReservation::Step KeyReservation::use_or_skip(const std::optional<Record>& record) {
     if (record)
         if (const auto hash = keys_[next_].hash_for(*ctx_.operation, *ctx_.request, *record)) return adopt(*hash);
+    needs_whole_record_ = false;
     if (++next_ == keys_.size()) return Step::proceed;
     shard_ = &ctx_.operation->shards.of(keys_[next_].identity.trace_id);
     return Step::send;

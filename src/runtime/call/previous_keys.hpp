@@ -47,6 +47,7 @@ private:
 
     template <class First>
     void advance(const First& first);
+    bool reads_next() const noexcept { return keys_[next_].name != nullptr || needs_whole_record_; }
     Step send();
     Step submit(const std::shared_ptr<StoreJob>& job);
     Step pause();
@@ -64,6 +65,7 @@ private:
     const AnswerBuilder& answers_;
     const std::vector<PreviousKey> keys_;
     const bool blocking_;
+    bool needs_whole_record_ = false;  ///< the mark has met a record, which a begin returns without its bodies
     std::size_t next_ = 0;
     const Shard* shard_;  ///< of `keys_[next_]`
     const Deadline deadline_;

@@ -9,8 +9,8 @@
 /// Applies identify/senders/response_binding.hpp to a call. A request without a sender is left alone.
 namespace nebis::runtime {
 
-/// The headers to store with the request's response.
-std::vector<Header> binding_for(const EngineContext& engine, const OperationState& operation, const Request& request,
+/// The headers to store with the request's claim and response.
+std::vector<Header> binding_for(const EngineContext& engine, OperationState& operation, const Request& request,
                                 const identify::Identity& identity);
 
 /// Whether the request's sender may get this stored response.

@@ -3,15 +3,30 @@
 
 #include "identify/request_forms.hpp"
 #include "identify/visitor.hpp"
+#include "payload/record_details.hpp"
 
 #include <utility>
 
 namespace nebis::runtime {
 namespace {
 
+bool belongs_to_first_origin(const Record& record) {
+    return (record.response && identify::is_of_first_origin(*record.response)) ||
+           identify::is_of_first_origin({0, payload::claimed_binding(record), {}});
+}
+
+/// The request as it is for an operation under which its origin has this name.
+Request with_origin_name(Request request, std::string name) {
+    auto forms = std::make_shared<identify::RequestForms>(*request.forms);
+    forms->origin->name = std::move(name);
+    request.forms = std::move(forms);
+    return request;
+}
+
 /// Whether an equal message's record may be this origin's, from a release that gave all origins the same keys.
 bool may_be_own_record(const OperationState& operation, const Request& request, const Record& record) {
-    if (is_terminal(record.status)) return !record.response || !identify::is_of_first_origin(*record.response);
+    if (belongs_to_first_origin(record)) return false;
+    if (is_terminal(record.status)) return true;
     if (record.status == RecordStatus::fail || !request.forms->origin->redelivered) return false;
     // A take-over would store this message's result under the first origin's key.
     const bool runs_again =
@@ -20,10 +35,26 @@ bool may_be_own_record(const OperationState& operation, const Request& request, 
     return has_owner || !runs_again;
 }
 
+void add_key_under(std::vector<PreviousKey>& keys, const identify::Identifier& name, const Request& request,
+                   bool without_origin = false) {
+    if (auto identity = identify::Identification(name, request).key(); identity && identity->keyed)
+        keys.push_back({*std::move(identity), &name, without_origin});
+}
+
+/// Each name has its own first origin.
 void add_earlier_names(std::vector<PreviousKey>& keys, const OperationState& operation, const Request& request) {
-    for (const identify::Identifier& earlier : operation.previous_names)
-        if (auto identity = identify::Identification(earlier, request).key(); identity && identity->keyed)
-            keys.push_back({*std::move(identity), &earlier});
+    const bool has_origin = request.forms && request.forms->origin;
+    for (std::size_t i = 0; i < operation.previous_names.size(); ++i) {
+        const identify::Identifier& earlier = operation.previous_names[i];
+        if (!has_origin || i >= request.forms->origin->earlier_names.size()) {
+            add_key_under(keys, earlier, request);
+            continue;
+        }
+        const std::string& origin = request.forms->origin->earlier_names[i];
+        add_key_under(keys, earlier, with_origin_name(request, origin));
+        if (!origin.empty() && operation.settings.check_previous_keys)
+            add_key_under(keys, earlier, with_origin_name(request, {}), true);
+    }
 }
 
 /// A visitor's own records come first. Then it reserves the key that release 0.4.0 gives all anonymous visitors.
@@ -50,6 +81,9 @@ std::optional<RequestHash> PreviousKey::hash_for(const OperationState& operation
         const auto own = operation.identifier.hash_like(request, record.request_hash);
         if (own && *own == record.request_hash) return *own;
     }
+    if (identify::has_endpoint(request, identify::RequestForms::Proxied::Endpoint::own) &&
+        belongs_to_first_origin(record))
+        return std::nullopt;
     if (!name) return operation.identifier.hash_under_previous_key(request, record);
     const bool expired = is_final(record.status) && record.expire_time <= record.now;
     if (expired || record.request_hash == identify::reserved_key_hash) return std::nullopt;
@@ -74,14 +108,7 @@ std::vector<PreviousKey> previous_keys_of(const OperationState& operation, const
     // The request's own record comes first, because an earlier name may still be in use for other requests.
     const bool had_shared_key = identify::has_further_origin(request) && operation.settings.check_previous_keys;
     if (!operation.previous_names.empty() || had_shared_key) keys.push_back({current, &operation.identifier});
-    if (had_shared_key) {
-        Request plain = request;
-        auto forms = std::make_shared<identify::RequestForms>(*request.forms);
-        forms->origin.reset();
-        plain.forms = std::move(forms);
-        if (auto identity = identify::Identification(operation.identifier, plain).key(); identity && identity->keyed)
-            keys.push_back({*std::move(identity), &operation.identifier, true});
-    }
+    if (had_shared_key) add_key_under(keys, operation.identifier, with_origin_name(request, {}), true);
     add_earlier_names(keys, operation, request);
     for (identify::Identity& identity : identification.previous_identities(current))
         keys.push_back({std::move(identity), nullptr});

@@ -2,10 +2,12 @@
 #include "runtime/maintenance/record_actions.hpp"
 
 #include "base/owner_id.hpp"
+#include "identify/senders/response_binding.hpp"
 #include "identify/trace_id.hpp"
 #include "nebis/batch_purge.hpp"
 #include "payload/credentials.hpp"
 #include "payload/record_details.hpp"
+#include "payload/response_size.hpp"
 #include "runtime/backend/parallel.hpp"
 
 #include <utility>
@@ -147,6 +149,23 @@ Result<std::optional<Record>> find_as_seen(const RecordTarget& target, std::opti
     return found;
 }
 
+/// Returns the response as the record will hold it, bound to the sender that claimed the key. The record is read again,
+/// because an operator's view of it has no details. If it has changed, the write that follows is not applied.
+Result<Response> settled_response(const RecordTarget& target, const Response& given) {
+    Response response = payload::without_credentials(given);
+    const auto claimed = find_record(*target.store, target.trace_id);
+    // With sealing, an unreadable record may only mean that this process lacks a key that the instances have.
+    const bool is_damaged = !claimed && claimed.error().kind() == ErrorKind::corrupt && !target.engine.sealing->on();
+    if (!claimed && !is_damaged) return claimed.error();
+    if (is_damaged || !*claimed) return response;
+    const std::vector<Header> binding = payload::claimed_binding(**claimed);
+    identify::add_binding(response, binding);
+    if (binding.empty() || payload::fits_store(response, target.store->response_limit())) return response;
+    Response tombstone{response.status, {}, {}, true};
+    identify::add_binding(tombstone, binding);
+    return tombstone;
+}
+
 }  // namespace
 
 RecordTarget RecordTarget::of(EngineContext& engine, const OperationState& operation, std::string trace_id) {
@@ -199,8 +218,10 @@ Result<bool> settle_record(const RecordTarget& target, const Record& seen, const
     if (seen.status != RecordStatus::unknown || resolution.kind == Resolution::Kind::dont_know) return false;
     if (resolution.kind == Resolution::Kind::did_not_happen && !payload::read_details(seen).steps.run.empty())
         return steps_would_run_again();
-    auto shared = std::make_shared<const std::pair<std::string, Response>>(
-        seen.trace_id, payload::without_credentials(resolution.response));
+    Result<Response> response = Response();
+    if (is_terminal(settled_status(resolution.kind))) response = settled_response(target, resolution.response);
+    if (!response) return std::move(response).error();
+    auto shared = std::make_shared<const std::pair<std::string, Response>>(seen.trace_id, *std::move(response));
     FinishRequest finish;
     finish.trace_id = shared->first;
     finish.version = seen.version;

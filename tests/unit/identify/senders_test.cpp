@@ -101,6 +101,48 @@ TEST(ResponseBinding, keeps_its_stored_form) {
               "s=6e86cf64f44ea992c9490de80906b8bc");
 }
 
+std::string difference(const Response& stored, const std::vector<Header>& headers) {
+    return describe_differences(differences_from(stored, sent_by({.headers = headers}), pay_0_4));
+}
+
+TEST(ResponseBinding, names_the_field_that_differs) {
+    const std::vector<Header> first{{"X-Workspace-Id", "north"}, {"Cookie", "sid=1; theme=dark"}};
+    Response stored = stored_for(sent_by({.headers = first}), KeyRule::Kind::expression, pay_0_4);
+    EXPECT_EQ(difference(stored, first), "");
+    EXPECT_EQ(difference(stored, {{"x-workspace-id", "south"}, first[1]}), "the header x-workspace-id differs");
+    EXPECT_EQ(difference(stored, {first[0], {"Cookie", "sid=1"}, {"Host", "b.test"}}),
+              "the cookie theme is missing; the header Host differs");
+
+    // Release 0.4.0 reads only the first header of this name, and writes no second one.
+    ASSERT_EQ(stored.headers.size(), 2U);
+    EXPECT_EQ(stored.headers[1].name, stored.headers[0].name);
+    stored.headers.pop_back();
+    EXPECT_TRUE(may_receive(stored, sent_by({.headers = first}), pay_0_4));
+    EXPECT_EQ(difference(stored, {first[1]}), "");
+}
+
+TEST(ResponseBinding, marks_have_a_limit_and_blame_no_field_beyond_it) {
+    std::vector<Header> headers;
+    for (int i = 100; i < 400; ++i) headers.push_back({"X-Field-" + std::to_string(i), "1"});
+    const Response stored = stored_for(sent_by({.headers = headers}), KeyRule::Kind::expression, pay_0_4);
+    EXPECT_LT(stored.headers.at(1).value.size(), 1100U);
+    headers.erase(headers.begin());
+    headers.front().value = "2";
+    EXPECT_EQ(difference(stored, headers), "the header X-Field-101 differs");
+}
+
+TEST(ResponseBinding, a_resolved_response_goes_to_the_spring_sender_that_claimed_it) {
+    const Request ann = spring_request({{"Authorization", "Bearer ann"}});
+    for (const SharingRules& rules : {pay_0_3, pay_0_4}) {
+        Response resolved{201, {{"Nebis-Resolved", "true"}}, "paid", false};
+        EXPECT_FALSE(may_receive(resolved, ann, rules)) << "the claim of release 0.4.0 has no sender";
+        add_binding(resolved, binding_of(ann, KeyRule::Kind::header, "key", rules));
+        EXPECT_TRUE(may_receive(resolved, ann, rules));
+        EXPECT_FALSE(may_receive(resolved, spring_request({{"Authorization", "Bearer bob"}}), rules));
+        EXPECT_FALSE(may_receive(resolved, spring_request({}), rules));
+    }
+}
+
 TEST(ResponseBinding, a_proxy_s_port_and_an_instance_s_name_do_not_count) {
     const auto via = [](const char* name, const char* value, const char* host) {
         return sent_by({.address = host, .headers = std::vector<Header>{{name, value}, {"Host", host}}});

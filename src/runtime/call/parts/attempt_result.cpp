@@ -86,10 +86,10 @@ void AttemptResult::check_size(Overflow overflow) {
     if (!payload::is_spilled(replacement_)) ctx_.metrics().tombstones.add();
 }
 
-/// Returns false if memory ran out. A resolver's response is not bound, because its request is not the first one.
+/// Returns false if memory ran out. A resolver's response belongs to the first request, and not to this one.
 bool AttemptResult::bind(Response& response) const noexcept {
     try {
-        if (handler_ran_) identify::add_binding(response, ctx_.execution.binding);
+        identify::add_binding(response, handler_ran_ ? ctx_.execution.binding : claimed_binding_);
         return true;
     } catch (const std::bad_alloc&) {
         return false;

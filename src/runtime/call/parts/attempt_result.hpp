@@ -7,6 +7,7 @@
 
 #include <exception>
 #include <utility>
+#include <vector>
 
 namespace nebis::runtime {
 
@@ -21,6 +22,11 @@ public:
 
     void set_handler_ran(bool ran) noexcept { handler_ran_ = ran; }
     void set_response(Response&& response) noexcept { response_ = std::move(response); }
+    /// For a resolver's response. `binding` is that of the request which claimed the key.
+    void set_resolved(Response&& response, std::vector<Header>&& binding) noexcept {
+        response_ = std::move(response);
+        claimed_binding_ = std::move(binding);
+    }
     /// Classifies the exception of a handler that started at `started`, and returns the status for the record.
     RecordStatus set_exception(std::exception_ptr failure, CallContext::Clock::time_point started);
     /// The same for a request with steps. `failure` is null if the handler's response has been set.
@@ -59,6 +65,7 @@ private:
     CallContext& ctx_;
     Response response_;
     Response replacement_;  ///< the response without its credentials, a tombstone, or a reference to a spill file
+    std::vector<Header> claimed_binding_;
     std::exception_ptr failure_;
     std::exception_ptr thrown_;
     std::size_t stored_bytes_ = 0;

@@ -212,13 +212,13 @@ std::optional<Error> HandlerRunner::end_hooked(bool commit) {
 }
 
 Resolution::Kind HandlerRunner::resolve(Record record, Deadline deadline) {
-    payload::take_details(record);
+    payload::RecordDetails details = payload::take_details(record);
     const config::OperationSettings& settings = ctx_.settings();
     OutcomeResolver* const resolver = settings.outcome_resolver.object.get();
     Resolution resolution = !resolver      ? ask_coordinator(*settings.transaction_hooks.object, record)
                             : ctx_.request ? resolver->resolve_for(record, *ctx_.request, ctx_.execution.key, deadline)
                                            : resolver->resolve(record, deadline);
-    result_.set_response(std::move(resolution.response));
+    result_.set_resolved(std::move(resolution.response), std::move(details.steps.binding));
     return resolution.kind;
 }
 

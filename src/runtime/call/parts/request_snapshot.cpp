@@ -94,6 +94,20 @@ void add_details(std::string& line, const config::OperationSettings& settings, c
     if (by_caller) add("caller", request.principal);
 }
 
+/// Adds who may get the response, for an operator or a resolver that settles the record. A column that is meant to hold
+/// only the request's body stays so.
+void add_sender(std::string& line, const OperationState& operation, const Request& request,
+                const ExecutionState& execution) {
+    const bool has_details = stores_details(operation, request);
+    if (!has_details && operation.settings.store_request && line.empty()) return;
+    const auto* const proxied = identify::proxied_form(request);
+    const std::string_view marks = proxied && has_details ? std::string_view(proxied->marks) : std::string_view();
+    if (execution.binding.empty() && marks.empty()) return;
+    if (line.empty()) line = payload::start_details();
+    payload::append_binding(line, execution.binding);
+    payload::append_detail(line, "marks", marks);
+}
+
 /// What the callback for abandoned requests gets. It has no credential, and nothing that is to be redacted.
 std::string saved_request(const OperationState& operation, const Request& request, const ExecutionState& execution) {
     const config::OperationSettings& settings = operation.settings;
@@ -193,6 +207,7 @@ std::string_view RequestSnapshot::for_claim(const OperationState& operation, con
     // The step is repeated if memory runs out. Details that are then added twice read the same.
     if (!request->step && stores_details(operation, *request))
         add_details(bytes_, operation.settings, *request, execution);
+    if (!request->step) add_sender(bytes_, operation, *request, execution);
     std::string body;
     if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
     if (bytes_.empty() && body.starts_with(payload::details_mark)) bytes_ = payload::start_details();
