@@ -49,6 +49,15 @@ nebis_status nebis_register_origin(nebis_operation* operation, const char* origi
     });
 }
 
+nebis_status nebis_set_consumer_origin(nebis_consumer* consumer, const char* origin) {
+    if (!consumer || !origin || *origin == 0)
+        return api::misuse("nebis_set_consumer_origin: an argument is null or empty");
+    return api::guarded([&] {
+        consumer->state.origin = origin;
+        return NEBIS_OK;
+    });
+}
+
 nebis_status nebis_start_consumer(nebis_consumer* consumer, const nebis_dead_letters* dead_letters) {
     if (!consumer) return api::misuse("nebis_start_consumer: an argument is null");
     return api::guarded([&] {

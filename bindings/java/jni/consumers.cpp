@@ -39,9 +39,11 @@ JNIEXPORT jlong Java_io_nebis_jni_Native_registerConsumer(JNIEnv* env, jclass, j
         const auto broker = static_cast<nebis_broker>(in.number());
         const char* group = in.name();
         const char* dead_letter = in.name();
+        const char* origin = in.name_or_null();
         nebis_consumer* consumer = nullptr;
         check(env, nebis_register_consumer(from_handle<nebis_operation>(operation), broker, group, dead_letter,
                                            static_cast<std::uint64_t>(in.number()), &consumer));
+        if (origin != nullptr) check(env, nebis_set_consumer_origin(consumer, origin));
         return reinterpret_cast<jlong>(consumer);
     });
 }

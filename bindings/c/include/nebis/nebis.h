@@ -418,6 +418,11 @@ nebis_status nebis_register_consumer(nebis_operation* operation, nebis_broker br
 /// blocks.
 nebis_status nebis_register_origin(nebis_operation* operation, const char* origin);
 
+/// Since version 4. Names the virtual host or namespace of a consumer's queue, so that queues of one name have their
+/// own lists of parked messages. Call it after `nebis_register_origin`, and before the consumer's start and first
+/// message.
+nebis_status nebis_set_consumer_origin(nebis_consumer* consumer, const char* origin);
+
 /// Your dead-letter queue. One thread of Nebis calls these functions.
 typedef struct nebis_dead_letters {
     size_t size;

@@ -27,7 +27,14 @@ public final class NativeOperation {
     /** Registers a consumer of one topic or queue, with the flags of {@link NativeConsumer}. */
     public NativeConsumer consumer(BrokerMessage.Broker broker, String group, String deadLetter, int flags,
                                    NativeConsumer.DeadLetters deadLetters) {
-        byte[] packed = new Packer(256).number(broker.ordinal()).name(group).name(deadLetter).number(flags).array();
+        return consumer(broker, group, deadLetter, null, flags, deadLetters);
+    }
+
+    /** The same for a queue of a virtual host or namespace. The origin is null if the broker has none. */
+    public NativeConsumer consumer(BrokerMessage.Broker broker, String group, String deadLetter, String origin,
+                                   int flags, NativeConsumer.DeadLetters deadLetters) {
+        byte[] packed = new Packer(256).number(broker.ordinal()).name(group).name(deadLetter)
+                .name(origin == null ? "" : origin).number(flags).array();
         return new NativeConsumer(engine, engine.useBlocking(unused -> Native.registerConsumer(handle, packed)),
                 deadLetters);
     }

@@ -74,7 +74,8 @@ abstract class Subscription implements NativeConsumer.DeadLetters {
                 method.operation().registerOrigin(origin());
             }
             consumers.put(method.operation(), byName.computeIfAbsent(method.operation().name(),
-                    name -> method.operation().consumer(broker, group, deadLetter, flags.apply(method) | own, this)));
+                    name -> method.operation().consumer(broker, group, deadLetter, origin(),
+                            flags.apply(method) | own, this)));
         }
     }
 
