@@ -259,9 +259,11 @@ void Clients::settle() {
     for (auto& [key, history] : world_.evidence.keys) std::ranges::stable_sort(history.calls, {}, &proof::Call::sent);
 }
 
-/// A retry of a generated program makes many calls to the store. Without a back-off, a slow one stays overloaded.
+/// A retry of a request with steps makes many calls to the store. Without a back-off, a slow one stays overloaded.
 void Clients::pause_after(int tries, Dice& dice) const {
-    const int factor = world_.plan.programs ? std::clamp(tries / 2, 1, 20) : 1;
+    const bool has_steps = std::ranges::any_of(
+        world_.services, [](const Service& service) { return service.workload->step_policy != nullptr; });
+    const int factor = has_steps ? std::clamp(tries / 2, 1, 20) : 1;
     Schedule::the().sleep(nullptr, Schedule::the().now() + factor * dice.between(1, 200) * milli);
 }
 
