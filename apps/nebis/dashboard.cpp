@@ -32,6 +32,7 @@ Result<DashboardSetup> load_dashboard_setup(const DashboardFlags& flags) {
         return configuration->error_at("dashboard.listen", "without a login, the dashboard listens only on loopback",
                                        "use 127.0.0.1, or set dashboard.password-file or dashboard.user-header");
     settings->enabled = true;  // the setting is for gateways that share the file
+    settings->shares_process = false;
     return DashboardSetup{*address, *std::move(settings)};
 }
 

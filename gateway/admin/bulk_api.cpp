@@ -7,13 +7,19 @@
 #include "admin/uploads.hpp"
 #include "base/ascii.hpp"
 #include "identify/body/content_encoding.hpp"
+#include "process/memory_limit.hpp"
 
 #include <boost/json/parse.hpp>
+
+#include <algorithm>
 
 namespace nebis::gateway::admin {
 namespace {
 
 constexpr std::size_t default_job_rows = 100, max_job_rows = 100'000;
+
+/// For reading one file in a gateway. With its upload, the file then adds less than 100 MiB.
+constexpr std::size_t max_file_memory = std::size_t{80} << 20;
 
 /// With gzip, a file of several megabytes fits into the limit for a request's body.
 std::string file_content(const ApiCall& call, const Input& file) {
@@ -40,6 +46,15 @@ bulk::File bulk_file_of(const ApiCall& call, const Input& input) {
         file.outcomes.emplace_back(meaning.name, parsed("outcomes", bulk::parse_outcome(meaning.value)));
     if (const std::string delimiter = input.text("delimiter", 1); !delimiter.empty())
         file.delimiter = delimiter.front();
+    file.amount_unit = input.document("amount_unit").value_or("");
+    const std::string sign = input.word("amount_sign");
+    if (!sign.empty() && sign != "positive" && sign != "negative")
+        refuse_parameter("amount_sign", "must be positive or negative");
+    file.negative_amounts = sign == "negative";
+    if (call.settings.shares_process) {
+        const std::size_t memory = std::min(max_file_memory, spare_memory() / 2);
+        file.max_memory_bytes = memory > file.bytes.size() ? memory - file.bytes.size() : 1;
+    }
     return file;
 }
 
@@ -114,6 +129,7 @@ std::string serve_upload(const ApiCall& call) {
 }
 
 std::string serve_file_columns(const ApiCall& call) {
+    const auto turn = call.jobs.wait_to_read_file();
     return bulk::to_json(bulk::inspect(bulk_file_of(call, call.input)).value());
 }
 
@@ -123,14 +139,23 @@ std::string serve_new_job(const ApiCall& call) {
                           .response = response_template_of(input, "response"),
                           .refusal = response_template_of(input, "refusal"),
                           .again = input.flag("again"),
-                          .free_unmentioned = input.flag("free_unmentioned")};
+                          .free_unmentioned = input.flag("free_unmentioned"),
+                          .complete = input.flag("complete"),
+                          .explained = input.texts("explained", max_search_bytes)};
+    if (input.has("booking_delay"))
+        request.booking_delay = parsed("booking_delay", bulk::parse_booking_delay(input.word("booking_delay")));
     if (input.has("records")) request.selection = bulk_selection_of(input);
     if (input.has("filter")) request.filter = bulk_filter_of(input);
-    if (input.has("file"))
-        request.file = bulk_file_of(call, input.object("file", {"content", "upload", "sheet", "encoding", "delimiter",
-                                                                "match", "outcome_column", "outcomes"}));
+    FileTurn turn;
+    if (input.has("file")) {
+        turn = call.jobs.wait_to_read_file();
+        request.file =
+            bulk_file_of(call, input.object("file", {"content", "upload", "sheet", "encoding", "delimiter", "match",
+                                                     "outcome_column", "outcomes", "amount_unit", "amount_sign"}));
+    }
     if (input.has("outcome")) request.outcome = parsed("outcome", bulk::parse_outcome(input.word("outcome")));
-    return call.jobs.start(call.admin, std::move(request), call.visitor.actor())->json(default_job_rows);
+    return call.jobs.start(call.admin, std::move(request), call.visitor.actor(), std::move(turn))
+        ->json(default_job_rows);
 }
 
 std::string serve_job(const ApiCall& call) {

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t max_running_jobs = 4, max_kept_jobs = 16, max_kept_rows = bulk::max_records;
 /// How long a plan waits for its confirmation, and how long a summary can be read.
 constexpr std::chrono::minutes job_idle_time(30);
-constexpr std::chrono::milliseconds job_poll_time(400);
+constexpr std::chrono::milliseconds job_poll_time(400), file_wait_time(20'000);
 
 bool is_running_job(BulkJob::State state) {
     return state == BulkJob::State::planning || state == BulkJob::State::applying;
@@ -33,10 +33,11 @@ std::string new_job_id() {
 
 }  // namespace
 
-BulkJob::BulkJob(Admin admin, bulk::Request request, std::string actor)
+BulkJob::BulkJob(Admin admin, bulk::Request request, std::string actor, FileTurn turn)
     : admin_(std::move(admin)),
       id_(new_job_id()),
       actor_(std::move(actor)),
+      turn_(std::move(turn)),
       thread_([this, request = std::move(request)](const std::stop_token& destroyed) mutable {
           run(std::move(request), destroyed);
       }) {}
@@ -65,8 +66,10 @@ void BulkJob::plan_and_apply(bulk::Request request) {
         done_ = done;
     };
     const bulk::Control control{report, stop_.get_token()};
-    const auto plan =
-        std::make_shared<const bulk::Plan>(bulk::plan(admin_, std::exchange(request, {}), control).value());
+    const auto plan = [&] {
+        const FileTurn turn = std::move(turn_);
+        return std::make_shared<const bulk::Plan>(bulk::plan(admin_, std::exchange(request, {}), control).value());
+    }();
 
     std::unique_lock lock(mutex_);
     plan_ = plan;
@@ -154,7 +157,22 @@ void BulkJobs::check_running_limit() const {
                "wait for one to end, or stop it", {{"Retry-After", "5"}});
 }
 
-std::shared_ptr<BulkJob> BulkJobs::start(const Admin& admin, bulk::Request request, const std::string& actor) {
+FileTurn BulkJobs::wait_to_read_file() {
+    std::unique_lock lock(file_mutex_);
+    if (!file_read_.wait_for(lock, file_wait_time, [this] { return !reading_file_; }))
+        refuse(429, "too-many-jobs", "this server is reading another file", "try again when its plan is made",
+               {{"Retry-After", "5"}});
+    reading_file_ = true;
+    lock.unlock();
+    return {this, [](BulkJobs* jobs) {
+                const std::lock_guard ended(jobs->file_mutex_);
+                jobs->reading_file_ = false;
+                jobs->file_read_.notify_one();
+            }};
+}
+
+std::shared_ptr<BulkJob> BulkJobs::start(const Admin& admin, bulk::Request request, const std::string& actor,
+                                         FileTurn turn) {
     const std::lock_guard lock(mutex_);
     check_running_limit();
     const auto is_full = [this] {
@@ -170,7 +188,7 @@ std::shared_ptr<BulkJob> BulkJobs::start(const Admin& admin, bulk::Request reque
         if (idle == jobs_.end()) break;
         jobs_.erase(idle);
     }
-    return jobs_.emplace_back(std::make_shared<BulkJob>(admin, std::move(request), actor));
+    return jobs_.emplace_back(std::make_shared<BulkJob>(admin, std::move(request), actor, std::move(turn)));
 }
 
 std::shared_ptr<BulkJob> BulkJobs::find(std::string_view id, const std::string& actor) {

@@ -17,13 +17,17 @@
 
 namespace nebis::gateway::admin {
 
+/// The right to read a file. A server reads one at a time, which bounds its memory. Dropping it lets the next one in.
+using FileTurn = std::shared_ptr<void>;
+
 /// One action on many records. Its thread makes the plan, waits for the confirmation and applies that plan, because
 /// each can take longer than a proxy waits for a response. **Threads**: safe. **Errors**: throws `Refusal`.
 class BulkJob {
 public:
     enum class State : std::uint8_t { planning, planned, applying, finished, failed, expired };
 
-    BulkJob(Admin admin, bulk::Request request, std::string actor);
+    /// It keeps `turn` until the plan is made.
+    BulkJob(Admin admin, bulk::Request request, std::string actor, FileTurn turn);
     /// Stops the work, and waits for the current batch.
     ~BulkJob();
 
@@ -48,6 +52,7 @@ private:
     const Admin admin_;
     const std::string id_, actor_;
     std::stop_source stop_;
+    FileTurn turn_;  ///< used only by the thread
 
     mutable std::mutex mutex_;  ///< guards the members from `state_` to `error_`
     mutable std::condition_variable_any changed_;
@@ -65,13 +70,20 @@ private:
 class BulkJobs {
 public:
     /// Makes room by dropping the idle jobs that were used least recently.
-    std::shared_ptr<BulkJob> start(const Admin& admin, bulk::Request request, const std::string& actor);
+    std::shared_ptr<BulkJob> start(const Admin& admin, bulk::Request request, const std::string& actor, FileTurn turn);
+    /// Refuses the request if another file takes more than a few seconds.
+    FileTurn wait_to_read_file();
     /// A job is visible only to the operator who started it.
     std::shared_ptr<BulkJob> find(std::string_view id, const std::string& actor);
     void confirm(const std::shared_ptr<BulkJob>& job, std::size_t count, std::size_t to_free, bulk::Author author);
 
 private:
     void check_running_limit() const;
+
+    // The jobs use these three, so they are destroyed last. A job must not wait for `mutex_`.
+    std::mutex file_mutex_;
+    std::condition_variable file_read_;
+    bool reading_file_ = false;  ///< guarded by `file_mutex_`
 
     std::mutex mutex_;
     std::vector<std::shared_ptr<BulkJob>> jobs_;  ///< guarded by `mutex_`; the most recently used is last

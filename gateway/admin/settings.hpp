@@ -18,7 +18,8 @@ struct Settings {
     std::string base_path;  ///< empty, or such as "/nebis"
     std::vector<std::string> hosts;
     bool show_bodies = false;
-    bool analysis = true;  ///< `analysis.enabled`, with which the page explains missing figures
+    bool analysis = true;        ///< `analysis.enabled`, with which the page explains missing figures
+    bool shares_process = true;  ///< with a gateway's requests; false in `nebis dashboard`
 
     Login login = Login::none;
     std::string password_file, user_header, groups_header;

@@ -22,6 +22,12 @@ void Uploads::drop_idle() {
     std::erase_if(uploads_, [&](const Upload& upload) { return now - upload.used > upload_idle_time; });
 }
 
+std::size_t Uploads::held_bytes() const {
+    std::size_t bytes = 0;
+    for (const Upload& upload : uploads_) bytes += upload.bytes.size();
+    return bytes;
+}
+
 Uploads::Upload& Uploads::find(std::string_view id, const std::string& actor) {
     const auto found = std::ranges::find(uploads_, id, &Upload::id);
     if (found == uploads_.end() || found->actor != actor)
@@ -45,7 +51,10 @@ std::string Uploads::put(std::string_view id, const std::string& actor, std::siz
     }
     upload->bytes.resize(offset);
     upload->bytes.append(piece);
-    return upload->id;
+    std::string kept = upload->id;
+    // All uploads together take no more memory than the largest file.
+    while (held_bytes() > bulk::max_file_bytes) uploads_.erase(std::ranges::min_element(uploads_, {}, &Upload::used));
+    return kept;
 }
 
 std::string Uploads::bytes(std::string_view id, const std::string& actor) {

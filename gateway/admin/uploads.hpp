@@ -26,6 +26,7 @@ private:
 
     Upload& find(std::string_view id, const std::string& actor);
     void drop_idle();
+    std::size_t held_bytes() const;
 
     std::mutex mutex_;
     std::vector<Upload> uploads_;  ///< guarded by `mutex_`

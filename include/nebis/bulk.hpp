@@ -26,6 +26,8 @@ namespace nebis::bulk {
 
 inline constexpr std::size_t max_records = 100'000;                   ///< in one plan
 inline constexpr std::size_t max_file_bytes = std::size_t{32} << 20;  ///< also of its text after unpacking
+/// A bank books a payment a little after it was sent.
+inline constexpr std::chrono::milliseconds default_booking_delay = std::chrono::minutes(1);
 
 enum class Verb : std::uint8_t { settle, purge, ask };
 /// `skip` is only for `File::outcomes`, and ignores the row.
@@ -51,7 +53,13 @@ struct File {
     std::vector<std::pair<std::string, Outcome>> outcomes = {};
     std::string encoding = {};  ///< an iconv name; empty: UTF-8, UTF-16, GB18030 or Windows-1252 is detected
     char delimiter = 0;         ///< 0: detected
-    std::string sheet = {};     ///< the name of a workbook's sheet or of a file in an archive; empty: the largest
+    /// The name of a workbook's sheet or of a file in an archive. Empty: the largest that has the named columns.
+    std::string sheet = {};
+    /// What 1 in a record's amount is in the file, as a power of ten: "0.01" if the records have cents. Empty: "1".
+    std::string amount_unit = {};
+    bool negative_amounts = false;  ///< the file writes a payment as "-12.50" or "12.50 DR"
+    /// A file that would need more memory than this is refused with the code "too-large". 0: only the limits apply.
+    std::size_t max_memory_bytes = 0;
 };
 
 /// The arguments of `settled_response`. In each text, `{{NAME}}` stands for the row's cell in that column, or else for
@@ -76,9 +84,17 @@ struct Request {
     ResponseTemplate response = {};       ///< for `happened`, and for `outcome = refused`
     ResponseTemplate refusal = {};        ///< for the rows that the outcome column marks as refused
     bool again = false;                   ///< also take the records that would be reported as "handled-before"
-    /// For `settle` with a file: also settle the records of `Plan::unmentioned` as not having happened. The file must
-    /// be complete for the filter's time range.
+    /// For `settle` with a file: also settle the records of `Plan::unmentioned` as not having happened. The filter's
+    /// time range must be the time that the file covers. `Balance::holds` says why records stay unknown instead.
     bool free_unmentioned = false;
+    /// How long after the end of an attempt its payment may still be booked.
+    std::chrono::milliseconds booking_delay = default_booking_delay;
+    /// The operator knows that the file is complete, although its rows cannot show that. It lifts the holds
+    /// "no-late-row", "no-early-row" and "not-checked", but none for which the file shows damage.
+    bool complete = false;
+    /// What the operator has checked: rows that are no payment of an unknown outcome, as "12", "12-15" or "Sheet!12",
+    /// and the ids of successful records that do not belong in the file. See `Balance::Item::name`.
+    std::vector<std::string> explained = {};
 };
 
 /// What will be or was done about one record, or one row of the file.
@@ -90,7 +106,8 @@ struct Row {
         /// Left alone, and the operator should look. Codes: "ambiguous", "altered-value", "bad-row", "bad-outcome",
         /// "bad-response", "conflict", "mentioned", "other-amount", "stale", "still-running", "open", "no-resolver",
         /// and "handled-before": it ran again after an operator freed its key, or an operator settled it and this is a
-        /// purge. In a summary: "stale", "undecided", "unanswered", "failed", "uncertain".
+        /// purge; also the codes of `Balance::Hold`. In a summary: "stale", "undecided", "unanswered", "failed",
+        /// "uncertain".
         problem,
     };
     State state = State::ready;
@@ -111,6 +128,45 @@ struct FileInfo {
     std::string outcome_column = {};
     std::string sheet = {};                ///< the one that has the rows; empty for a plain CSV file
     std::vector<std::string> sheets = {};  ///< all that can be chosen
+};
+
+/// Both sides of a statement, and why it does not free some of the records that it does not mention.
+struct Balance {
+    struct Total {
+        std::size_t count = 0;
+        std::string sum = {};  ///< in the file's unit; empty if no amounts are compared, or none can be read
+    };
+    /// A row or a record that the other side lacks.
+    struct Item {
+        std::string name;  ///< for `Request::explained`
+        std::string value, amount;
+    };
+    /// A condition for freeing that is not met. A record can have several.
+    struct Hold {
+        /// "unexplained-row"; "cut-off", "missing-payments" or "not-checked" if the file may not be whole; "no-range",
+        /// "after-file", "no-late-row" or "no-early-row" if it may not cover the attempt.
+        std::string code;
+        std::size_t records = 0;
+        std::string message = {}, remedy = {};
+    };
+
+    // The file's rows, without titles and totals.
+    Total matched = {};      ///< they belong to a record
+    Total unpaid = {};       ///< their outcome is "did-not-happen" or "refused"
+    Total explained = {};    ///< by the operator
+    Total foreign = {};      ///< they have no record, and cannot be the payment of an unknown outcome
+    Total unexplained = {};  ///< they have no record, and may be one
+
+    // The records of the time range.
+    Total succeeded_listed = {}, succeeded_missing = {};  ///< the payments that the file must have
+    Total unknown_listed = {}, unknown_unlisted = {};
+
+    std::vector<Item> unexplained_rows = {}, missing_records = {};  ///< at most 10,000 each
+    std::vector<Hold> holds = {};                                   ///< only with `Request::free_unmentioned`
+    std::chrono::milliseconds booking_delay{0};
+    /// Set if most amounts differ, and would be equal with this `File::amount_unit` and `File::negative_amounts`.
+    std::string suggested_unit = {};
+    bool suggested_negative = false;
 };
 
 struct Plan {
@@ -137,13 +193,14 @@ struct Plan {
 
     // With a file, `settle` and `ask` put each unknown outcome into one group: a `ready` row, or one of these two.
 
-    /// The file may be about these records, so they stay unknown. The code is that of the row, "mentioned", or
-    /// "no-value" if the record lacks the value that the file is matched by.
+    /// The file may be about these records, so they stay unknown. The code is that of the row, "mentioned", that of a
+    /// `Balance::Hold`, or "no-value" if the record lacks the value that the file is matched by.
     std::vector<Row> doubtful = {};
     std::vector<Row> unmentioned = {};  ///< nothing in the file resembles these
     /// With `Request::free_unmentioned`: their number. It is not part of `count`, and needs its own confirmation.
     std::size_t to_free = 0;
-    StoreMillis from = 0, to = 0;  ///< the filter's time range; 0: no limit
+    StoreMillis from = 0, to = 0;         ///< the filter's time range; 0: no limit
+    std::optional<Balance> balance = {};  ///< for `settle` with a file
 };
 
 /// `count` is the plan's `count` and `to_free`, and equals `done` + `stale` + `undecided` + `failed` + `remaining`.
@@ -173,8 +230,8 @@ struct Control {
     std::stop_token stop = {};  ///< the current batch is completed, with its audit entries
 };
 
-/// Changes nothing. **Errors**: those of `Admin`; `rejected_input` with the code "invalid", "stopped", or
-/// "column-needed" if the operator must choose a column; the hint lists them.
+/// Changes nothing. **Errors**: those of `Admin`; `rejected_input` with the code "invalid", "stopped",
+/// "too-large" if memory is short, or "column-needed" if the operator must choose a column; the hint lists them.
 Result<Plan> plan(const Admin& admin, const Request& request, const Control& control = {});
 
 /// Acts on each record only if it is still as the plan saw it, so applying a plan twice is harmless.
@@ -186,6 +243,8 @@ Result<FileInfo> inspect(const File& file);
 
 /// Reads "happened", "refused", "did-not-happen" or "skip". **Errors**: `rejected_input` "invalid".
 Result<Outcome> parse_outcome(std::string_view name);
+/// Reads "0s", "90s", "15m", "24h" or "2d". **Errors**: `rejected_input` "invalid".
+Result<std::chrono::milliseconds> parse_booking_delay(std::string_view text);
 std::string_view to_string(Outcome outcome) noexcept;
 std::string_view to_string(Verb verb) noexcept;
 
@@ -197,7 +256,8 @@ std::string_view to_string(Verb verb) noexcept;
 std::string to_json(const FileInfo& file);
 /// {"verb", "count", "happened", "refused", "did_not_happen", "unchanged", "unmatched", "problems", "not_in_file",
 /// "digest", "file" or null, "warnings", "examples", "rows", "rows_truncated", "doubtful" and
-/// "unmentioned" (each {"count", "rows"}), "to_free", "from" and "to" (a time or null)}. An example is {"row",
+/// "unmentioned" (each {"count", "rows"}), "to_free", "from" and "to" (a time or null), "balance" or null}. The
+/// balance has "booking_delay_millis" in place of `booking_delay`. An example is {"row",
 /// "status", "headers": [{"name", "value"}], "body" (its first 4 KiB), "tombstone"}.
 std::string to_json(const Plan& plan, std::size_t max_rows = 1'000);
 /// {"verb", "count", "done", "stale", "undecided", "failed", "remaining", "stopped", "error" (a text or null),

@@ -27,7 +27,8 @@ void check_round_trip(const bulk::Sheet& sheet) {
         }
         written.back() = '\n';
     }
-    const auto again = bulk::parse_csv(written, ';');
+    bulk::TableBudget budget;
+    const auto again = bulk::parse_csv(written, ';', budget);
     claim(again && std::ranges::equal(again->rows, sheet.rows, {}, &bulk::CsvRow::cells, &bulk::CsvRow::cells),
           "quoted cells are read back");
 }
@@ -75,6 +76,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                   "a cell stays text");
         if (const auto number = bulk::json_number(row.cells.back(), mark))
             claim(boost::json::parse(*number).is_number(), "a converted number is JSON");
+        if (const auto number = bulk::comparable_number(row.cells.back(), mark))
+            claim(bulk::times_power_of_ten(bulk::times_power_of_ten(*number, -3), 3) == *number,
+                  "a change of unit loses no digit");
     }
     return 0;
 }

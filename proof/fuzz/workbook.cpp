@@ -15,8 +15,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     std::string_view rest(reinterpret_cast<const char*>(data), size);
     std::vector<bulk::ZipEntry> parts;
     for (const char* name : {"xl/worksheets/sheet1.xml", "xl/sharedStrings.xml", "xl/styles.xml", "xl/workbook.xml",
-                             "xl/_rels/workbook.xml.rels", "xl/comments1.xml"})
-        parts.push_back({name, std::string(base::next_piece(rest, '\0'))});
+                             "xl/_rels/workbook.xml.rels", "xl/comments1.xml"}) {
+        const std::string_view xml = base::next_piece(rest, '\0');
+        parts.push_back({name, xml, xml.size()});
+    }
     bulk::TableBudget budget{.cells = 10'000};
     const auto sheets = bulk::read_workbook(parts, budget);
     if (!sheets) {

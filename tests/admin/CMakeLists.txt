@@ -22,7 +22,8 @@ if(TARGET nebis)
         COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/secrets_test.py" $<TARGET_FILE:nebis>
         LABELS integration TIMEOUT 600 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1 "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
 endif()
-nebis_test(bulk_test SOURCES bulk_test.cpp reconciliation_test.cpp LINK rapidcheck Nebis::starter Nebis::core LABELS integration)
+nebis_test(bulk_test SOURCES bulk_test.cpp reconciliation_test.cpp balance_test.cpp
+           LINK rapidcheck Nebis::starter Nebis::core LABELS integration)
 nebis_script_test(admin.alerts COMMAND promtool test rules "${Nebis_SOURCE_DIR}/deploy/prometheus/alerts_test.yaml"
                   LABELS integration TIMEOUT 120)
 nebis_test(admin_test SOURCES admin_test.cpp details_test.cpp open_requests_test.cpp

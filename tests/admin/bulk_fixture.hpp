@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 namespace nebis::bulk {
 
 class BulkTest : public ::testing::Test {
@@ -37,6 +39,30 @@ protected:
     }
     static Request paid(std::string csv, std::optional<std::string> body = {}) {
         return {.file = File{std::move(csv)}, .outcome = Outcome::happened, .response = {"201", std::move(body)}};
+    }
+    /// Asks to free records, with a file that covers all time up to now and whose payments are booked at once.
+    static Request freeing(File file) {
+        constexpr StoreMillis year_3000 = 32'503'680'000'000;
+        return {.filter = RecordFilter{.from = 1, .to = year_3000},
+                .file = std::move(file),
+                .free_unmentioned = true,
+                .booking_delay = std::chrono::milliseconds(0)};
+    }
+    /// "SETTLED | DOUBTFUL:CODE | FREED", each sorted, or the error.
+    std::string groups(const Request& request) {
+        const auto planned = plan(admin_, request);
+        if (!planned) return planned.error().text();
+        std::multiset<std::string> settled, doubtful, freed;
+        for (const Row& row : planned->rows)
+            if (row.state == Row::State::ready) settled.insert(row.value);
+        for (const Row& row : planned->doubtful) doubtful.insert(row.value + ":" + row.code);
+        for (const Row& row : planned->unmentioned) freed.insert(row.value);
+        std::string text;
+        for (const auto* group : {&settled, &doubtful, &freed}) {
+            for (const std::string& value : *group) text += value + " ";
+            if (group != &freed) text += "| ";
+        }
+        return text.substr(0, text.size() - 1);
     }
     /// "LINE:CODE" for each row, or the error.
     std::string codes(const Request& request) {

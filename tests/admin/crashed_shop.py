@@ -1,9 +1,11 @@
 """A gateway that is killed with 500 payments in flight, and the bank's statement of that day."""
 import collections
+import contextlib
 import datetime
 import json
 import re
 import selectors
+import sqlite3
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -12,6 +14,7 @@ from admin_support import ROOT, eventually
 from support import order as order_request
 
 PAYMENTS = 500
+EARLIER = range(PAYMENTS, PAYMENTS + 5)  # these succeed before the crash
 # The number of payments for each way in which the bank shows them. Only the last two were not charged.
 KINDS = {"clean": 440, "pending": 8, "in a text": 6, "other amount": 3, "shifted": 2, "other sheet": 2, "comment": 1,
          "void": 13, "absent": 25}
@@ -21,7 +24,8 @@ KIND_OF = [kind for kind, count in KINDS.items() for _ in range(count)]
 
 
 def order_of(number):
-    return f"SO-{70000 + number * 7}"
+    """It has 19 digits, of which a spreadsheet keeps 15."""
+    return str(1870683915271066311 + number * 4194304007)
 
 
 def amount_of(number):
@@ -40,6 +44,17 @@ def runbook(page="troubleshoot.md"):
     return section
 
 
+def write_faulty_statements(folder):
+    """One export lags behind the crash. The other has all payments, but their orders as numbers."""
+    paid = [*EARLIER, *(number for number, kind in enumerate(KIND_OF) if kind not in ("void", "absent"))]
+    for name, numbers, cell in (("lagging.xlsx", EARLIER, str), ("rounded.xlsx", paid, int)):
+        with xlsxwriter.Workbook(folder / name) as book:
+            sheet = book.add_worksheet()
+            sheet.write_row(0, 0, ["Reference", "Amount", "Charge", "State"])
+            for line, number in enumerate(numbers, 1):
+                sheet.write_row(line, 0, [cell(order_of(number)), amount_of(number), f"ch_{number}", "PAID"])
+
+
 def write_statement(file):
     with xlsxwriter.Workbook(file) as book:
         cover, sheet, review = (book.add_worksheet(name) for name in ("Cover", "Bookings", "Under review"))
@@ -48,6 +63,7 @@ def write_statement(file):
         sheet.merge_range("A1:E1", "Statement of account")
         sheet.write_row(2, 0, ["Booked", "Reference", "Amount", "Charge", "State"])
         rows = [[f"SO-{100 + number}", 9.99, f"ch_old{number}", "PAID"] for number in range(40)]
+        rows += [[order_of(number), amount_of(number), f"ch_{number}", "PAID"] for number in EARLIER]
         for number, kind in enumerate(KIND_OF):
             order, amount, charge = order_of(number), amount_of(number), f"ch_{number}"
             if kind == "other sheet":
@@ -57,7 +73,7 @@ def write_statement(file):
             elif kind != "absent":
                 rows.append({"clean": [f" {order}", amount if number % 3 else f"€{amount:,.2f}", charge, "PAID"],
                              "pending": [order, amount, charge, "PENDING"],
-                             "in a text": [f"Order {order.replace('-', ' ').lower()} thanks", amount, charge, "PAID"],
+                             "in a text": [f"Order {order[:9]} {order[9:]} thanks", amount, charge, "PAID"],
                              "other amount": [order, amount - 1, charge, "PAID"],
                              "shifted": ["Acme", order, amount, charge, "PAID"],
                              "void": [order, amount, charge, "VOID"]}[kind])
@@ -75,6 +91,8 @@ class CrashedShop:
         fields = {"order": "#body.order", "amount": "#body.amount"}
         self.start_admin(pay={"business_fields": fields, "lock_expire_millis": 2000},
                          top={"scheduler_interval_millis": 500})
+        for number in EARLIER:
+            self.assert_fresh(self.gateway.exchange(payment(number)))
         arrived = set()
         self.service.handler = lambda _, message: arrived.add(message.json()["order"])
 
@@ -91,6 +109,14 @@ class CrashedShop:
                                            if kind not in ("void", "absent"))
         self.service.handler = self.charge
         write_statement(self.folder / "bank.xlsx")
+        write_faulty_statements(self.folder)
+        self.let_minutes_pass(10)
+
+    def let_minutes_pass(self, minutes):
+        """Moves all attempts into the past. Recovery still waits, because it goes by the time of the last update."""
+        with contextlib.closing(sqlite3.connect(self.folder / "records.db")) as database, database:
+            database.execute("UPDATE idempotent_record SET create_time = create_time - :by,"
+                             " lease_expire_time = lease_expire_time - :by", {"by": minutes * 60_000})
 
     def charge(self, connection, message):
         self.charges[message.json()["order"]] += 1

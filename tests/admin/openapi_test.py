@@ -68,6 +68,7 @@ class OpenApi(Checkouts, AdminTest):
         self.call("bulk/columns", body=file)
         self.call("bulk/columns", body={"upload": self.call("bulk/uploads", body=file)["id"]})
         job = self.call("bulk/jobs", body={"action": "settle", "file": file, "filter": {"operation": "pay"},
+                                           "booking_delay": "5m", "complete": False, "explained": ["9"],
                                            "outcome": "happened", "response": {"body": "paid"}})
         self.assertTrue(eventually(lambda: self.call("bulk/jobs/{id}", 200, job)["plan"], "the plan")["examples"])
         self.call("bulk/jobs/{id}/apply", 200, job, body={"count": 1, "reason": "checked"})

@@ -6,7 +6,6 @@
 #include <rapidcheck.h>
 
 #include <algorithm>
-#include <set>
 
 namespace nebis::bulk {
 namespace {
@@ -21,36 +20,24 @@ protected:
         pay("SO-1002", 0, "alice", R"(,"amount":12.50)");
         pay("SO-1003", 0, "alice", R"(,"amount":3000)");
     }
+    // These tests are about finding an order in a file, so the operator vouches for the file's time.
     static Request statement(std::string csv, std::vector<std::string> match = {"order=Reference"}) {
-        Request request = paid(std::move(csv), "paid");
-        request.file->match = std::move(match);
-        request.free_unmentioned = true;
+        Request request = freeing({std::move(csv), std::move(match)});
+        request.outcome = Outcome::happened;
+        request.response = {"201", "paid"};
+        request.complete = true;
         return request;
     }
-    static Request with_states(std::string csv) {
-        return {
-            .file = File{std::move(csv),
-                         {"order=Reference"},
-                         "State",
-                         {{"PAID", Outcome::happened}, {"PENDING", Outcome::skip}, {"VOID", Outcome::did_not_happen}}},
-            .free_unmentioned = true};
+    static Request with_states(std::string csv, std::vector<std::string> match = {"order=Reference"}) {
+        Request request =
+            freeing({std::move(csv),
+                     std::move(match),
+                     "State",
+                     {{"PAID", Outcome::happened}, {"PENDING", Outcome::skip}, {"VOID", Outcome::did_not_happen}}});
+        request.complete = true;
+        return request;
     }
-    /// "SETTLED | DOUBTFUL:CODE | FREED", each sorted, or the error.
-    std::string groups(const Request& request) {
-        const auto planned = plan(admin_, request);
-        if (!planned) return planned.error().text();
-        std::multiset<std::string> settled, doubtful, freed;
-        for (const Row& row : planned->rows)
-            if (row.state == Row::State::ready) settled.insert(row.value);
-        for (const Row& row : planned->doubtful) doubtful.insert(row.value + ":" + row.code);
-        for (const Row& row : planned->unmentioned) freed.insert(row.value);
-        std::string text;
-        for (const auto* group : {&settled, &doubtful, &freed}) {
-            for (const std::string& value : *group) text += value + " ";
-            if (group != &freed) text += "| ";
-        }
-        return text.substr(0, text.size() - 1);
-    }
+    const std::vector<std::string> with_sum_{"order=Reference", "amount=Sum"};
 };
 
 TEST_F(Reconciling, FreesOnlyWhatTheFileDoesNotMention) {
@@ -77,7 +64,7 @@ TEST_F(Reconciling, FindsOrdersAsPayersWriteThem) {
     lose_three();
     for (const char* text : {"Order SO-1002 thank you", "order so 1002", "SO1002", "订单ＳＯ－１００２", "SO\u20131002",
                              "Order 1002", "SO-10 02", "\"SO-10\n02\"", "xSO-10021", "SO-1002/SO-7"})
-        EXPECT_EQ(groups(statement("Reference;Sum\nSO-1001;49,99\n" + std::string(text) + ";12,50\n")),
+        EXPECT_EQ(groups(statement("Reference;Sum\nSO-1001;49,99\n" + std::string(text) + ";12,50\n", with_sum_)),
                   "SO-1001 | SO-1002:mentioned | SO-1003")
             << text;
     EXPECT_EQ(groups(statement("Reference\nSO-1001\nso 1002\n")), "SO-1001 | so 1002:altered-value | SO-1003");
@@ -90,9 +77,10 @@ TEST_F(Reconciling, FindsOrdersAsPayersWriteThem) {
 
 TEST_F(Reconciling, AVoidRowFreesNothingThatAnotherLineMayRepeat) {
     lose_three();
-    for (const char* rows : {"SO-1002;VOID\nSO-1002;PENDING", "SO-1002;PENDING\nSO-1002;VOID",
-                             "SO-1002;VOID\nOrder 1002;PAID", "SO-1002;VOID\nxSO-10021;PAID"})
-        EXPECT_EQ(groups(with_states("Reference;State\n" + std::string(rows))), "| SO-1002:conflict | SO-1001 SO-1003")
+    for (const char* rows : {"SO-1002;12,50;VOID\nSO-1002;12,50;PENDING", "SO-1002;12,50;PENDING\nSO-1002;12,50;VOID",
+                             "SO-1002;12,50;VOID\nOrder 1002;12,50;PAID", "SO-1002;12,50;VOID\nxSO-10021;12,50;PAID"})
+        EXPECT_EQ(groups(with_states("Reference;Sum;State\nSO-1001;49,99;PAID\n" + std::string(rows), with_sum_)),
+                  "SO-1001 | SO-1002:conflict | SO-1003")
             << rows;
     EXPECT_EQ(groups(with_states("Reference;State\nSO-1002;PENDING\nSO-1002;PAID\n")), "SO-1002 | | SO-1001 SO-1003");
 }
@@ -105,15 +93,6 @@ TEST_F(Reconciling, LooksForAShortOrderNumberWhicheverColumnComesFirst) {
         const Plan planned = plan(admin_, statement("Reference;Sum\n10022;990\n10023;1249\n", match)).value();
         EXPECT_EQ(std::tuple(planned.count, planned.doubtful.size(), planned.to_free), std::tuple(1U, 1U, 1U));
     }
-}
-
-TEST_F(Reconciling, NeedsATimeRangeIfTheFileHasOnlyFinishedPayments) {
-    pay("SO-900");
-    lose_three();
-    Request request = statement("Reference\nSO-900\n");
-    EXPECT_THAT(groups(request), HasSubstr("only finished records"));
-    request.filter = {.from = 1};
-    EXPECT_EQ(groups(request), "| | SO-1001 SO-1002 SO-1003");
 }
 
 TEST_F(Reconciling, DoesNotTakeOneOrderForAnother) {
@@ -153,12 +132,13 @@ TEST_F(Reconciling, DoubtsWhatItCannotLookFor) {
 
 TEST_F(Reconciling, RefusesToFreeWithAnUnrelatedFile) {
     lose_three();
-    EXPECT_THAT(groups(statement("Reference\nSO-2077\n")), HasSubstr("another day"));
+    EXPECT_EQ(groups(statement("Reference\nSO-2077\n")),
+              "| SO-1001:unexplained-row SO-1002:unexplained-row SO-1003:unexplained-row |");
     operation_ = engine_.operation({.operation = "ship", .key = header("Idempotency-Key")}).value();
     lose({"SO-1004"});
     Request request = statement("Reference\nSO-1001\n");
     EXPECT_THAT(groups(request), HasSubstr("both 'pay' and 'ship'"));
-    request.filter = {.operation = "pay"};
+    request.filter->operation = "pay";
     EXPECT_EQ(groups(request), "SO-1001 | | SO-1002 SO-1003");
 }
 
@@ -213,7 +193,7 @@ TEST_F(Reconciling, NoDamageFreesAnOrderThatTheFileHas) {
         for (const std::string& order : orders) {
             const std::string state = *rc::gen::element<std::string>("PAID", "PENDING", "VOID", "?");
             text += *rc::gen::element<std::string>(order + ";tea;12,50;" + state + "\n",
-                                                   "OTHER;for " + order + ";7,00;PAID\n", "OTHER;tea;7,00;PAID\n");
+                                                   "OTHER;for " + order + ";7,00;PAID\n", "OTHER;tea;7,00;VOID\n");
         }
         for (int slips = *rc::gen::inRange(0, 10); slips > 0; --slips) damage(text);
         const auto planned = plan(admin_, with_states(text));

@@ -24,6 +24,8 @@ class Runbook(CrashedShop, AdminTest):
         listing, settling = commands_of(runbook())
         self.assertEqual(commands_of(runbook("troubleshoot.zh.md")), [listing, settling])
         eventually(lambda: len(json.loads(self.shell(listing + " -o json").stdout)) == PAYMENTS, "the leases to end")
+        self.assertRegex(self.shell(listing).stderr,
+                         r"500 records to settle\nthe first attempt began at .* UTC.*\nthe last attempt ended at")
         self.assertIn("500 processing records must be settled",
                       self.shell("nebis records list --status unknown").stderr)
         self.assertIn("500 to settle", self.shell("nebis doctor").stdout)
@@ -36,7 +38,17 @@ class Runbook(CrashedShop, AdminTest):
         start, end = re.findall(r"--(?:since|until) (\S+)", settling)
         settling = settling.replace(start, (now - datetime.timedelta(hours=1)).isoformat())
         settling = settling.replace(end, now.isoformat())
+        for name, reason in (("lagging.xlsx", "500 records: no row is as late as the attempt"),
+                             ("rounded.xlsx", "the file lacks 5 of 5 payments")):
+            faulty = self.shell(settling.replace("bank.xlsx", name).replace("--dry-run", "--yes"), code=4)
+            self.assertIn(reason, faulty.stdout)
+            self.assertIn("no record was changed", faulty.stderr)
+        self.assertIn(f"{FREED} records: the payment may have been booked after the end of the file",
+                      self.shell(settling.replace("--booking-delay 5m", "--booking-delay 1h"), code=4).stdout)
+        released = self.shell(settling.replace("--booking-delay 5m", ""), code=4)  # the command of release 0.4.0
         dry_run = self.shell(settling, code=4)
+        self.assertIn(f"--confirm {SETTLED} --confirm-free {FREED}", released.stderr)
+        self.assertRegex(dry_run.stdout, r"\n +5 +\d+\.50  succeeded, and are in the file")
         self.assertRegex(dry_run.stdout,
                          rf"{SETTLED}  settled by a row\n +{DOUBTFUL}  doubtful.*\n +{FREED}  not mentioned")
         self.assertRegex(dry_run.stdout, r"Created since: .* UTC \(.* local time\)")
@@ -75,7 +87,8 @@ class Runbook(CrashedShop, AdminTest):
         for _ in range(2):
             self.api.post("bulk/uploads", {"id": upload, "offset": 3, "content": "MQo="})  # "1\n"
         path = "bulk/jobs/" + self.api.post("bulk/jobs", {"action": "settle", "outcome": "happened", "file": {
-            "upload": upload}, "free_unmentioned": True}).json()["id"]
+            "upload": upload}, "free_unmentioned": True, "filter": {"from": "1h", "to": "2999-01-01"},
+            "booking_delay": "0s", "complete": True}).json()["id"]
         plan = eventually(lambda: self.api.read(path)["plan"], "the plan")
         self.assertEqual((plan["count"], plan["to_free"], plan["unmentioned"]["rows"][0]["value"]), (1, 1, "SO-2"))
         self.assert_refused(self.api.post(path + "/apply", {"count": 1, "reason": "bank"}), 409, "wrong-count",

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Workbooks and archives, as other programs write them."""
+import base64
 import datetime
 import gzip
 import io
@@ -8,7 +9,7 @@ import zipfile
 
 import openpyxl
 import xlsxwriter
-from admin_support import NEBIS, ORDER_FIELD, AdminTest, main
+from admin_support import NEBIS, ORDER_FIELD, AdminTest, eventually, main
 
 BILL = """#支付宝业务明细查询
 #-----------------业务明细列表-----------------
@@ -17,6 +18,7 @@ BILL = """#支付宝业务明细查询
 #-----------------业务明细列表结束-----------------
 #交易合计：1笔
 """
+FREEING = ("--free-unmentioned", "--since", "1h", "--until", "2999-01-01", "--booking-delay", "0s", "--complete")
 
 
 def archive(files, method=zipfile.ZIP_DEFLATED):
@@ -42,6 +44,22 @@ def with_xlsxwriter(rows, **options):
         for line, row in enumerate(rows):
             sheet.write_row(line, 0, row)
     return packed.getvalue()
+
+
+def parts_of(workbook):
+    with zipfile.ZipFile(io.BytesIO(workbook)) as packed:
+        return {name: packed.read(name) for name in packed.namelist()}
+
+
+def with_sheet(xml):
+    return archive(parts_of(with_xlsxwriter([["x" * 30_000]])) | {"xl/worksheets/sheet1.xml": xml})
+
+
+def large_workbook(rows, columns):
+    """Its first row names a record."""
+    first = '<row><c t="str"><v>SO-1001</v></c>' + "<c><v>7</v></c>" * (columns - 1) + "</row>"
+    rest = "<c><v>7</v></c>" * (columns - 1) + "</row>"
+    return with_sheet(f"<a>{first}{''.join(f'<row><c><v>{10**14 + n}</v></c>{rest}' for n in range(rows))}</a>")
 
 
 class Workbooks(AdminTest):
@@ -78,7 +96,7 @@ class Workbooks(AdminTest):
         flags = ("--match", "order=商户订单号", "--body", "[{{订单金额（元）}}]")
         for content in (gzip.compress(bill), archive({"明细.csv": bill, "汇总.csv": "合计,1"}),
                         archive({"__MACOSX/._a": b"\0\5", "a.csv": bill}, zipfile.ZIP_STORED)):
-            plan = self.plan(content, "--free-unmentioned", *flags)
+            plan = self.plan(content, *FREEING, *flags)
             self.assertEqual((plan["examples"][0]["body"], plan["to_free"]), ("[12.50]", 2))
             self.assertEqual(plan["rows"][-1]["value"], "#交易合计：1笔")
         two = archive({"paid.csv": bill, "held.csv": "order\nSO-1002"})
@@ -88,14 +106,75 @@ class Workbooks(AdminTest):
         self.assertIn("'held.pdf'", self.plan(with_pdf, *flags)["warnings"][0])
         self.assertIn("cannot be read", self.settle(with_pdf, "--free-unmentioned", *flags).stderr)
 
+    def test_a_link_without_its_saved_text_still_names_the_order(self):
+        rows = [["order", "n"], ["SO-1001", 1], ['=HYPERLINK("#A1","SO-1002")', 2]]
+        for content in (with_xlsxwriter(rows), with_openpyxl(rows)):
+            self.assertEqual([row["value"] for row in self.plan(content, *FREEING)["doubtful"]["rows"]], ["SO-1002"])
+
+    def test_the_rows_are_found_wherever_a_workbook_has_them(self):
+        book, packed = openpyxl.Workbook(), io.BytesIO()
+        for row in (["Reference", "Note"], ["SO-1001", "a", None, "checked"], ["SO-1002", "b"]):
+            book.active.append(row)
+        book.active.row_dimensions[3].hidden = True
+        codes = book.create_sheet("Codes")
+        for number in range(50):
+            codes.append([f"C{number}", "a code"])
+        book.save(packed)
+        moved = {name.replace("xl/", "book/"): xml.replace(b"xl/", b"book/")
+                 for name, xml in parts_of(packed.getvalue()).items()}
+        for content in (packed.getvalue(), archive(moved)):
+            plan = self.plan(content, "--match", "order=Reference", "--body", "paid")
+            self.assertEqual((plan["count"], plan["problems"]), (2, 0))
+            self.assertEqual(plan["warnings"], ["the plan includes rows that are hidden in the workbook: 1; "
+                                                "to leave them out, delete them"])
+        refusal = self.settle(packed.getvalue(), "--match", "order=Ref").stderr
+        self.assertRegex(refusal, r"(?s)'Sheet', 'Codes'.*--sheet")
+
+    def test_a_row_on_a_second_sheet_must_be_explained_too(self):
+        two = archive({"1.csv": "order,note\nSO-1001,first page\n", "2.csv": "order,note\n#N/A,x\n"})
+        self.assertEqual(self.plan(two, *FREEING)["balance"]["unexplained_rows"][0]["name"], "2.csv!2")
+        self.assertEqual(self.plan(two, *FREEING, "--explained", "2.csv!2")["to_free"], 2)
+
+    def preview(self, content):
+        """Returns the gateway's job, once it has a plan or an error."""
+        upload = {}
+        for offset in range(0, len(content), 500_000):
+            piece = base64.b64encode(content[offset:offset + 500_000]).decode()
+            upload = self.api.post("bulk/uploads", {**upload, "offset": offset, "content": piece}).json()
+        path = "bulk/jobs/" + self.api.post("bulk/jobs", {"action": "settle", "outcome": "happened", "file": {
+            "upload": upload["id"], "match": ["order=1"]}}).json()["id"]
+        return eventually(lambda: (job := self.api.read(path))["state"] != "planning" and job, "the plan")
+
+    def test_a_file_adds_at_most_100_mib_to_a_gateway(self):
+        def long_values(rows, size):
+            return ("SO-1001\n" + "".join(f"{n:0{size}}\n" for n in range(rows))).encode()
+        # Those that fit are just below the limit.
+        for name, content, fits in [("wide", large_workbook(40_000, 16), True),
+                                    ("narrow", large_workbook(71_000, 2), True),
+                                    ("long values", long_values(1_600, 5_000), True),
+                                    ("too many rows", large_workbook(240_000, 16), False),
+                                    ("too much text", b"x" * (32 << 20), False)]:
+            with self.subTest(name):
+                self.gateway.stop()
+                self.start_admin(pay=ORDER_FIELD)
+                before = self.gateway.memory_kib("VmRSS")
+                job = self.preview(content)
+                added = (self.gateway.memory_kib("VmHWM") - before) // 1024
+                print(f"{name}: {added} MiB")
+                self.assertEqual(job["plan"]["count"] if fits else job["error"]["code"], 1 if fits else "too-large")
+                self.assertLessEqual(added, 100)
+
+    def test_a_lack_of_memory_is_not_called_damage(self):
+        (self.folder / "bank").write_bytes(large_workbook(240_000, 16))
+        result = self.run_program("bash", "-c", f'ulimit -d 204800; "{NEBIS}" records settle --from bank --happened '
+                                                "--match order=1 --dry-run")
+        self.assertIn("memory is short", result.stderr)
+
     def test_what_cannot_be_read_is_explained(self):
         good = archive({"a.csv": "order\nSO-1001\n"}, zipfile.ZIP_STORED)
         directory = good.index(b"PK\1\2")
-        workbook = zipfile.ZipFile(io.BytesIO(with_xlsxwriter([["x" * 30_000]])))
-        parts = {name: workbook.read(name) for name in workbook.namelist()}
-
-        def with_sheet(xml):
-            return archive(parts | {"xl/worksheets/sheet1.xml": xml})
+        binary = {name.replace("workbook.xml", "workbook.bin"): xml.replace(b"workbook.xml", b"workbook.bin")
+                  for name, xml in parts_of(with_xlsxwriter([["order"]])).items()}
         for content, text in [
                 (good[:-30], "damaged"), (good.replace(b"1001", b"1002"), "damaged"),
                 (good[:directory + 8] + b"\1" + good[directory + 9:], "password"),
@@ -103,7 +182,9 @@ class Workbooks(AdminTest):
                 (archive({"a.zip": good}), "inside an archive"),
                 (archive({"a.csv": bytes(129 << 20)}), "128 MiB"), (gzip.compress(bytes(33 << 20), 1), "32 MiB"),
                 (archive({f"{n}.csv": "a" for n in range(1001)}), "1000 files"), (archive({}), "empty"),
-                (b"\xd0\xcf\x11\xe0", ".xls"), (b"<html><body><table>", "web page"),
+                (b"\xd0\xcf\x11\xe0", ".xls"), (b"<html><body><table>", "web page"), (archive(binary), ".xlsb"),
+                (with_sheet(f"<a>{'x' * (2 << 20)}</a>"), "1 MiB"),
+                (with_sheet(f"<a b='{'x' * (9 << 20)}'/>"), "damaged"),
                 (with_sheet('<!DOCTYPE a [<!ENTITY b "c">]><a/>'), "damaged"), (with_sheet("<a>" * 1000), "damaged"),
                 (with_sheet("<a>" + '<row><c t="s"><v>0</v></c></row>' * 2000 + "</a>"), "32 MiB")]:
             with self.subTest(text):

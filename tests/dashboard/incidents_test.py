@@ -49,7 +49,7 @@ class Incidents(PageTest):
         self.confirm("bank statement")
 
         self.find(".result", "Done: 500 of 500")
-        self.assertRegex(self.text("dialog tbody"), r"^\s*505\s+SO-9\s")
+        self.assertRegex(self.text("dialog .problem-rows tbody"), r"^\s*505\s+SO-9\s")
         self.assertEqual([(row["line"], row["value"]) for row in self.export("nebis-problems.csv", "Download")],
                          [("505", "SO-9")])
         self.click("dialog button", "Close")

@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 """The runbook for a crash, on the page."""
+import datetime
+import json
 import re
 
 from page_support import ENTER, ORDER_FIELD, PageTest, eventually, main
 
 # isort: split
-from crashed_shop import DOUBTFUL, FREED, PAYMENTS, SETTLED, CrashedShop, order_of, runbook
+from crashed_shop import DOUBTFUL, EARLIER, FREED, PAYMENTS, SETTLED, CrashedShop, order_of, runbook
 
 
 class Runbook(CrashedShop, PageTest):
@@ -20,6 +22,33 @@ class Runbook(CrashedShop, PageTest):
         self.browser.call("POST", f"/element/{option}/click", {})
         self.paste("[name=matchWhat]:invalid", field)
 
+    def preview_freeing(self, name, labels):
+        """Follows the runbook up to the plan that frees records."""
+        self.find("button", labels[0])
+        self.upload((self.folder / name).read_bytes())
+        eventually(lambda: "Reference" in self.text("[name=matchColumn]"), "the columns")
+        self.match(0, "Reference", "order")
+        self.match(1, "Amount", "amount")
+        self.click("dialog label", labels[1])
+        self.choose("outcomeColumn", "State")
+        for field, text in [("happened", "PAID"), ("did-not-happen", "VOID"), ("skip", "PENDING"), ("status", "201"),
+                            ("body", '{"order": "{{order}}", "charge": "{{Charge}}"}')]:
+            self.paste(f"dialog [name={field}]", text)
+        self.click("dialog button", labels[2])
+        self.find(".preview", "local time")
+        self.click("dialog label", labels[3])
+        self.find(".preview .notice", "the time that the file covers is not stated")
+        self.enter_end_of_file()
+        self.paste("[name=bookingDelay]", "5m")
+        self.click("dialog button", labels[4])
+        self.find(".preview", "Created before")
+
+    def enter_end_of_file(self):
+        """The keys for a time field depend on the browser's language."""
+        self.browser.script("""const field = document.querySelector("dialog [name=to]");
+            field.value = arguments[0];
+            field.dispatchEvent(new Event("input"));""", datetime.datetime.now().isoformat(timespec="seconds"))
+
     def test_the_runbook_pays_nothing_twice(self):
         self.crash()
         self.api = self.start_dashboard()
@@ -28,28 +57,27 @@ class Runbook(CrashedShop, PageTest):
         self.visit()
         self.find(".tile.warning", "500")
         self.find(".tile", "no open attempt")
+        self.find("td .to-settle", "500")
         self.click(".tile.warning")
         self.find("td", "The instance stopped or lost its lease")
         self.choose("operation", "pay")
         self.choose("time", "1h")
 
         labels = re.findall(r"\*\*([^*]+)\*\*", runbook().split("On the page")[1])
-        self.assertEqual(labels, ["Settle from a file", "Depends on a column", "Preview", "The file is complete"])
-        self.find("button", labels[0])
-        self.upload((self.folder / "bank.xlsx").read_bytes())
-        eventually(lambda: "Reference" in self.text("[name=matchColumn]"), "the columns")
-        self.match(0, "Reference", "order")
-        self.match(1, "Amount", "amount")
-        self.click("dialog label", labels[1])
-        self.choose("outcomeColumn", "State")
-        for name, text in [("happened", "PAID"), ("did-not-happen", "VOID"), ("skip", "PENDING"), ("status", "201"),
-                           ("body", '{"order": "{{order}}", "charge": "{{Charge}}"}')]:
-            self.paste(f"dialog [name={name}]", text)
-        self.click("dialog button", labels[2])
-        self.find(".preview", "local time")
+        self.assertEqual(labels, ["Settle from a file", "Depends on a column", "Preview", "The file is complete",
+                                  "Check again"])
+        for name, reason in (("lagging.xlsx", "500 records not freed: no row is as late as the attempt"),
+                             ("rounded.xlsx", "the file lacks 5 of 5 payments")):
+            self.preview_freeing(name, labels)
+            self.find(".preview .notice", reason)
+            self.assertEqual(self.count("dialog [type=submit]"), 0)
+            self.click("dialog button", "Back")
+            self.click("dialog button", "Cancel")
+        self.preview_freeing("bank.xlsx", labels)
+        self.assertRegex(self.text(".sides"), r"Succeeded, in the file\s+5\s+\d+\.50")
         self.assertEqual(re.findall(r"\d+", self.text(".groups")), [str(SETTLED), str(DOUBTFUL), str(FREED)])
-        self.assertEqual(len({row["record_id"] for row in self.export("nebis-plan.csv", "Download")} - {""}), PAYMENTS)
-        self.click("dialog label", labels[3])
+        exported = {row["record_id"] for row in self.export("nebis-plan.csv", "Download")} - {""}
+        self.assertEqual(len(exported), PAYMENTS + len(EARLIER))
         self.find("[name=toFree]")
         self.paste("[name=count]", str(SETTLED))
         self.confirm("crash; bank statement")
@@ -60,7 +88,7 @@ class Runbook(CrashedShop, PageTest):
         eventually(lambda: self.count("tbody tr") == DOUBTFUL, "the doubtful records")
 
         self.go("records")
-        self.find(".chips button.good", "440")
+        self.find(".chips button.good", "445")
         self.find(".chips button.info", str(DOUBTFUL))
         self.go("audit")
         self.assertEqual(self.count("tbody tr"), 1)
@@ -70,6 +98,30 @@ class Runbook(CrashedShop, PageTest):
 
         self.launch("--config", "nebis.yaml")
         self.retry_all()
+
+    def test_the_operator_states_the_unit_and_explains_a_row(self):
+        self.start_admin(pay={"business_fields": {"order": "#body.order", "amount": "#body.amount"}})
+        self.answer(504)
+        for order, cents in (("SO-1001", 1250), ("SO-1002", 700)):
+            self.pay(order, json.dumps({"order": order, "amount": cents}).encode())
+        self.let_minutes_pass(10)
+        self.visit("unknown?from=1h")
+        self.upload(b"Reference,Amount\nSO-1001,12.50 DR\nrent,7.00 DR\n")
+        eventually(lambda: "Reference" in self.text("[name=matchColumn]"), "the columns")
+        self.match(0, "Reference", "order")
+        self.match(1, "Amount", "amount")
+        self.click("dialog label", "Happened")
+        self.click("dialog button", "Preview")
+        self.click(".notice button", "Compare them that way")
+        self.find(".groups", "Settled by a row: 1")
+        self.click("dialog label", "The file is complete")
+        self.click(".balance-items button", "Mark as explained")
+        self.find(".sides", "Marked as explained")
+        self.enter_end_of_file()
+        self.click("dialog button", "Check again")
+        self.find(".preview", "Created before")
+        self.click(".notice button", "no payment is missing")
+        self.find(".preview", "Type 1 to free")
 
     def test_an_abandoned_record_is_settled_by_itself(self):
         self.start_admin(pay=ORDER_FIELD | {"lock_expire_millis": 1000})

@@ -27,11 +27,18 @@ void add_settle_flags(CLI::App& command, ActionFlags& flags) {
         ->type_name("VALUE=OUTCOME")
         ->allow_extra_args(false);
 
+    command.option_defaults()->group("Records without a row");
     auto* const freeing = command.add_flag("--free-unmentioned", flags.free_unmentioned,
-                                           "What the file does not mention anywhere did not happen");
+                                           "Free them if the file adds up; needs --since and --until");
     command
         .add_option("--confirm-free", flags.confirm_free, "Free without asking if that is exactly this many records")
         ->needs(freeing);
+    command.add_option("--booking-delay", flags.booking_delay, "How late a payment may be booked (default: 1m)")
+        ->type_name("TIME");
+    command.add_option("--explained", flags.explained, "Lines and record ids that you have checked: 12,40-45,ID")
+        ->type_name("LIST")
+        ->allow_extra_args(false);
+    command.add_flag("--complete", flags.complete, "The file is complete, although no row shows that")->needs(freeing);
 
     command.option_defaults()->group("Response");
     ResponseFlags& response = flags.response;
@@ -58,9 +65,11 @@ Result<void> check_action_flags(bulk::Verb verb, const ActionFlags& flags) {
     if (flags.version && flags.ids.size() != 1) return bad_action_flags("--version needs exactly one record id");
     if (!flags.dry_run && CLI::detail::trim_copy(flags.reason).empty())
         return bad_action_flags("--reason is required for the audit log");
+    const bool describes_balance =
+        flags.booking_delay || !flags.explained.empty() || !flags.amount_unit.empty() || !flags.amount_sign.empty();
     if (!flags.from &&
         !(flags.match.empty() && flags.meanings.empty() && flags.outcome_column.empty() && flags.encoding.empty() &&
-          flags.delimiter.empty() && flags.sheet.empty() && !flags.free_unmentioned))
+          flags.delimiter.empty() && flags.sheet.empty() && !flags.free_unmentioned && !describes_balance))
         return bad_action_flags("the flags that describe a file need --from FILE");
     const bool one_outcome = flags.happened || flags.refused || flags.did_not_happen;
     if (verb == bulk::Verb::settle && !one_outcome && !flags.from)
@@ -100,6 +109,8 @@ Result<bulk::File> file_of(const ActionFlags& flags) {
     if (!bytes) return std::move(bytes).error();
     bulk::File file{*std::move(bytes), flags.match,  flags.outcome_column, {},
                     flags.encoding,    delimiter[0], flags.sheet};
+    file.amount_unit = flags.amount_unit;
+    file.negative_amounts = flags.amount_sign == "negative";
     for (const std::string& meanings : flags.meanings) {
         // A value may contain a comma, and an outcome cannot.
         for (std::string_view rest = meanings; !rest.empty();) {
@@ -142,7 +153,10 @@ void add_action_flags(CLI::App& command, bulk::Verb verb, ActionFlags& flags) {
     command.add_option("--match", flags.match, "WHAT is id, key, caller or a business field (default: detected)")
         ->type_name("WHAT=COLUMN")
         ->allow_extra_args(false);
-    command.add_option("--sheet", flags.sheet, "A workbook's sheet, or a file in an archive (default: the largest)");
+    command.add_option("--amount-unit", flags.amount_unit, "0.01 if the records have cents and the file has not");
+    command.add_option("--amount-sign", flags.amount_sign, "That of a payment in the file (default: positive)")
+        ->check(CLI::IsMember({"positive", "negative"}));
+    command.add_option("--sheet", flags.sheet, "A workbook's sheet, or a file in an archive (default: detected)");
     command.add_option("--encoding", flags.encoding, "Such as GBK or SHIFT_JIS (default: detected)");
     command.add_option("--delimiter", flags.delimiter, "One character, or 'tab' (default: detected)");
     if (verb == bulk::Verb::settle) add_settle_flags(command, flags);
@@ -158,7 +172,14 @@ Result<bulk::Request> request_of(bulk::Verb verb, const ActionFlags& flags) {
                           .response = *std::move(response),
                           .refusal = {flags.refusal.status, flags.refusal.body, {}},
                           .again = flags.again,
-                          .free_unmentioned = flags.free_unmentioned};
+                          .free_unmentioned = flags.free_unmentioned,
+                          .complete = flags.complete,
+                          .explained = flags.explained};
+    if (flags.booking_delay) {
+        const auto delay = bulk::parse_booking_delay(*flags.booking_delay);
+        if (!delay) return delay.error();
+        request.booking_delay = *delay;
+    }
     if (!flags.exception_type.empty()) {
         auto type = exception_type_header(flags.exception_type);
         if (!type) return std::move(type).error();

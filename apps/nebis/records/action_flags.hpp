@@ -25,12 +25,13 @@ struct ActionFlags : OperatorFlags {
     FilterFlags filter;  ///< with ids, its status is the one that the operator saw
     std::optional<std::uint64_t> version;
     std::optional<std::string> from;
-    std::vector<std::string> match, meanings;
-    std::string outcome_column, encoding, delimiter, sheet, reason, exception_type;
+    std::vector<std::string> match, meanings, explained;
+    std::string outcome_column, encoding, delimiter, sheet, reason, exception_type, amount_unit, amount_sign;
+    std::optional<std::string> booking_delay;
     ResponseFlags response, refusal;
     std::optional<std::size_t> confirm, confirm_free;
     bool happened = false, refused = false, did_not_happen = false;
-    bool all = false, again = false, yes = false, dry_run = false, free_unmentioned = false;
+    bool all = false, again = false, yes = false, dry_run = false, free_unmentioned = false, complete = false;
 
     /// False if standard input is no terminal, or has been read as a file.
     bool can_ask() const;

@@ -88,12 +88,14 @@ ExitCode report_plan_error(const Error& error) {
     if (error.kind() != ErrorKind::rejected_input) return report(error);
     print_note("nebis: " + error.text());
     if (error.code() == "column-needed")
-        print_note("Columns are chosen with --match WHAT=COLUMN and, for `settle`, --outcome-column COLUMN.");
+        print_note(
+            "Columns are chosen with --match WHAT=COLUMN and, for `settle`, --outcome-column COLUMN; a sheet with "
+            "--sheet.");
     return ExitCode::usage;
 }
 
 ExitCode exit_code_of_plan(const bulk::Plan& plan) {
-    if (plan.problems > 0) return ExitCode::refused;
+    if (plan.problems > 0 || (plan.balance && !plan.balance->holds.empty())) return ExitCode::refused;
     // A purge leaves no record to match when it is repeated. A bank's file has other rows too.
     const bool missing = plan.unmatched > 0 && (!plan.file || plan.count + plan.unchanged == 0);
     return missing && plan.verb != bulk::Verb::purge ? ExitCode::failed : ExitCode::done;

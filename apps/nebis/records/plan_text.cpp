@@ -5,6 +5,7 @@
 #include "terminal.hpp"
 
 #include <algorithm>
+#include <map>
 #include <span>
 
 namespace nebis::app {
@@ -64,6 +65,67 @@ void print_group(std::FILE* out, const char* title, const std::vector<bulk::Row>
     if (rows.size() > limit) std::fprintf(out, "  and %zu more; -o json lists all\n", rows.size() - limit);
 }
 
+void print_total(std::FILE* out, const bulk::Balance::Total& total, const char* what) {
+    if (total.count > 0) std::fprintf(out, "%7zu  %14s  %s\n", total.count, total.sum.c_str(), what);
+}
+
+void print_sides(std::FILE* out, const bulk::Balance& balance) {
+    std::fputs("\nRows of the file (count, sum):\n", out);
+    print_total(out, balance.matched, "belong to a record");
+    print_total(out, balance.unpaid, "are no payment");
+    print_total(out, balance.foreign, "have no record, and fit no unknown outcome");
+    print_total(out, balance.explained, "are marked as explained");
+    print_total(out, balance.unexplained, "are unexplained");
+    std::fputs("Records (count, sum):\n", out);
+    print_total(out, balance.succeeded_listed, "succeeded, and are in the file");
+    print_total(out, balance.succeeded_missing, "succeeded, but are not in the file");
+    print_total(out, balance.unknown_listed, "are unknown, and in the file");
+    print_total(out, balance.unknown_unlisted, "are unknown, and have no row");
+}
+
+void print_items(std::FILE* out, const char* kind, const std::vector<bulk::Balance::Item>& items, std::size_t count) {
+    constexpr std::size_t limit = 10;
+    for (const auto& item : std::span(items).first(std::min(items.size(), limit)))
+        std::fprintf(out, "      %s %s\n", kind,
+                     escaped(item.name + "  " + item.value.substr(0, 100) + "  " + item.amount).c_str());
+    if (count > limit) std::fprintf(out, "      and %zu more; -o json lists them\n", count - limit);
+}
+
+void print_holds(std::FILE* out, const bulk::Balance& balance) {
+    const std::map<std::string_view, const char*> flags{{"unexplained-row", "--match amount=COLUMN, --explained LINES"},
+                                                        {"cut-off", "--explained LINE"},
+                                                        {"missing-payments", "--explained IDS"},
+                                                        {"no-range", "--since, --until"},
+                                                        {"after-file", "--until, --booking-delay"}};
+    if (!balance.holds.empty()) std::fputs("\nNot freed:\n", out);
+    for (const bulk::Balance::Hold& hold : balance.holds) {
+        const auto flag = flags.find(hold.code);
+        std::fprintf(out, "  %s: %s\n", number_of(hold.records, "record").c_str(), hold.message.c_str());
+        if (hold.code == "unexplained-row")
+            print_items(out, "line", balance.unexplained_rows, balance.unexplained.count);
+        if (hold.code == "missing-payments")
+            print_items(out, "record", balance.missing_records, balance.succeeded_missing.count);
+        std::fprintf(out, "    To go on, %s (%s).\n", hold.remedy.c_str(),
+                     flag == flags.end() ? "--complete" : flag->second);
+    }
+}
+
+void print_balance_advice(std::FILE* out, const bulk::Plan& plan, const bulk::Balance& balance) {
+    print_holds(out, balance);
+    if (!balance.suggested_unit.empty())
+        std::fprintf(out, "The amounts agree in another unit or sign: pass --amount-unit %s --amount-sign %s.\n",
+                     balance.suggested_unit.c_str(), balance.suggested_negative ? "negative" : "positive");
+    const auto is_withheld = [](const bulk::Row& row) { return row.code == "unexplained-row"; };
+    if (balance.holds.empty() && std::ranges::any_of(plan.rows, is_withheld))
+        std::fputs("If a line is somebody else's payment, say so with --explained LINES.\n", out);
+    if (plan.to_free == 0) return;
+    std::fprintf(out, "Freeing assumes that a payment is booked within %s after its attempt (--booking-delay).\n",
+                 short_duration(balance.booking_delay).c_str());
+    if (balance.succeeded_listed.count == 0)
+        std::fputs(
+            "No finished payment can test this file. With the number to free, you confirm that it is complete.\n", out);
+}
+
 }  // namespace
 
 void print_bulk_plan(std::FILE* out, const bulk::Plan& plan) {
@@ -79,6 +141,7 @@ void print_bulk_plan(std::FILE* out, const bulk::Plan& plan) {
     print_count(out, plan.unmatched, "without a matching record");
     print_count(out, plan.problems, "left alone because of a problem");
     print_groups(out, plan);
+    if (plan.balance) print_sides(out, *plan.balance);
     if (plan.examples.empty()) print_listed(out, "Records", plan.rows, RowState::ready, 5);
     for (const auto& [row, response] : plan.examples) {
         if (response.tombstone) continue;
@@ -92,8 +155,10 @@ void print_bulk_plan(std::FILE* out, const bulk::Plan& plan) {
     print_listed(out, "Problems", plan.rows, RowState::problem, 20);
     print_group(out, "Doubtful records", plan.doubtful, 20);
     print_group(out, "Not mentioned", plan.unmentioned, 5);
+    if (plan.balance) print_balance_advice(out, plan, *plan.balance);
     if (plan.verb == bulk::Verb::settle && plan.to_free < plan.unmentioned.size())
-        std::fputs("If the file is complete, --free-unmentioned lets their retries run.\n", out);
+        std::fputs("If the file is complete, --free-unmentioned with --since and --until lets their retries run.\n",
+                   out);
     const auto has = [&](const char* code) { return std::ranges::count(plan.rows, code, &bulk::Row::code) > 0; };
     if (has("bad-outcome")) std::fputs("Say what a value means with --map VALUE=OUTCOME.\n", out);
     if (has("handled-before"))

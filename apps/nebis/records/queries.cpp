@@ -51,6 +51,29 @@ void note_abandoned(const Admin& admin, RecordFilter filter) {
                    " must be settled, because the lease has ended; --unsettled lists all that need a decision");
 }
 
+/// Says which time a statement must cover to settle all records of the filter.
+void note_attempt_times(const Admin& admin, RecordFilter filter) {
+    constexpr std::size_t max_counted = 100'000;
+    filter.cursor.clear();
+    filter.limit = 1'000;
+    std::size_t count = 0;
+    StoreMillis first = INT64_MAX, last = 0;
+    do {
+        auto page = admin.list(filter);
+        if (!page) return print_note("note: the records could not be counted: " + page.error().text());
+        for (const RecordView& view : page->records) {
+            first = std::min(first, view.record.create_time);
+            last = std::max({last, view.record.create_time, view.record.lease_expire_time});
+        }
+        count += page->records.size();
+        filter.cursor = std::move(page->next);
+    } while (!filter.cursor.empty() && count < max_counted);
+    if (count == 0) return;
+    print_note((filter.cursor.empty() ? "" : "more than ") + number_of(count, "record") + " to settle");
+    print_note("the first attempt began at " + in_utc_and_local_time(first));
+    print_note("the last attempt ended at  " + in_utc_and_local_time(last));
+}
+
 ExitCode list_records(const Admin& admin, const ListFlags& flags) {
     auto filter = filter_of(flags.filter);
     if (!filter) return report(filter.error());
@@ -86,6 +109,7 @@ ExitCode list_records(const Admin& admin, const ListFlags& flags) {
     if (!flags.json && listed == 0) print_note("no records match");
     if (!filter->cursor.empty()) print_note("there are more records; pass --limit or --all");
     note_abandoned(admin, *filter);
+    if (flags.unsettled && !flags.json && !csv) note_attempt_times(admin, *filter);
     return ExitCode::done;
 }
 

@@ -36,6 +36,46 @@ export interface RecordGroup {
   rows: Row[];
 }
 
+export interface Total {
+  count: number;
+  /** Empty if no amounts are compared. */
+  sum: string;
+}
+
+export interface BalanceItem {
+  /** The line or the record id, by which it is marked as explained. */
+  name: string;
+  value: string;
+  amount: string;
+}
+
+export interface Hold {
+  code:
+    | "unexplained-row"
+    | "cut-off"
+    | "missing-payments"
+    | "not-checked"
+    | "no-range"
+    | "after-file"
+    | "no-late-row"
+    | "no-early-row";
+  records: number;
+  message: string;
+}
+
+export const fileTotals = ["matched", "unpaid", "foreign", "explained", "unexplained"] as const;
+export const recordTotals = ["succeeded_listed", "succeeded_missing", "unknown_listed", "unknown_unlisted"] as const;
+export type TotalName = (typeof fileTotals)[number] | (typeof recordTotals)[number];
+
+export interface Balance extends Record<TotalName, Total> {
+  unexplained_rows: BalanceItem[];
+  missing_records: BalanceItem[];
+  holds: Hold[];
+  booking_delay_millis: number;
+  suggested_unit: string;
+  suggested_negative: boolean;
+}
+
 export interface Plan {
   verb: Verb;
   count: number;
@@ -52,6 +92,7 @@ export interface Plan {
   from: string | null;
   to: string | null;
   file: FileInfo | null;
+  balance: Balance | null;
   warnings: string[];
   examples: Example[];
   rows: Row[];

@@ -8,8 +8,8 @@ import { Text } from "../components/Text";
 import { t } from "../i18n";
 import { count, duration } from "../lib/format";
 import { BulkForm } from "./BulkForm";
-import { type BulkTask, newDraft, requestOf } from "./draft";
-import { type PlanOptions, Preview } from "./Preview";
+import { type BulkTask, type Draft, newDraft, type PlanOptions, requestOf } from "./draft";
+import { Preview } from "./Preview";
 import { Problems, Tally } from "./Report";
 import { rememberedJob, useJob } from "./useJob";
 
@@ -110,9 +110,11 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
   const hasForm = task && (task.file !== undefined || task.verb === "settle");
   const applying = job?.state === "applying";
   const [options, setOptions] = useState<PlanOptions>({});
-  function preview(chosen: PlanOptions) {
+  function preview(chosen: PlanOptions, changes: Partial<Draft> = {}) {
+    const changed = { ...draft, ...changes };
     setOptions(chosen);
-    if (task) plan({ ...requestOf(task, draft), ...chosen });
+    setDraft(changed);
+    if (task) plan(requestOf(task, changed, chosen));
   }
   useLayoutEffect(() => {
     if (!hasForm) preview({});
@@ -141,7 +143,8 @@ export function BulkDialog({ task, onClose }: { task?: BulkTask; onClose: () => 
           plan={job.plan}
           busy={sending}
           onApply={confirm}
-          onReplan={task && ((changes) => preview({ ...options, ...changes }))}
+          options={options}
+          onReplan={task && ((chosen, changes) => preview({ ...options, ...chosen }, changes))}
           onBack={back}
         >
           {job.plan.verb === "purge" && task && hasOpenRecords(task) && <Notice tone="bad">{t.bulk.openRisk}</Notice>}

@@ -7,7 +7,7 @@ import { ErrorNotice } from "../components/States";
 import { Prose } from "../components/Text";
 import { t } from "../i18n";
 import { type BulkTask, columnNames, type DraftProps, type Upload } from "./draft";
-import { ColumnField, MatchFields, OutcomeColumnFields } from "./FileFields";
+import { AmountFields, ColumnField, MatchFields, OutcomeColumnFields } from "./FileFields";
 
 /** `columns` are those of the file, if there is one. */
 function SettleFields({ draft, change, columns }: DraftProps & { columns?: string[] }) {
@@ -60,6 +60,7 @@ function FileForm({ file, draft, change }: DraftProps & { file: Upload }) {
         />
       )}
       <MatchFields {...fields} />
+      <AmountFields {...fields} />
       <Choice
         name="verb"
         legend={t.audit.action}

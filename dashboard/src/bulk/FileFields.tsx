@@ -79,6 +79,28 @@ export function MatchFields({ draft: { match, encoding }, change, columns }: Dra
   );
 }
 
+export function AmountFields({ draft, change }: DraftProps) {
+  const fields = [
+    ["amountUnit", t.bulk.amountUnits],
+    ["amountSign", t.bulk.amountSigns],
+  ] as const;
+  if (draft.match.filter(({ column }) => column).length < 2) return null;
+  return (
+    <div class="field-pairs">
+      {fields.map(([name, options]) => (
+        <label class="field">
+          <span>{t.bulk[name]}</span>
+          <select name={name} value={draft[name]} onChange={(event) => change({ [name]: event.currentTarget.value })}>
+            {options.map(([value, text]) => (
+              <option value={value}>{text}</option>
+            ))}
+          </select>
+        </label>
+      ))}
+    </div>
+  );
+}
+
 export function OutcomeColumnFields({ draft, change, columns }: DraftProps & { columns: string[] }) {
   const pairs = valueMeanings(draft);
   const conflicts = (meaning: string) =>

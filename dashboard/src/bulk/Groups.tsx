@@ -19,8 +19,14 @@ export function TimeRange({ plan }: { plan: Plan }) {
   );
 }
 
+interface GroupsProps {
+  plan: Plan;
+  freeing?: boolean;
+  onFree?: (free: boolean) => void;
+}
+
 /** What becomes of the unknown outcomes that no row settles. */
-export function Groups({ plan, onFree }: { plan: Plan; onFree?: (free: boolean) => void }) {
+export function Groups({ plan, freeing = false, onFree }: GroupsProps) {
   const { doubtful, unmentioned } = plan;
   if (doubtful.count + unmentioned.count === 0) return null;
   return (
@@ -29,12 +35,12 @@ export function Groups({ plan, onFree }: { plan: Plan; onFree?: (free: boolean) 
       <li>{t.bulk.groups.doubtful(count(doubtful.count))}</li>
       <li>
         {t.bulk.groups.unmentioned(count(unmentioned.count))}
-        {onFree && plan.verb === "settle" && unmentioned.count > 0 && (
+        {onFree && plan.verb === "settle" && (freeing || unmentioned.count > 0) && (
           <label class="inline-field">
             <input
               type="checkbox"
               name="free"
-              checked={plan.to_free > 0}
+              checked={freeing}
               onChange={(event) => onFree(event.currentTarget.checked)}
             />
             {t.bulk.free}

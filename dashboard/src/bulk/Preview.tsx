@@ -6,6 +6,8 @@ import { Notice } from "../components/States";
 import { Text } from "../components/Text";
 import { t, translated } from "../i18n";
 import { count } from "../lib/format";
+import { AmountAdvice, Coverage, Holds, type Replan, Sides } from "./Balance";
+import type { PlanOptions } from "./draft";
 import { Groups, TimeRange } from "./Groups";
 import { Problems, Tally } from "./Report";
 
@@ -44,27 +46,22 @@ function CountField({ name, label, expected }: { name: string; label: string; ex
   );
 }
 
-export interface PlanOptions {
-  /** Includes the records that an operator has handled before. */
-  again?: boolean;
-  free_unmentioned?: boolean;
-}
-
 interface PreviewProps {
   job: Job;
   plan: Plan;
   busy: boolean;
   onApply: (reason: string) => void;
-  onReplan?: (changes: PlanOptions) => void;
+  options: PlanOptions;
+  onReplan?: Replan;
   onBack: () => void;
   /** Why the confirmation failed. */
   children: ComponentChildren;
 }
 
 /** The result of the dry run. An action that lets requests run again needs the count to be typed. */
-export function Preview({ job, plan, busy, onApply, onReplan, onBack, children }: PreviewProps) {
+export function Preview({ job, plan, busy, options, onApply, onReplan, onBack, children }: PreviewProps) {
   const [reason, setReason] = useState("");
-  const { verb, file, happened, refused, did_not_happen, unchanged, unmatched, problems, to_free } = plan;
+  const { verb, file, balance, happened, refused, did_not_happen, unchanged, unmatched, problems, to_free } = plan;
   const total = plan.count + to_free;
   const risky = verb === "purge" || did_not_happen + to_free > 0;
   return (
@@ -96,7 +93,21 @@ export function Preview({ job, plan, busy, onApply, onReplan, onBack, children }
           problems,
         }}
       />
-      <Groups plan={plan} onFree={onReplan && ((free_unmentioned) => onReplan({ free_unmentioned }))} />
+      {balance && <Sides balance={balance} />}
+      {balance && onReplan && <AmountAdvice balance={balance} onReplan={onReplan} />}
+      <Groups
+        plan={plan}
+        freeing={options.free_unmentioned}
+        onFree={onReplan && ((free_unmentioned) => onReplan({ free_unmentioned, complete: false }))}
+      />
+      {balance &&
+        onReplan &&
+        (options.free_unmentioned || plan.rows.some(({ code }) => code === "unexplained-row")) && (
+          <>
+            <Coverage plan={plan} options={options} onReplan={onReplan} />
+            <Holds balance={balance} options={options} onReplan={onReplan} />
+          </>
+        )}
       {plan.warnings.map((warning) => (
         <Notice tone="warning">
           <Text value={translated(warning)} />
@@ -114,6 +125,7 @@ export function Preview({ job, plan, busy, onApply, onReplan, onBack, children }
       {total > 0 && (
         <>
           {risky && <Notice tone="warning">{verb === "purge" ? t.bulk.purgeRisk : t.bulk.retryRisk}</Notice>}
+          {to_free > 0 && balance?.succeeded_listed.count === 0 && <small>{t.bulk.untested}</small>}
           <div class="field-pairs">
             <ReasonField value={reason} focused={false} onChange={setReason} />
             {risky && plan.count > 0 && (

@@ -30,9 +30,25 @@ export interface Draft {
   encoding: string;
   sheet: string;
   match: { column: string; what: string }[];
+  /** What 1 in a record's amount is in the file; empty if they are the same. */
+  amountUnit: string;
+  amountSign: string;
   outcomeColumn: string;
   /** The values of the outcome column, separated by commas. */
   values: Partial<Record<(typeof meanings)[number], string>>;
+}
+
+/** What the operator changes in the preview. */
+export interface PlanOptions {
+  /** Includes the records that an operator has handled before. */
+  again?: boolean;
+  free_unmentioned?: boolean;
+  complete?: boolean;
+  booking_delay?: string;
+  /** Lists of lines and record ids, separated by semicolons. */
+  explained?: string;
+  /** The time that the file covers. It replaces that of the filter. */
+  range?: { from?: string; to?: string };
 }
 
 export interface DraftProps {
@@ -47,6 +63,8 @@ export const newDraft = (verb: Verb): Draft => ({
   encoding: "",
   sheet: "",
   match: [{ column: "", what: "" }],
+  amountUnit: "",
+  amountSign: "",
   outcomeColumn: "",
   values: {},
 });
@@ -73,7 +91,12 @@ const template = ({ status, body, contentType }: ResponseDraft) => ({
 });
 
 /** Leaves out what was typed into fields that a later choice has hidden. */
-export function requestOf({ records, filter, file }: BulkTask, draft: Draft) {
+export function requestOf(
+  { records, filter, file }: BulkTask,
+  draft: Draft,
+  { range, explained, ...options }: PlanOptions,
+) {
+  const comparesAmounts = draft.match.filter(({ column }) => column).length > 1;
   const outcome = draft.verb === "settle" ? draft.outcome : undefined;
   const settlement =
     outcome === "column"
@@ -88,17 +111,23 @@ export function requestOf({ records, filter, file }: BulkTask, draft: Draft) {
   return {
     action: draft.verb,
     records: records?.map(({ id, version, status }) => ({ id, version, status })),
-    filter,
+    filter: range ? { ...filter, ...range } : filter,
+    explained: explained?.split(";").map((list) => list.trim()),
     file: file && {
       upload: file.id,
       sheet: draft.sheet,
       encoding: draft.encoding,
       match: draft.match.filter(({ column }) => column).map(({ column, what }) => `${what.trim()}=${column}`),
+      ...(comparesAmounts && {
+        amount_unit: draft.amountUnit || undefined,
+        amount_sign: draft.amountSign || undefined,
+      }),
       ...(outcome === "column" && {
         outcome_column: draft.outcomeColumn,
         outcomes: Object.fromEntries(valueMeanings(draft)),
       }),
     },
     ...settlement,
+    ...options,
   };
 }

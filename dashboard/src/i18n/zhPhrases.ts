@@ -46,7 +46,20 @@ export const zhPhrases: [RegExp, string][] = [
   [/^line (\d+) gives this record another .*/, "第 $1 行给出了不同的结果或应答"],
   [/^line (\d+) of ('.*') (?:mentions|may be about) ('.*'); .*/, "$2 的第 $1 行可能涉及 $3。请查看该行，再单独裁定"],
 
+  // Why a record is not freed
+  [/^line (\d+) may be its payment$/, "第 $1 行可能是它的付款"],
+  [/^line (\d+) of ('.*') may be its payment$/, "$2 的第 $1 行可能是它的付款"],
+  [/^a row without a record may be the payment$/, "没有对应记录的行可能就是这笔付款"],
+  [/^the file seems to be cut off in line (\d+)$/, "文件似乎在第 $1 行被截断"],
+  [/^the file lacks (\d+) of (\d+) payments .*/, "已知成功的 $2 笔付款中，文件缺少 $1 笔"],
+  [/^the time range has too many finished .*/, "该时间范围内已完成的记录太多，无法检验文件"],
+  [/^the time that the file covers is not stated$/, "没有说明文件涵盖的时间"],
+  [/^the payment may have been booked after .*/, "付款可能在文件的结束时间之后才入账"],
+  [/^no row is as late as .*/, "没有任何一行晚于这次执行，导出可能滞后"],
+  [/^no row is as early as .*/, "没有任何一行早于这次执行，文件可能缺页"],
+
   // Warnings of a plan
+  [/^the plan includes rows that are hidden .*: (\d+); .*/, "计划包含工作簿中隐藏的 $1 行；如需排除，请删除这些行"],
   [
     /^a purged request runs all its steps .*/,
     "被清除的请求会用新的键重新执行所有步骤，其他系统无法把它们当作重复而丢弃",
@@ -73,6 +86,9 @@ export const zhPhrases: [RegExp, string][] = [
   [/^export a shorter time range$/, "请导出更短的时间范围"],
   [/^the file cannot be complete for both ('.*') and ('.*')$/, "文件不可能同时涵盖 $1 和 $2"],
   [/^filter by the operation that it covers$/, "请按文件所涵盖的操作筛选"],
-  [/^no row names a record, so .*/, "没有任何一行对应记录，文件可能属于其他日期或账户"],
-  [/^check the file and the matched column; .*/, "请检查文件和用于匹配的列；不能凭它释放任何记录"],
+  [/^the file is a binary \.xlsb workbook$/, "这是二进制的 .xlsb 工作簿"],
+  [/^the file needs more memory than this server can spare$/, "该文件所需的内存超出了本服务器的余量"],
+  [/^use `nebis records` or .*/, "请改用 nebis records 或 nebis dashboard，或减少导出的列、缩短时间范围"],
+  [/^memory is short$/, "内存不足"],
+  [/^give the process more memory, .*/, "请为进程分配更多内存，或缩短时间范围"],
 ];

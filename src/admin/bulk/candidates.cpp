@@ -7,6 +7,7 @@
 #include "runtime/reporting/record_notes.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <unordered_set>
 #include <utility>
 
@@ -30,7 +31,7 @@ void Candidates::add(RecordView view, const Keep& keep) {
     ++seen_;
     for (const Header& field : view.fields)
         if (std::ranges::count(fields_, field.name) == 0) fields_.push_back(field.name);
-    if (by_id_.contains(view.id) || (keep && !keep(view))) return;
+    if ((keep && !keep(view)) || by_id_.contains(view.id)) return;
     view.record.response.reset();
     std::string().swap(view.record.request_body);
     const RecordView& kept = records_.emplace_back(std::move(view));
@@ -49,6 +50,20 @@ Result<bool> Candidates::scan(RecordFilter filter, const Keep& keep, const std::
         filter.cursor = std::move(page->next);
     } while (!filter.cursor.empty() && !(enough && enough()));
     return filter.cursor.empty();
+}
+
+Result<bool> Candidates::scan_newest(RecordFilter filter, const Keep& keep) {
+    constexpr std::chrono::seconds max_time{15};
+    filter.oldest_first = false;
+    const std::size_t before = seen_;
+    const auto until = std::chrono::steady_clock::now() + max_time;
+    return scan(std::move(filter), keep,
+                [&] { return seen_ - before >= max_records || std::chrono::steady_clock::now() >= until; });
+}
+
+Result<bool> Candidates::scan_finished(RecordFilter filter, const Keep& keep) {
+    filter.statuses = {RecordStatus::success, RecordStatus::rejected, RecordStatus::fail, RecordStatus::marked};
+    return scan_newest(std::move(filter), keep);
 }
 
 Result<void> Candidates::fetch(std::span<const std::string> trace_ids, const Keep& keep) {

@@ -14,6 +14,7 @@ namespace nebis::bulk {
 /// Reads the records that a plan considers, and keeps each once, without its bodies.
 class Candidates {
 public:
+    /// It is called for each record that is read, also for one that is kept already.
     using Keep = std::function<bool(const RecordView&)>;
 
     Candidates(Admin::State& state, const admin::Fleet& fleet, const Control& control)
@@ -21,6 +22,10 @@ public:
 
     /// Lists the filter's records. Returns false if `enough` ended it after a page.
     Result<bool> scan(RecordFilter filter, const Keep& keep = {}, const std::function<bool()>& enough = {});
+    /// Business fields have no index, so these two read records one by one: the newest 100,000, for at most 15 s.
+    /// They return false if there are more.
+    Result<bool> scan_newest(RecordFilter filter, const Keep& keep);
+    Result<bool> scan_finished(RecordFilter filter, const Keep& keep);
     /// Adds the records with these ids. It reads the tables for those that the index lacks.
     Result<void> add_ids(const std::vector<std::string>& ids);
 

@@ -6,6 +6,7 @@
 #include "admin/sheets/decoding.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <tuple>
 #include <unordered_set>
@@ -134,7 +135,12 @@ Identity identity_of(const std::string& what, const std::deque<RecordView>& reco
         different.emplace(view.record.operation, view.caller, value);
         ++values;
     }
-    return distinctive && different.size() * 10 >= values * 9 ? Identity::distinctive : Identity::unclear;
+    if (distinctive && different.size() * 10 >= values * 9) return Identity::distinctive;
+    // Cents look like short order numbers, so only the name tells them apart.
+    constexpr std::array amount_words{"amount", "cents", "price", "total", "金额"};
+    const std::string name = folded_name(what);
+    const auto in_name = [&](const char* word) { return name.find(word) != std::string::npos; };
+    return std::ranges::any_of(amount_words, in_name) ? Identity::amount : Identity::unclear;
 }
 
 }  // namespace nebis::bulk

@@ -14,9 +14,8 @@
 namespace nebis::bulk {
 namespace {
 
-/// Business fields have no index, so `settle` and `ask` read finished records one by one, within these limits.
-constexpr std::size_t max_finished_records = 100'000;
-constexpr std::chrono::seconds max_finished_time{15};
+/// An upper estimate for a finished record that a row names.
+constexpr std::size_t memory_per_record = 1'500;
 
 class FilePlan {
 public:
@@ -24,17 +23,33 @@ public:
         : planner_(planner), request_(planner.request), file_(*request_.file), sheet_(std::move(sheet)) {}
 
     Result<void> run() {
+        const auto format = AmountFormat::of(file_);
+        if (!format) return format.error();
+        const auto explained = Explained::parse(request_.explained);
+        if (!explained) return explained.error();
         if (auto chosen = choose_outcome_column(); !chosen) return chosen;
         if (auto read = read_records(); !read) return read;
-        const Matcher matcher(sheet_, columns_, planner_.candidates.records());
+        const Matcher matcher(sheet_, columns_, planner_.candidates.records(), *format);
+        if (*format != AmountFormat{} && !columns_.empty() && !matcher.compares_amounts())
+            return sheet_.column_needed("the unit or sign of amounts is given, but no amounts are compared",
+                                        "also match the amount, as in 'amount=COLUMN'");
         const auto header = std::ranges::find(sheet_.rows, sheet_.info.header_line, &CsvRow::line);
         if (const auto match = matcher.find(*header); !match.records.empty() || !match.doubt.empty())
             sheet_.drop_header();
         if (auto prepared = planner_.prepare_responses(&sheet_); !prepared) return prepared;
+        std::optional<Statement> statement;
         std::optional<Reconciliation> reconciliation;
-        if (request_.verb != Verb::purge && !columns_.empty()) reconciliation.emplace(planner_, sheet_, columns_);
+        if (request_.verb != Verb::purge && !columns_.empty()) {
+            statement.emplace(sheet_, columns_.front(), matcher, *explained, [this](const CsvRow& row) {
+                const auto outcome = outcome_of(row);
+                return outcome ? std::optional(*outcome) : std::nullopt;
+            });
+            reconciliation.emplace(planner_, sheet_, columns_, *statement, *explained);
+        }
+        planner_.plan.rows.reserve(sheet_.rows.size());
         for (const CsvRow& row : sheet_.rows) {
             Matcher::Match match = matcher.find(row);
+            if (row.is_hidden && !match.records.empty()) ++hidden_rows_;
             if (reconciliation) reconciliation->add(row, match);
             if (auto added = add_row(row, std::move(match)); !added) return added;
         }
@@ -70,6 +85,7 @@ private:
     Candidates::Keep mentioned() const {
         const auto hash = [](std::string_view text) { return std::hash<std::string>()(loose_form(text)); };
         std::vector<std::size_t> cells;
+        cells.reserve(max_csv_cells - sheet_.others.budget_left.cells);
         for (const CsvRow& row : sheet_.rows) std::ranges::transform(row.cells, std::back_inserter(cells), hash);
         std::ranges::sort(cells);
         std::vector<std::string> matched;
@@ -93,18 +109,18 @@ private:
     /// with the same value.
     Result<void> read_records() {
         Candidates& candidates = planner_.candidates;
-        const Candidates::Keep keep = mentioned();
+        Result<void> fits;
+        const Candidates::Keep keep = [&, is_mentioned = mentioned()](const RecordView& view) {
+            if (!fits || !is_mentioned(view)) return false;
+            fits = sheet_.others.budget_left.take_memory(memory_per_record);
+            return fits.has_value();
+        };
         const bool purging = request_.verb == Verb::purge;
-        RecordFilter filter = planner_.filter();
+        const RecordFilter filter = planner_.filter();
         auto complete = candidates.scan(filter, purging ? keep : nullptr);
         if (complete && !purging) {
-            filter.statuses = {RecordStatus::success, RecordStatus::rejected, RecordStatus::fail, RecordStatus::marked};
-            filter.oldest_first = false;
             const std::size_t open = candidates.seen();
-            const auto until = std::chrono::steady_clock::now() + max_finished_time;
-            complete = candidates.scan(filter, keep, [&] {
-                return candidates.seen() - open >= max_finished_records || std::chrono::steady_clock::now() >= until;
-            });
+            complete = candidates.scan_finished(filter, keep);
             if (complete && !*complete)
                 planner_.plan.warnings.push_back(
                     "the rows were compared with all open records, but only with the newest " +
@@ -112,6 +128,7 @@ private:
                     " finished ones; filter by operation and time to cover the incident");
         }
         if (!complete) return std::move(complete).error();
+        if (!fits) return fits;
         auto columns = choose_columns(sheet_, file_.match, candidates.records(), candidates.fields());
         if (!columns && candidates.seen() == 0) {  // no column can match
             planner_.plan.warnings.emplace_back("there are no records to match the file with");
@@ -237,6 +254,9 @@ private:
         info.outcome_column = outcome_column_ ? sheet_.name_of(*outcome_column_) : "";
         for (const std::string& name : sheet_.others.unread)
             planner_.plan.warnings.push_back(in_quotes(name) + " in the archive cannot be read");
+        if (hidden_rows_ > 0)
+            planner_.plan.warnings.push_back("the plan includes rows that are hidden in the workbook: " +
+                                             std::to_string(hidden_rows_) + "; to leave them out, delete them");
         if (request_.verb == Verb::purge) return;
         if (request_.outcome) warn_of_ignored_statuses();
         for (const std::string& field : planner_.candidates.fields())
@@ -253,6 +273,7 @@ private:
     std::optional<std::size_t> outcome_column_;
     std::optional<std::size_t> checked_column_;  ///< has outcomes that must agree with the one for all rows
     std::map<std::string, Outcome> meanings_;
+    std::size_t hidden_rows_ = 0;  ///< those that name a record
     std::vector<const CsvRow*> open_rows_;
     std::vector<std::pair<const RecordView*, std::size_t>> skipped_;  ///< with the line of the skipped row
 };

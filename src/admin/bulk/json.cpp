@@ -55,6 +55,44 @@ std::string example_json(const Plan::Example& example) {
         .str();
 }
 
+std::string total_json(const Balance::Total& total) {
+    return base::JsonObject().number("count", total.count).text("sum", total.sum).str();
+}
+
+std::string item_json(const Balance::Item& item) {
+    return base::JsonObject().text("name", item.name).text("value", item.value).text("amount", item.amount).str();
+}
+
+std::string hold_json(const Balance::Hold& hold) {
+    return base::JsonObject()
+        .text("code", hold.code)
+        .number("records", hold.records)
+        .text("message", hold.message)
+        .text("remedy", hold.remedy)
+        .str();
+}
+
+std::string balance_json(const Balance& balance, std::size_t max_rows) {
+    const auto shown = [&](std::span<const Balance::Item> all) { return all.first(std::min(all.size(), max_rows)); };
+    return base::JsonObject()
+        .raw("matched", total_json(balance.matched))
+        .raw("unpaid", total_json(balance.unpaid))
+        .raw("explained", total_json(balance.explained))
+        .raw("foreign", total_json(balance.foreign))
+        .raw("unexplained", total_json(balance.unexplained))
+        .raw("succeeded_listed", total_json(balance.succeeded_listed))
+        .raw("succeeded_missing", total_json(balance.succeeded_missing))
+        .raw("unknown_listed", total_json(balance.unknown_listed))
+        .raw("unknown_unlisted", total_json(balance.unknown_unlisted))
+        .array("unexplained_rows", shown(balance.unexplained_rows), item_json)
+        .array("missing_records", shown(balance.missing_records), item_json)
+        .array("holds", balance.holds, hold_json)
+        .number("booking_delay_millis", balance.booking_delay.count())
+        .text("suggested_unit", balance.suggested_unit)
+        .flag("suggested_negative", balance.suggested_negative)
+        .str();
+}
+
 }  // namespace
 
 std::string_view to_string(Outcome outcome) noexcept { return outcome_names[static_cast<std::size_t>(outcome)]; }
@@ -65,6 +103,14 @@ Result<Outcome> parse_outcome(std::string_view name) {
     for (std::size_t i = 0; i < outcome_names.size(); ++i)
         if (outcome_names[i] == folded) return static_cast<Outcome>(i);
     return bad_input("there is no outcome " + in_quotes(name), "use happened, refused, did-not-happen or skip");
+}
+
+Result<std::chrono::milliseconds> parse_booking_delay(std::string_view text) {
+    constexpr std::array<std::string_view, 5> zeros{"0", "0s", "0m", "0h", "0d"};
+    if (std::ranges::count(zeros, bare_cell(text)) > 0) return std::chrono::milliseconds(0);
+    if (auto delay = parse_time_range(text)) return delay;
+    return bad_input("the booking delay " + in_quotes(text) + " is invalid",
+                     "write a number and a unit, such as 30s, 15m or 2d");
 }
 
 std::string to_json(const FileInfo& file) {
@@ -99,7 +145,8 @@ std::string to_json(const Plan& plan, std::size_t max_rows) {
         .raw("unmentioned", group_json(plan.unmentioned, max_rows))
         .number("to_free", plan.to_free)
         .raw("from", limit_json(plan.from))
-        .raw("to", limit_json(plan.to));
+        .raw("to", limit_json(plan.to))
+        .raw("balance", plan.balance ? balance_json(*plan.balance, max_rows) : "null");
     return with_rows(json, plan.rows, max_rows);
 }
 

@@ -29,12 +29,23 @@ bool holds_numbers(const std::string& what, const std::deque<RecordView>& record
 
 }  // namespace
 
-Matcher::Matcher(const Sheet& sheet, const std::vector<MatchColumn>& columns, const std::deque<RecordView>& records) {
+Matcher::Matcher(const Sheet& sheet, const std::vector<MatchColumn>& columns, const std::deque<RecordView>& records,
+                 AmountFormat format)
+    : format_(format) {
     for (const MatchColumn& one : columns) {
         if (!texts_.empty() && holds_numbers(one.what, records))
             numbers_.push_back({one, true, sheet.decimal_mark(one.column)});
         else
             texts_.push_back({one, sheet.is_intact(one.column)});
+    }
+    const auto amount = std::ranges::find_if(
+        numbers_, [&](const Column& one) { return identity_of(one.what, records) == Identity::amount; });
+    if (amount != numbers_.end()) std::iter_swap(numbers_.begin(), amount);
+    if (!texts_.empty() && sheet.may_be_rounded(texts_.front().column)) {
+        for (const RecordView& view : records)
+            if (const double value = approximate_value(attribute_of(view, texts_.front().what)); value > 0)
+                long_numbers_.emplace_back(value, &view);
+        std::ranges::sort(long_numbers_);
     }
     for (const RecordView& view : records) {
         std::string exact, loose;
@@ -47,10 +58,31 @@ Matcher::Matcher(const Sheet& sheet, const std::vector<MatchColumn>& columns, co
     }
 }
 
+std::string Matcher::amount_of(const CsvRow& row) const {
+    if (numbers_.empty()) return {};
+    return comparable_number(bare_cell(row.cell(numbers_.front().column)), numbers_.front().decimal_mark).value_or("");
+}
+
+std::string Matcher::amount_of(const RecordView& view) const {
+    return numbers_.empty() ? std::string() : number_of(view, numbers_.front().what).value_or("");
+}
+
+std::vector<const RecordView*> Matcher::rounded_to(std::string_view cell) const {
+    const double value = approximate_value(cell), error = value * 1.1e-14;  // of 15 digits, cut or rounded
+    std::vector<const RecordView*> near;
+    auto one = std::ranges::lower_bound(long_numbers_, value - error, {}, [](const auto& pair) { return pair.first; });
+    for (; one != long_numbers_.end() && one->first <= value + error && near.size() < max_records_per_value; ++one)
+        near.push_back(one->second);
+    const auto is_equal = [&](const RecordView* view) { return attribute_of(*view, texts_.front().what) == cell; };
+    if (std::ranges::all_of(near, is_equal)) near.clear();
+    return near;
+}
+
 std::string Matcher::other_number(const CsvRow& row, const RecordView& view) const {
     for (const Column& one : numbers_) {
         const std::string_view cell = bare_cell(row.cell(one.column));
-        const auto own = number_of(view, one.what);
+        auto own = number_of(view, one.what);
+        if (own && &one == &numbers_.front()) own = format_.in_file(*own);
         if (!own || own != comparable_number(cell, one.decimal_mark))
             return "the record's " + one.what + " is " + in_quotes(attribute_of(view, one.what)) +
                    ", but the row has " + in_quotes(cell);
@@ -82,6 +114,8 @@ Matcher::Match Matcher::find_by_text(const CsvRow& row) const {
     }
     const auto same = by_value_.find(exact), similar = by_loose_form_.find(loose);
     const std::string remedy = "; use the original file, or import the column as text";
+    if (auto near = rounded_to(texts_.empty() ? "" : bare_cell(row.cell(texts_.front().column))); !near.empty())
+        return {std::move(near), "this number may have lost its last digits" + remedy};
     if (similar == by_loose_form_.end())
         return {.doubt = scientific ? "a spreadsheet has rounded this number" + remedy : ""};
     for (const RecordView* const view : similar->second) {

@@ -46,6 +46,11 @@ std::string letters_and_digits(std::string_view text) {
     return folded;
 }
 
+void Mentions::reserve(std::size_t bytes) {
+    text_.reserve(bytes);
+    gaps_.reserve(bytes);
+}
+
 void Mentions::add(const CsvRow& row, Source source) {
     starts_.push_back(text_.size());
     sources_.push_back(std::move(source));

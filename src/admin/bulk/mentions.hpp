@@ -4,6 +4,7 @@
 #include "admin/sheets/csv.hpp"
 
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -29,6 +30,8 @@ public:
         bool is_word = false;  ///< it stands by itself in one cell
     };
 
+    /// Makes room for this many bytes of cells.
+    void reserve(std::size_t bytes);
     void add(const CsvRow& row, Source source);
 
     /// Returns the clearest mention of each value that has one. The values are results of `letters_and_digits`. A short
@@ -45,7 +48,7 @@ private:
     std::string text_;
     std::vector<Gap> gaps_;            ///< before each byte of `text_`
     std::vector<std::size_t> starts_;  ///< of each source in `text_`
-    std::vector<Source> sources_;
+    std::deque<Source> sources_;
 };
 
 }  // namespace nebis::bulk

@@ -7,6 +7,7 @@
 #include "runtime/reporting/record_notes.hpp"
 
 #include <algorithm>
+#include <new>
 #include <utility>
 
 namespace nebis::bulk {
@@ -31,6 +32,8 @@ Result<void> check_request(const Request& request) {
         return bad_input("the keys of archived records are free already", "no action is needed");
     if (request.free_unmentioned && (request.verb != Verb::settle || !request.file))
         return bad_input("only a settlement from a file can free the records that the file does not mention");
+    if (request.booking_delay.count() < 0 || request.booking_delay > std::chrono::days(366))
+        return bad_input("the booking delay must be from 0 seconds to a year");
     if (request.verb == Verb::purge) {
         if (filter && !request.file && !has_condition(*filter))
             return bad_input("this would purge every record", "filter by operation, time or response status");
@@ -109,10 +112,16 @@ Result<Plan> plan(const Admin& admin, const Request& request, const Control& con
             return std::move(known).error();
     const auto fleet = admin.state().fleet();
     if (!fleet) return fleet.error();
-    Planner planner(admin.state(), *fleet, request, control);
-    auto planned = request.file ? plan_file(planner) : request.filter ? plan_filter(planner) : plan_selection(planner);
-    if (!planned) return std::move(planned).error();
-    return std::move(planner).finish();
+    try {
+        Planner planner(admin.state(), *fleet, request, control);
+        auto planned = request.file     ? plan_file(planner)
+                       : request.filter ? plan_filter(planner)
+                                        : plan_selection(planner);
+        if (!planned) return std::move(planned).error();
+        return std::move(planner).finish();
+    } catch (const std::bad_alloc&) {
+        return memory_is_short();
+    }
 }
 
 }  // namespace nebis::bulk

@@ -75,6 +75,16 @@ bool Planner::settles_as_happened(const RecordView& view) const {
     return step != steps_.end() && step->second.resolution.kind == Resolution::Kind::happened;
 }
 
+bool Planner::settles_as_unpaid(const RecordView& view) const {
+    const auto step = steps_.find(view.id);
+    return step != steps_.end() && !step->second.unmentioned && !settles_as_happened(view);
+}
+
+void Planner::withhold(const RecordView& view, std::string code, std::string message) {
+    Row& row = steps_.at(view.id).row;
+    row = as_problem(row, std::move(code), std::move(message));
+}
+
 Result<void> Planner::prepare_responses(const Sheet* sheet) {
     if (request.verb != Verb::settle) return {};
     for (const Outcome outcome : {Outcome::happened, Outcome::refused}) {

@@ -35,6 +35,10 @@ public:
     /// Adds a record that the file does not mention, and frees it if the request says so.
     void add_unmentioned(const RecordView& view, const Row& row);
     bool settles_as_happened(const RecordView& view) const;
+    /// True if a row says that the record was refused or did not happen.
+    bool settles_as_unpaid(const RecordView& view) const;
+    /// Reports the record's row as a problem instead of applying it.
+    void withhold(const RecordView& view, std::string code, std::string message);
     /// Accepts the record whatever operators did before, because this operator has seen it as it is.
     void trust(const RecordView& view) { trusted_.insert(view.id); }
 

@@ -23,8 +23,14 @@ std::string number_part(std::string_view value) {
 
 }  // namespace
 
-Reconciliation::Reconciliation(Planner& planner, const Sheet& sheet, const std::vector<MatchColumn>& matched)
-    : planner_(planner), sheet_(sheet), identifying_(matched.front()) {
+Reconciliation::Reconciliation(Planner& planner, const Sheet& sheet, const std::vector<MatchColumn>& matched,
+                               Statement& statement, const Explained& explained)
+    : planner_(planner),
+      sheet_(sheet),
+      identifying_(matched.front()),
+      statement_(statement),
+      balancer_(planner, statement, explained) {
+    anywhere_.reserve(max_file_bytes - sheet.others.budget_left.bytes);
     // Short order numbers and amounts in cents look alike.
     const std::deque<RecordView>& records = planner.candidates.records();
     if (identity_of(identifying_.what, records) != Identity::unclear) return;
@@ -42,7 +48,7 @@ void Reconciliation::add(const CsvRow& row, const Matcher::Match& match) {
         source.own_value = letters_and_digits(cell);
         listed_.emplace(source.own_value, row.line);
     }
-    if (rounded_line_ == 0 && is_scientific(cell)) rounded_line_ = row.line;
+    statement_.add(row, match);
     anywhere_.add(row, std::move(source));
 }
 
@@ -72,8 +78,6 @@ std::optional<Reconciliation::Finding> Reconciliation::best_finding(const Record
         consider(found.anywhere, value, &value == &values.front() && is_distinctive(value));
     consider(found.in_references, number_part(values.front()), false);
     if (best) return best;
-    if (rounded_line_ > 0 && std::ranges::all_of(own, base::is_digit))
-        return Finding{{.line = rounded_line_}, values.front()};
     if (const auto listed = listed_.find(own); listed != listed_.end())
         return Finding{.source = {.line = listed->second}, .value = values.front(), .is_own_row = true};
     return std::nullopt;
@@ -90,12 +94,11 @@ void Reconciliation::report(const RecordView& view, const Finding& finding) {
                                place + (finding.is_clear ? " mentions " : " may be about ") + in_quotes(finding.value) +
                                    "; read it, and settle the record by its id");
     planner_.doubt(view, row);
+    if (finding.is_clear && source.sheet.empty()) balancer_.add_mention(view, source.line);
     // Another line does not change what a row says has happened. It may show that a voided payment was repeated.
     if (finding.is_own_row || planner_.settles_as_happened(view)) return;
     if (finding.is_clear || planner_.request.verb == Verb::settle) planner_.dispute(view, source.line);
-    if (!finding.is_clear) return;
-    has_clear_mention_ = true;
-    planner_.plan.rows.push_back(row);
+    if (finding.is_clear) planner_.plan.rows.push_back(row);
 }
 
 Result<void> Reconciliation::check_freeing() const {
@@ -109,12 +112,6 @@ Result<void> Reconciliation::check_freeing() const {
         return bad_input("the file cannot be complete for both " + in_quotes(*operations.begin()) + " and " +
                              in_quotes(*operations.rbegin()),
                          "filter by the operation that it covers");
-    if (named_.empty() && !has_clear_mention_)
-        return bad_input("no row names a record, so the file may be of another day or account",
-                         "check the file and the matched column; nothing can be freed with it");
-    if (!has_clear_mention_ && !planner_.filter().from && std::ranges::none_of(named_, &RecordView::awaits_outcome))
-        return bad_input("the rows name only finished records, so the file may be of another day",
-                         "filter by the time range that it covers");
     return {};
 }
 
@@ -126,6 +123,8 @@ Result<void> Reconciliation::finish() {
     for (const Table& table : sheet_.others.all)
         for (const CsvRow& row : table.rows) anywhere_.add(row, {table.name, row.line});
 
+    statement_.add_continuations();
+
     std::vector<std::string> values, references;
     for (const RecordView& view : records) {
         if (!view.awaits_outcome) continue;
@@ -135,7 +134,7 @@ Result<void> Reconciliation::finish() {
     }
     const Found found{anywhere_.find(values), references_.find(references)};
 
-    bool any_unmentioned = false;
+    std::vector<const RecordView*> unmentioned;
     for (const RecordView& view : records) {
         if (!view.awaits_outcome) continue;
         const Row row{.value = std::string(attribute_of(view, identifying_.what)), .record_id = view.id};
@@ -147,11 +146,15 @@ Result<void> Reconciliation::finish() {
         } else if (finding) {
             report(view, *finding);
         } else if (!named_.contains(&view)) {
-            planner_.add_unmentioned(view, row);
-            any_unmentioned = true;
+            unmentioned.push_back(&view);
         }
     }
-    return planner_.request.free_unmentioned && any_unmentioned ? check_freeing() : Result<void>();
+    if (planner_.request.free_unmentioned && !unmentioned.empty())
+        if (auto checked = check_freeing(); !checked) return checked;
+    if (planner_.request.verb == Verb::settle) return balancer_.finish(unmentioned, anywhere_);
+    for (const RecordView* const view : unmentioned)
+        planner_.add_unmentioned(*view, {.value = std::string(statement_.value_of(*view)), .record_id = view->id});
+    return {};
 }
 
 }  // namespace nebis::bulk

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "admin/bulk/balance.hpp"
 #include "admin/bulk/matcher.hpp"
 #include "admin/bulk/mentions.hpp"
 #include "admin/bulk/planner.hpp"
@@ -13,16 +14,17 @@
 
 namespace nebis::bulk {
 
-/// Decides which unknown outcomes a file does not mention at all. Only those may be freed without a row.
+/// Decides which unknown outcomes a file does not mention at all. The balance then says which of them may be freed.
 class Reconciliation {
 public:
     /// The first of the matched columns identifies the records.
-    Reconciliation(Planner& planner, const Sheet& sheet, const std::vector<MatchColumn>& matched);
+    Reconciliation(Planner& planner, const Sheet& sheet, const std::vector<MatchColumn>& matched, Statement& statement,
+                   const Explained& explained);
 
     /// Call it for every row of the table, also for titles and closing lines.
     void add(const CsvRow& row, const Matcher::Match& match);
-    /// Gives the planner its findings. **Errors**: `rejected_input` if records are to be freed, and this file cannot
-    /// show that they did not happen.
+    /// Gives the planner its findings. **Errors**: those of the store, and `rejected_input` if records are to be freed
+    /// with a file that cannot be searched, or for several operations.
     Result<void> finish();
 
 private:
@@ -45,14 +47,14 @@ private:
     Planner& planner_;
     const Sheet& sheet_;
     const MatchColumn identifying_;
+    Statement& statement_;
+    Balancer balancer_;
     std::vector<std::string> alternatives_;  ///< other matched fields that could be the identifying one
     std::vector<std::string> other_attributes_;
     Mentions anywhere_;
     Mentions references_;  ///< the identifying cells of the rows that name no record
     std::unordered_set<const RecordView*> named_;
     std::unordered_map<std::string, std::size_t> listed_;  ///< the line of each value that names some record
-    std::size_t rounded_line_ = 0;                         ///< of a number that a spreadsheet has cut to a few digits
-    bool has_clear_mention_ = false;
 };
 
 }  // namespace nebis::bulk

@@ -5,11 +5,13 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <cstdlib>
 
 namespace nebis::bulk {
 namespace {
 
-constexpr std::size_t spreadsheet_digits = 15;
+constexpr std::size_t spreadsheet_digits = 15, max_number_digits = 64;
 
 bool only_digits(std::string_view text) { return !text.empty() && std::ranges::all_of(text, base::is_digit); }
 
@@ -71,6 +73,25 @@ bool is_scientific(std::string_view cell) {
 }
 
 bool is_long_number(std::string_view cell) { return cell.size() > spreadsheet_digits && only_digits(cell); }
+
+double approximate_value(std::string_view cell) {
+    const bool is_number = is_long_number(cell) && cell.size() <= max_number_digits;
+    return is_number ? std::strtod(std::string(cell).c_str(), nullptr) : 0;
+}
+
+bool looks_rounded(std::string_view cell) {
+    constexpr double max_exact_integer = 9'007'199'254'740'992;
+    const double value = approximate_value(cell);
+    if (value == 0 || cell.starts_with('0')) return false;
+    const std::string_view digits = cell.substr(0, cell.find_last_not_of('0') + 1);
+    if (digits.size() <= spreadsheet_digits) return true;
+    if (value < max_exact_integer) return false;
+    // Whatever precision the program used, the nearest floating-point number gives the same digits again.
+    std::array<char, 2 * max_number_digits> buffer{};
+    const int decimals = static_cast<int>(digits.size()) - 1;
+    std::to_chars(buffer.data(), buffer.data() + buffer.size(), value, std::chars_format::scientific, decimals);
+    return buffer[0] == digits[0] && std::string_view(&buffer[2], digits.size() - 1) == digits.substr(1);
+}
 
 std::string as_spreadsheet_number(std::string_view value) {
     if (!only_digits(value)) return std::string(value);

@@ -24,6 +24,10 @@ bool is_distinctive(std::string_view value);
 bool is_scientific(std::string_view cell);
 /// True for more digits than a spreadsheet keeps.
 bool is_long_number(std::string_view cell);
+/// The value of a long number as a spreadsheet holds it; 0 for any other text.
+double approximate_value(std::string_view cell);
+/// True for a long number that a program may have written after it lost the last digits.
+bool looks_rounded(std::string_view cell);
 /// What a spreadsheet makes of a text of digits: it drops leading zeros, and keeps 15 digits.
 std::string as_spreadsheet_number(std::string_view value);
 /// Equal for a value and for the forms that reformatting may give it. It is used to report a row, never to match it.

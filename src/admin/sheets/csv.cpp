@@ -126,7 +126,7 @@ std::size_t CsvRow::width() const {
     return count;
 }
 
-Result<Csv> parse_csv(std::string_view text, char delimiter) {
+Result<Csv> parse_csv(std::string_view text, char delimiter, TableBudget& budget) {
     if (text.ends_with('\x1A')) text.remove_suffix(1);  // the end-of-file mark of DOS
     if (text.find_first_of("\r\n") == 5 && base::equal_ignoring_case(text.substr(0, 4), "sep=")) {
         if (delimiter == 0) delimiter = text[4];
@@ -135,14 +135,13 @@ Result<Csv> parse_csv(std::string_view text, char delimiter) {
     Csv csv{delimiter != 0 ? delimiter : detect_delimiter(text), {}};
     if (csv.delimiter != '\t' && (csv.delimiter == '"' || !base::is_printable({&csv.delimiter, 1})))
         return bad_input("the delimiter must be a tab or an ASCII character other than a quote");
-    std::size_t cells = 0;
     for (CsvReader reader(text, csv.delimiter); !reader.at_end();) {
         auto row = reader.next_row();
         if (!row) return std::move(row).error();
         if (row->width() == 0) continue;
-        cells += row->cells.size();
-        if (csv.rows.size() == max_csv_rows || cells > max_csv_cells)
-            return bad_input("the file has more than 250000 rows or 4 million cells", "export a shorter time range");
+        if (csv.rows.size() == max_csv_rows)
+            return bad_input("the file has more than 250000 rows", "export a shorter time range");
+        if (auto taken = budget.take(1, row->cells.size(), 0); !taken) return std::move(taken).error();
         row->cells.shrink_to_fit();
         csv.rows.push_back(*std::move(row));
     }

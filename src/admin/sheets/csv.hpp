@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "nebis/error.hpp"
+#include "admin/sheets/budget.hpp"
 
 #include <cstddef>
 #include <string>
@@ -10,11 +10,10 @@
 
 namespace nebis::bulk {
 
-inline constexpr std::size_t max_csv_rows = 250'000, max_csv_cells = 4'000'000, max_csv_columns = 1'024;
-
 struct CsvRow {
     std::size_t line = 0;  ///< where it starts, from 1
     std::vector<std::string> cells;
+    bool is_hidden = false;  ///< in a workbook
 
     /// Empty beyond the row's end.
     std::string_view cell(std::size_t column) const {
@@ -31,6 +30,6 @@ struct Csv {
 
 /// Reads RFC 4180 with any line ending, and Excel's first line "sep=;". A `delimiter` of 0 is detected.
 /// **Errors**: `rejected_input` "invalid" for broken quotes, which could hide rows, and for too many rows or cells.
-Result<Csv> parse_csv(std::string_view text, char delimiter = 0);
+Result<Csv> parse_csv(std::string_view text, char delimiter, TableBudget& budget);
 
 }  // namespace nebis::bulk

@@ -3,6 +3,7 @@
 
 #include "admin/sheets/cells.hpp"
 #include "base/ascii.hpp"
+#include "base/number.hpp"
 
 #include <algorithm>
 
@@ -37,6 +38,17 @@ void strip_currency(std::string_view& text) {
 /// Leaves the digits and their marks. Returns true for a negative number.
 bool strip_sign_and_currency(std::string_view& text) {
     const auto strip_minus = [&] { return strip_end(text, "-") || strip_end(text, "\u2212"); };
+    const auto strip_word = [&](std::string_view word) {
+        if (text.size() <= word.size() || !base::equal_ignoring_case(text.substr(text.size() - word.size()), word))
+            return false;
+        if (base::is_alpha(text[text.size() - word.size() - 1])) return false;  // as in "IDR"
+        text = bare_cell(text.substr(0, text.size() - word.size()));
+        return true;
+    };
+    if (const bool debit = strip_word("DR"); debit || strip_word("CR")) {
+        strip_currency(text);
+        return debit;
+    }
     bool negative = text.starts_with('(') && text.ends_with(')');
     if (negative) text = text.substr(1, text.size() - 2);
     negative = negative || strip_minus();
@@ -84,6 +96,45 @@ DecimalMark decimal_mark_of(std::string_view cell) {
 
 bool is_amount(std::string_view value) {
     return !std::ranges::all_of(value, base::is_digit) && json_number(value, DecimalMark::point);
+}
+
+std::string_view magnitude(std::string_view number) { return number.substr(number.starts_with('-') ? 1 : 0); }
+
+std::string times_power_of_ten(std::string_view number, int exponent) {
+    const std::string_view plain = magnitude(number);
+    const std::size_t point = std::min(plain.find('.'), plain.size());
+    const std::string padding(static_cast<std::size_t>(std::max(exponent, -exponent)) + 1, '0');
+    std::string text = padding + std::string(plain) + padding;
+    std::erase(text, '.');
+    text.insert(exponent < 0 ? point + 1 : point + 2 * padding.size() - 1, ".");
+    text.erase(0, std::min(text.find_first_not_of('0'), text.find('.') - 1));
+    text.erase(text.find_last_not_of('0') + 1);
+    if (text.ends_with('.')) text.pop_back();
+    return (number.starts_with('-') ? "-" : "") + text;
+}
+
+void ExactSum::add(std::string_view number) {
+    constexpr std::int64_t limit = 1'000'000'000'000'000'000;
+    const auto units_of = [&](std::string_view text, int exponent) {
+        const auto units = base::parse_number<std::int64_t>(times_power_of_ten(text, exponent));
+        return units && *units > -limit && *units < limit ? units : std::nullopt;
+    };
+    has_terms_ = true;
+    if (!units_) return;
+    const std::size_t point = number.find('.');
+    const int decimals = std::max(decimals_, point == number.npos ? 0 : static_cast<int>(number.size() - point - 1));
+    const auto before = units_of(std::to_string(*units_), decimals - decimals_), term = units_of(number, decimals);
+    units_ = before && term ? std::optional(*before + *term) : std::nullopt;
+    decimals_ = decimals;
+}
+
+std::string ExactSum::text() const {
+    if (!has_terms_ || !units_) return {};
+    std::string sum = times_power_of_ten(std::to_string(*units_), -decimals_);
+    if (decimals_ == 0) return sum;
+    if (sum.find('.') == std::string::npos) sum += '.';
+    sum.resize(sum.find('.') + 1 + static_cast<std::size_t>(std::max(decimals_, 2)), '0');
+    return sum;
 }
 
 }  // namespace nebis::bulk

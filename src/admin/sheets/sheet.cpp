@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <map>
+#include <new>
 #include <span>
 #include <utility>
 
@@ -28,36 +29,58 @@ std::size_t filled_cells(const CsvRow& row) {
         std::ranges::count_if(row.cells, [](const std::string& cell) { return !bare_cell(cell).empty(); }));
 }
 
-/// The first row with the most titles that the operator named, or else the first that is as full as the table's rows.
-const CsvRow& find_header(const std::vector<CsvRow>& rows, const File& file) {
+/// The titles of the columns that the operator named.
+std::vector<std::string> named_titles(const File& file) {
     std::vector<std::string> named{folded_name(file.outcome_column.empty() ? "outcome" : file.outcome_column)};
     for (const std::string& text : file.match) {
         const MatchRule rule(text);
         named.push_back(folded_name(rule.column.empty() ? rule.what : rule.column));
     }
     std::erase_if(named, [](const std::string& name) { return name.empty() || base::parse_number<unsigned>(name); });
+    return named;
+}
+
+std::ptrdiff_t count_titles(const CsvRow& row, const std::vector<std::string>& named) {
+    return std::ranges::count_if(
+        named, [&](const std::string& name) { return std::ranges::count(row.cells, name, folded_name) > 0; });
+}
+
+/// The first row with the most named titles, or else the first that is as full as the table's rows.
+const CsvRow& find_header(const std::vector<CsvRow>& rows, const std::vector<std::string>& named) {
     const std::size_t usual = usual_size(rows, filled_cells);
     const auto top = std::span(rows).first(std::min(rows.size(), max_title_rows));
     return *std::ranges::max_element(top, {}, [&](const CsvRow& row) {
-        const auto has = [&](const std::string& name) { return std::ranges::count(row.cells, name, folded_name) > 0; };
         // A table's first column may have no title.
         const std::size_t untitled = usual > 2 && bare_cell(row.cell(0)).empty() ? 1 : 0;
-        return std::pair(std::ranges::count_if(named, has), filled_cells(row) + untitled >= usual);
+        return std::pair(count_titles(row, named), filled_cells(row) + untitled >= usual);
     });
 }
 
-/// The table with this name, or else the largest.
-std::vector<Table>::iterator choose_table(std::vector<Table>& tables, const std::string& name) {
+/// The table with this name, or else the largest of those with the most named titles.
+std::vector<Table>::iterator choose_table(std::vector<Table>& tables, const std::string& name,
+                                          const std::vector<std::string>& named) {
     if (!name.empty())
         return std::ranges::find_if(tables, [&](const Table& table) {
             return !table.is_remarks && folded_name(table.name) == folded_name(name);
         });
-    const auto largest = std::ranges::max_element(tables, {}, [](const Table& table) {
-        std::size_t cells = 0;
-        for (const CsvRow& row : table.rows) cells += table.is_remarks ? 0 : row.cells.size();
-        return cells;
-    });
-    return largest == tables.end() || largest->is_remarks ? tables.end() : largest;
+    auto best = tables.end();
+    std::pair<std::ptrdiff_t, std::size_t> best_rank;
+    for (auto table = tables.begin(); table != tables.end(); ++table) {
+        if (table->is_remarks) continue;
+        std::pair rank(count_titles(find_header(table->rows, named), named), std::size_t{0});
+        for (const CsvRow& row : table->rows) rank.second += row.cells.size();
+        if (rank <= best_rank) continue;
+        best = table;
+        best_rank = rank;
+    }
+    return best;
+}
+
+std::string list_of_sheets(const std::vector<std::string>& names) {
+    std::string list;
+    for (const std::string& name : std::span(names).first(std::min<std::size_t>(names.size(), 20)))
+        list += (list.empty() ? "" : ", ") + in_quotes(name);
+    return list;
 }
 
 /// True if a quote that was meant as text has joined the following lines to a cell.
@@ -77,27 +100,25 @@ Result<Sheet> Sheet::read(const File& file) {
     Sheet sheet;
     for (const Table& table : tables->all)
         if (!table.is_remarks && !table.name.empty()) sheet.info.sheets.push_back(table.name);
-    const auto chosen = choose_table(tables->all, file.sheet);
+    const std::vector<std::string> named = named_titles(file);
+    const auto chosen = choose_table(tables->all, file.sheet, named);
     if (chosen == tables->all.end() && (file.sheet.empty() || tables->all.empty()))
         return bad_input("the file is empty");
-    if (chosen == tables->all.end()) {
-        std::string hint;
-        for (const std::string& name :
-             std::span(sheet.info.sheets).first(std::min<std::size_t>(sheet.info.sheets.size(), 20)))
-            hint += (hint.empty() ? "it has " : ", ") + in_quotes(name);
-        return bad_input("the file has no sheet " + in_quotes(file.sheet) + " with rows", hint);
-    }
+    if (chosen == tables->all.end())
+        return bad_input("the file has no sheet " + in_quotes(file.sheet) + " with rows",
+                         sheet.info.sheets.empty() ? "" : "it has " + list_of_sheets(sheet.info.sheets));
     sheet.info.encoding = chosen->encoding;
     sheet.info.delimiter = chosen->delimiter;
     sheet.info.sheet = chosen->name;
     sheet.rows = std::move(chosen->rows);
     sheet.from_workbook = chosen->from_workbook;
+    sheet.lacks_last_line_break = chosen->lacks_last_line_break;
     sheet.fraction_columns = std::move(chosen->fraction_columns);
     tables->all.erase(chosen);
     sheet.others = *std::move(tables);
 
     sheet.usual_cells = usual_size(sheet.rows, [](const CsvRow& row) { return row.cells.size(); });
-    const CsvRow& header = find_header(sheet.rows, file);
+    const CsvRow& header = find_header(sheet.rows, named);
     sheet.info.header_line = header.line;
     for (const std::string& title : header.cells) sheet.info.columns.emplace_back(bare_cell(title));
     // Some files end every row but the header with a delimiter. If only some rows are longer, their cells have shifted.
@@ -137,6 +158,8 @@ Error Sheet::column_needed(std::string message, const std::string& remedy) const
                        (info.header_line > 0 ? " in line " + std::to_string(info.header_line) : "") + " are ";
     for (std::size_t i = 0; i < std::min(info.columns.size(), max_listed); ++i)
         hint += (i > 0 ? ", " : "") + in_quotes(info.columns[i]);
+    if (info.sheets.size() > 1)
+        hint += "; this is the sheet " + in_quotes(info.sheet) + ", and the file has " + list_of_sheets(info.sheets);
     return bad_input(std::move(message), std::move(hint)).with_code("column-needed");
 }
 
@@ -144,6 +167,13 @@ bool Sheet::is_intact(std::size_t index) const {
     return std::ranges::any_of(rows, [&](const CsvRow& row) {
         const std::string_view cell = bare_cell(row.cell(index));
         return as_spreadsheet_number(cell) != cell;
+    });
+}
+
+bool Sheet::may_be_rounded(std::size_t index) const {
+    return std::ranges::all_of(rows, [&](const CsvRow& row) {
+        const std::string_view cell = bare_cell(row.cell(index));
+        return !is_long_number(cell) || looks_rounded(cell);
     });
 }
 
@@ -164,28 +194,30 @@ void Sheet::drop_header() {
 
 std::string Sheet::irregularity(const CsvRow& row) const {
     if (row.line < info.header_line) return "the row is above the header in line " + std::to_string(info.header_line);
+    if (from_workbook) return {};  // no delimiter or quote can move its cells
     std::size_t titled = info.columns.size();
     while (titled > 0 && info.columns[titled - 1].empty()) --titled;
     const auto is_joined = [&](const std::string& cell) {
         return has_swallowed_row(cell, info.delimiter, usual_cells);
     };
-    if (!from_workbook && std::ranges::any_of(row.cells, is_joined))
+    if (std::ranges::any_of(row.cells, is_joined))
         return "a quote has joined several lines to this row; remove it, or double it inside a quoted cell";
-    // A workbook has no empty cells at the end of a row.
-    const bool too_long = from_workbook
-                              ? row.width() > std::max(titled, usual_cells)
-                              : row.cells.size() > std::max(usual_cells, info.columns.size()) ||
-                                    row.width() > (row.cells.size() > usual_cells ? titled : info.columns.size());
-    if (!too_long && (from_workbook || row.cells.size() >= std::min(usual_cells, titled))) return {};
+    const bool too_long = row.cells.size() > std::max(usual_cells, info.columns.size()) ||
+                          row.width() > (row.cells.size() > usual_cells ? titled : info.columns.size());
+    if (!too_long && row.cells.size() >= std::min(usual_cells, titled)) return {};
     return "the table has " + std::to_string(titled) + " columns, but this row has " +
            std::to_string(row.cells.size()) +
            (too_long ? "; put quotes around a cell that contains the delimiter" : "; it may be cut off");
 }
 
 Result<FileInfo> inspect(const File& file) {
-    auto sheet = Sheet::read(file);
-    if (!sheet) return std::move(sheet).error();
-    return std::move(sheet->info);
+    try {
+        auto sheet = Sheet::read(file);
+        if (!sheet) return std::move(sheet).error();
+        return std::move(sheet->info);
+    } catch (const std::bad_alloc&) {
+        return memory_is_short();
+    }
 }
 
 }  // namespace nebis::bulk

@@ -26,6 +26,8 @@ struct Sheet {
 
     /// True if a cell of the column has digits that a spreadsheet would have lost.
     bool is_intact(std::size_t column) const;
+    /// True if each long number of the column looks like the result of rounding.
+    bool may_be_rounded(std::size_t column) const;
     /// The one number format of a column. It is `unknown` if its cells have both.
     DecimalMark decimal_mark(std::size_t column) const;
     /// Treats every row as data.
@@ -37,6 +39,7 @@ struct Sheet {
     std::vector<CsvRow> rows;     ///< also the header and the rows above it
     std::size_t usual_cells = 0;  ///< the number of cells that a regular row has
     bool from_workbook = false;
+    bool lacks_last_line_break = false;
     std::set<std::size_t> fraction_columns = {};  ///< see `Table`
     Tables others = {};                           ///< the rest of a workbook or an archive
 };

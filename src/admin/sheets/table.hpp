@@ -19,25 +19,13 @@ struct Table {
     bool from_workbook = false;
     std::set<std::size_t> fraction_columns = {};  ///< those in which a workbook has a number with decimals
     bool is_remarks = false;                      ///< a workbook's comments and text boxes, which cannot be chosen
+    bool lacks_last_line_break = false;
 };
 
 struct Tables {
     std::vector<Table> all;
     std::vector<std::string> unread;  ///< the names of an archive's other files, such as a PDF
-};
-
-/// What all tables of one file may hold together.
-struct TableBudget {
-    std::size_t cells = max_csv_cells, bytes = max_file_bytes;
-
-    /// Returns false, and takes nothing, if too little is left.
-    bool take(std::size_t more_cells, std::size_t more_bytes) {
-        if (more_cells > cells || more_bytes > bytes) return false;
-        cells -= more_cells;
-        bytes -= more_bytes;
-        return true;
-    }
-    static Error exceeded();
+    TableBudget budget_left = {};
 };
 
 /// Unpacks and parses an operator's file. **Errors**: `rejected_input` "invalid".

@@ -9,6 +9,7 @@
 #include "base/number.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <set>
 #include <utility>
@@ -28,6 +29,8 @@ Error damaged_workbook(const std::string& what) {
     return bad_input("the workbook is damaged: " + what, "download or save the file again");
 }
 
+bool is_true(std::string_view attribute) { return attribute == "1" || attribute == "true"; }
+
 /// Control characters and the underscore are written as "_x000D_".
 std::string without_escapes(std::string_view text) {
     std::string plain;
@@ -45,9 +48,11 @@ std::string without_escapes(std::string_view text) {
 class RichText {
 public:
     void start(std::string_view tag) { phonetic_ = phonetic_ || tag == "rPh"; }
-    void end(std::string_view tag, const std::string& text) {
+    Result<void> end(std::string_view tag, const std::string& text) {
         if (tag == "t" && !phonetic_) text_ += without_escapes(text);
         if (tag == "rPh") phonetic_ = false;
+        if (text_.size() > max_xml_text_bytes) return xml_text_is_too_long();
+        return {};
     }
     std::string take() { return std::exchange(text_, {}); }
 
@@ -58,22 +63,21 @@ private:
 
 /// What the cells of all sheets refer to.
 struct WorkbookTables {
-    std::vector<std::string> strings;
+    std::deque<std::string> strings;
     std::vector<NumberStyle> styles;
     bool dates_from_1904 = false;
 };
 
-Result<void> read_strings(const ZipEntry& part, std::vector<std::string>& strings) {
+Result<void> read_strings(const ZipEntry& part, TableBudget& budget, std::deque<std::string>& strings) {
     RichText rich;
     const auto start = [&](const XmlTag& tag) {
         rich.start(tag.name);
         return Result<void>();
     };
     return walk_xml(part, start, [&](std::string_view tag, const std::string& text) -> Result<void> {
-        rich.end(tag, text);
-        if (tag == "si") strings.push_back(rich.take());
-        if (strings.size() > max_csv_cells) return TableBudget::exceeded();
-        return {};
+        if (auto added = rich.end(tag, text); !added || tag != "si") return added;
+        if (strings.size() == max_csv_cells) return TableBudget::exceeded();
+        return budget.take_memory(2 * sizeof(std::string) + strings.emplace_back(rich.take()).capacity());
     });
 }
 
@@ -98,8 +102,8 @@ Result<void> read_styles(const ZipEntry& part, std::vector<NumberStyle>& styles)
 
 class WorksheetReader {
 public:
-    WorksheetReader(const WorkbookTables& shared, TableBudget& budget, Table& table)
-        : shared_(shared), budget_(budget), table_(table) {}
+    WorksheetReader(const WorkbookTables& shared, TableBudget& budget, Table& table, bool is_hidden)
+        : shared_(shared), budget_(budget), table_(table), sheet_is_hidden_(is_hidden) {}
 
     Result<void> read(const ZipEntry& part) {
         return walk_xml(
@@ -112,6 +116,7 @@ private:
         inline_.start(tag.name);
         if (tag.name == "row") {
             row_.line = base::parse_number<std::uint32_t>(tag["r"]).value_or(row_.line + 1);
+            row_.is_hidden = sheet_is_hidden_ || is_true(tag["hidden"]);
             next_column_ = 0;
         }
         if (tag.name != "c") return {};
@@ -126,21 +131,25 @@ private:
     }
 
     Result<void> end(std::string_view tag, const std::string& text) {
-        inline_.end(tag, text);
+        if (auto added = inline_.end(tag, text); !added) return added;
         if (tag == "v") stored_ = text;
         if (tag == "f") formula_ = text;
         if (tag == "c") return add_cell();
         if (tag != "row") return {};
         if (table_.rows.size() == max_csv_rows)
             return bad_input("a sheet has more than 250000 rows", "export a shorter time range");
-        if (row_.width() > 0) table_.rows.push_back({row_.line, std::move(row_.cells)});
-        row_.cells.clear();
-        return {};
+        CsvRow row{row_.line, std::exchange(row_.cells, {}), row_.is_hidden};
+        if (row.width() == 0) return {};
+        row.cells.shrink_to_fit();
+        table_.rows.push_back(std::move(row));
+        return budget_.take(1, 0, 0);
     }
 
     Result<std::string> take_value() {
         const std::string stored = std::exchange(stored_, {}), formula = std::exchange(formula_, {});
         if (std::string text = inline_.take(); !text.empty()) return text;
+        // Some libraries save 0 as the result of every formula, also of one that gives a text.
+        if (stored == "0" && type_ != "b" && formula.find("HYPERLINK(") != std::string::npos) return "=" + formula;
         if (stored.empty()) return formula.empty() ? formula : "=" + formula;
         if (type_ == "b") return std::string(stored == "0" ? "FALSE" : "TRUE");
         if (type_ == "s") {
@@ -162,7 +171,7 @@ private:
         if (column_ >= max_csv_columns)
             return bad_input("line " + std::to_string(row_.line) + " has more than 1024 columns");
         if (column_ < row_.cells.size()) return damaged_workbook("its cells are out of order");
-        if (!budget_.take(column_ + 1 - row_.cells.size(), value->size())) return TableBudget::exceeded();
+        if (auto taken = budget_.take(0, column_ + 1 - row_.cells.size(), value->size()); !taken) return taken;
         row_.cells.resize(column_);
         row_.cells.push_back(*std::move(value));
         return {};
@@ -171,6 +180,7 @@ private:
     const WorkbookTables& shared_;
     TableBudget& budget_;
     Table& table_;
+    const bool sheet_is_hidden_;
     CsvRow row_;
     std::size_t column_ = 0, next_column_ = 0, style_ = 0;
     std::string type_, stored_, formula_;
@@ -181,7 +191,7 @@ private:
 Result<void> read_remarks(const ZipEntry& part, TableBudget& budget, std::string& remarks) {
     return walk_xml(part, {}, [&](std::string_view tag, const std::string& text) -> Result<void> {
         if (tag != "t" && tag != "text") return {};
-        if (!budget.take(0, text.size() + 1)) return TableBudget::exceeded();
+        if (auto taken = budget.take(0, 0, text.size() + 1); !taken) return taken;
         remarks.append(text).append(" ");
         return {};
     });
@@ -192,62 +202,99 @@ struct WorkbookPart {
     const ZipEntry* entry = nullptr;
 };
 
-/// By relationship id.
-Result<std::map<std::string, WorkbookPart, std::less<>>> related_parts(const std::vector<ZipEntry>& parts) {
-    const ZipEntry* const list = find_part(parts, "xl/_rels/workbook.xml.rels");
+using RelatedParts = std::map<std::string, WorkbookPart, std::less<>>;
+
+/// The name of the part that `target` refers to. `folder` is empty, or ends with a slash.
+std::string resolved_name(std::string folder, std::string_view target) {
+    if (target.starts_with('/')) return std::string(target.substr(1));
+    if (target.starts_with("./")) target.remove_prefix(2);
+    for (; target.starts_with("../") && !folder.empty(); target.remove_prefix(3)) {
+        folder.pop_back();
+        folder.resize(folder.rfind('/') + 1);
+    }
+    return folder.append(target);
+}
+
+/// The parts that the part `name` refers to, by relationship id. An empty name stands for the whole file.
+Result<RelatedParts> related_parts(const std::vector<ZipEntry>& parts, std::string name) {
+    std::ranges::replace(name, '\\', '/');
+    const std::string folder = name.substr(0, name.rfind('/') + 1);
+    const ZipEntry* const list = find_part(parts, folder + "_rels/" + name.substr(folder.size()) + ".rels");
     if (!list) return damaged_workbook("its list of parts is missing");
-    std::map<std::string, WorkbookPart, std::less<>> related;
+    RelatedParts related;
     std::size_t count = 0;
     auto walked = walk_xml(*list, [&](const XmlTag& tag) -> Result<void> {
         if (tag.name != "Relationship") return {};
         if (++count > 2'000) return damaged_workbook("it has too many parts");
-        const std::string target(tag["Target"]);
-        const std::string_view type = tag["Type"];
-        related[std::string(tag["Id"])] = {
-            std::string(type.substr(type.rfind('/') + 1)),
-            find_part(parts, target.starts_with('/') ? target.substr(1) : "xl/" + target)};
+        const std::string_view id = tag["Id"], type = tag["Type"];
+        if (id.size() + type.size() > 1'024) return damaged_workbook("the name of a part is too long");
+        related[std::string(id)] = {std::string(type.substr(type.rfind('/') + 1)),
+                                    find_part(parts, resolved_name(folder, tag["Target"]))};
         return {};
     });
     if (!walked) return std::move(walked).error();
     return related;
 }
 
+const ZipEntry* part_of_type(const RelatedParts& related, std::string_view type) {
+    const auto found = std::ranges::find_if(related, [&](const auto& one) { return one.second.type == type; });
+    return found == related.end() ? nullptr : found->second.entry;
+}
+
+/// The part that lists the sheets.
+Result<const ZipEntry*> main_part(const std::vector<ZipEntry>& parts) {
+    if (const ZipEntry* const usual = find_part(parts, "xl/workbook.xml")) return usual;
+    const auto related = related_parts(parts, {});
+    if (!related) return related.error();
+    const ZipEntry* const part = part_of_type(*related, "officeDocument");
+    if (!part) return damaged_workbook("its list of sheets is missing");
+    if (part->name.ends_with(".bin"))
+        return bad_input("the file is a binary .xlsb workbook",
+                         "open it in a spreadsheet, and save it as .xlsx or CSV");
+    if (part->name.starts_with("word/") || part->name.starts_with("ppt/"))
+        return bad_input("the file is a text document or a presentation", "export the rows as CSV or .xlsx");
+    return part;
+}
+
+bool has_remarks(const ZipEntry& part) {
+    const auto has = [&](const char* word) { return part.name.find(word) != std::string::npos; };
+    return part.name.ends_with(".xml") && (has("comments") || has("threadedComments") || has("drawings"));
+}
+
 }  // namespace
 
-bool is_workbook(const std::vector<ZipEntry>& parts) { return find_part(parts, "xl/workbook.xml") != nullptr; }
+bool is_workbook(const std::vector<ZipEntry>& parts) {
+    return find_part(parts, "xl/workbook.xml") || find_part(parts, "_rels/.rels");
+}
 
 Result<std::vector<Table>> read_workbook(const std::vector<ZipEntry>& parts, TableBudget& budget) {
-    const auto related = related_parts(parts);
+    const auto workbook = main_part(parts);
+    if (!workbook) return workbook.error();
+    const auto related = related_parts(parts, (*workbook)->name);
     if (!related) return related.error();
     WorkbookTables shared;
-    const auto part_of_type = [&](std::string_view type) {
-        const auto found = std::ranges::find_if(*related, [&](const auto& one) { return one.second.type == type; });
-        return found == related->end() ? nullptr : found->second.entry;
-    };
-    if (const ZipEntry* const part = part_of_type("sharedStrings"))
-        if (auto read = read_strings(*part, shared.strings); !read) return std::move(read).error();
-    if (const ZipEntry* const part = part_of_type("styles"))
+    if (const ZipEntry* const part = part_of_type(*related, "sharedStrings"))
+        if (auto read = read_strings(*part, budget, shared.strings); !read) return std::move(read).error();
+    if (const ZipEntry* const part = part_of_type(*related, "styles"))
         if (auto read = read_styles(*part, shared.styles); !read) return std::move(read).error();
 
     std::vector<Table> sheets;
     std::set<const ZipEntry*> seen;
-    auto walked = walk_xml(*find_part(parts, "xl/workbook.xml"), [&](const XmlTag& tag) -> Result<void> {
-        if (tag["date1904"] == "1" || tag["date1904"] == "true") shared.dates_from_1904 = true;
+    auto walked = walk_xml(**workbook, [&](const XmlTag& tag) -> Result<void> {
+        if (is_true(tag["date1904"])) shared.dates_from_1904 = true;
         if (tag.name != "sheet") return {};
         const auto part = related->find(tag["id"]);
         if (part == related->end() || !part->second.entry || !seen.insert(part->second.entry).second)
             return damaged_workbook("the sheet " + in_quotes(tag["name"]) + " is missing");
         sheets.push_back({.name = base::valid_text(tag["name"], 255), .encoding = "XLSX", .from_workbook = true});
-        return WorksheetReader(shared, budget, sheets.back()).read(*part->second.entry);
+        const bool is_hidden = tag["state"] == "hidden" || tag["state"] == "veryHidden";
+        return WorksheetReader(shared, budget, sheets.back(), is_hidden).read(*part->second.entry);
     });
     if (!walked) return std::move(walked).error();
 
     std::string remarks;
     for (const ZipEntry& part : parts) {
-        const auto is_in = [&](const char* start) {
-            return part.name.starts_with(start) && part.name.ends_with(".xml");
-        };
-        if (!is_in("xl/comments") && !is_in("xl/threadedComments") && !is_in("xl/drawings")) continue;
+        if (!has_remarks(part)) continue;
         if (auto read = read_remarks(part, budget, remarks); !read) return std::move(read).error();
     }
     if (!remarks.empty())

@@ -8,6 +8,7 @@
 
 namespace nebis::bulk {
 
+/// Also true for the other documents of an office suite, which `read_workbook` refuses.
 bool is_workbook(const std::vector<ZipEntry>& parts);
 
 /// Reads the sheets of an .xlsx workbook (ECMA-376, part 1, section 18). A formula reads as its saved result.

@@ -4,19 +4,19 @@
 
 #include "admin/sheets/decoding.hpp"
 #include "base/json_writer.hpp"
-#include "identify/body/content_encoding.hpp"
 
 #include <zlib.h>
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
+#include <memory>
+#include <new>
 #include <utility>
 
 namespace nebis::bulk {
 namespace {
 
-constexpr std::size_t max_zip_entries = 1'000;
+constexpr std::size_t max_zip_entries = 1'000, zip_piece_bytes = std::size_t{64} << 10;
 constexpr std::uint64_t in_zip64_field = 0xFFFF'FFFF;
 
 /// Shorter than `size` if the bytes end first.
@@ -79,7 +79,7 @@ Result<std::vector<ZipHeader>> read_directory(std::string_view archive) {
     return headers;
 }
 
-Result<std::string> unpack_entry(std::string_view archive, const ZipHeader& header) {
+Result<ZipEntry> entry_of(std::string_view archive, const ZipHeader& header) {
     constexpr std::uint64_t encrypted = 1, stored = 0, deflated = 8, fixed_size = 30;
     if ((header.flags & encrypted) != 0) return bad_input("the archive has a password", "unpack it first");
     if (header.method != stored && header.method != deflated)
@@ -87,17 +87,63 @@ Result<std::string> unpack_entry(std::string_view archive, const ZipHeader& head
     const std::string_view local = zip_slice(archive, header.offset);
     const std::string_view packed =
         zip_slice(local, fixed_size + zip_number(local, 26, 2) + zip_number(local, 28, 2), header.packed_size);
-    auto bytes = header.method == stored ? std::optional<std::string>(packed)
-                                         : identify::inflated_without_wrapper(packed, header.size);
-    if (!bytes || bytes->size() != header.size ||
-        crc32_z(0, reinterpret_cast<const Bytef*>(bytes->data()), bytes->size()) != header.checksum)
-        return damaged_zip();
-    return *std::move(bytes);
+    const auto name = decode_text(header.name);  // Alipay's are in GBK
+    return ZipEntry{base::valid_text(name ? name->text : header.name, 1'024), packed, header.size,
+                    header.method == deflated, static_cast<std::uint32_t>(header.checksum)};
+}
+
+Result<void> copy_pieces(std::string_view bytes, const ZipEntry::Sink& sink) {
+    for (std::size_t at = 0; at < bytes.size(); at += zip_piece_bytes)
+        if (auto taken = sink(bytes.substr(at, zip_piece_bytes)); !taken) return taken;
+    return {};
+}
+
+Result<void> inflate_pieces(std::string_view packed, const ZipEntry::Sink& sink) {
+    z_stream stream{};
+    if (inflateInit2(&stream, -MAX_WBITS) != Z_OK) throw std::bad_alloc();
+    const std::unique_ptr<z_stream, decltype(&inflateEnd)> owner(&stream, inflateEnd);
+    stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(packed.data()));
+    stream.avail_in = static_cast<uInt>(packed.size());
+    std::string piece(zip_piece_bytes, '\0');
+    for (int status = Z_OK; status != Z_STREAM_END;) {
+        stream.next_out = reinterpret_cast<Bytef*>(piece.data());
+        stream.avail_out = static_cast<uInt>(piece.size());
+        status = inflate(&stream, Z_NO_FLUSH);
+        if (status == Z_MEM_ERROR) throw std::bad_alloc();
+        if (status != Z_OK && status != Z_STREAM_END) return damaged_zip();
+        if (auto taken = sink({piece.data(), piece.size() - stream.avail_out}); !taken) return taken;
+    }
+    return {};
 }
 
 }  // namespace
 
-Result<std::vector<ZipEntry>> unzip(std::string_view archive, std::size_t& budget) {
+Result<void> ZipEntry::read(const Sink& sink) const {
+    std::size_t unpacked = 0;
+    uLong crc = 0;
+    const Sink checked = [&](std::string_view piece) -> Result<void> {
+        unpacked += piece.size();
+        if (unpacked > size) return damaged_zip();
+        crc = crc32_z(crc, reinterpret_cast<const Bytef*>(piece.data()), piece.size());
+        return sink(piece);
+    };
+    if (auto all = is_deflated ? inflate_pieces(packed, checked) : copy_pieces(packed, checked); !all) return all;
+    if (unpacked != size || (checksum && *checksum != crc)) return damaged_zip();
+    return {};
+}
+
+Result<std::string> ZipEntry::whole() const {
+    std::string bytes;
+    bytes.reserve(size);
+    auto all = read([&](std::string_view piece) {
+        bytes += piece;
+        return Result<void>();
+    });
+    if (!all) return std::move(all).error();
+    return bytes;
+}
+
+Result<std::vector<ZipEntry>> list_zip(std::string_view archive, std::size_t& budget) {
     const auto headers = read_directory(archive);
     if (!headers) return headers.error();
     std::size_t packed_left = archive.size();  // entries that overlap would be read many times
@@ -111,10 +157,9 @@ Result<std::vector<ZipEntry>> unzip(std::string_view archive, std::size_t& budge
     std::vector<ZipEntry> entries;
     for (const ZipHeader& header : *headers) {
         if (header.name.ends_with('/')) continue;
-        auto bytes = unpack_entry(archive, header);
-        if (!bytes) return std::move(bytes).error();
-        const auto name = decode_text(header.name);  // Alipay's are in GBK
-        entries.push_back({base::valid_text(name ? name->text : header.name, 1'024), *std::move(bytes)});
+        auto entry = entry_of(archive, header);
+        if (!entry) return std::move(entry).error();
+        entries.push_back(*std::move(entry));
     }
     return entries;
 }

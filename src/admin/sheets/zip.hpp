@@ -4,6 +4,9 @@
 #include "nebis/error.hpp"
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,17 +17,26 @@ namespace nebis::bulk {
 /// of its text.
 inline constexpr std::size_t max_unpacked_bytes = std::size_t{128} << 20;
 
+/// A file in an archive, to whose bytes it refers. **Errors**: `rejected_input` "invalid" for damaged data.
 struct ZipEntry {
     std::string name;  ///< UTF-8
-    std::string bytes;
+    std::string_view packed;
+    std::size_t size = 0;  ///< after unpacking
+    bool is_deflated = false;
+    std::optional<std::uint32_t> checksum = {};
+
+    using Sink = std::function<Result<void>(std::string_view piece)>;
+    /// Unpacks it in small pieces, and stops at the first error of `sink`. The checksum is compared at the end.
+    Result<void> read(const Sink& sink) const;
+    Result<std::string> whole() const;
 };
 
 inline bool is_zip(std::string_view bytes) {
     return bytes.starts_with("PK\x03\x04") || bytes.starts_with("PK\x05\x06");
 }
 
-/// Unpacks the files of an archive in memory, and subtracts their sizes from `budget`. It checks the declared sizes
-/// before it unpacks anything. **Errors**: `rejected_input` "invalid".
-Result<std::vector<ZipEntry>> unzip(std::string_view archive, std::size_t& budget);
+/// Lists the files of an archive, and subtracts their declared sizes from `budget`.
+/// **Errors**: `rejected_input` "invalid".
+Result<std::vector<ZipEntry>> list_zip(std::string_view archive, std::size_t& budget);
 
 }  // namespace nebis::bulk

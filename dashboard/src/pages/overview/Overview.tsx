@@ -1,5 +1,5 @@
 import { type Parameters, withQuery } from "../../api/client";
-import type { Stats } from "../../api/types";
+import type { Counts, Stats } from "../../api/types";
 import { useQuery } from "../../api/useQuery";
 import { Figures } from "../../components/Figures";
 import { asRange, OperationFilter, RangeFilter } from "../../components/Filters";
@@ -7,8 +7,9 @@ import { Card, PageHeader } from "../../components/Layout";
 import { Table } from "../../components/Table";
 import { Text } from "../../components/Text";
 import { t } from "../../i18n";
-import { count, percent } from "../../lib/format";
-import { changedHref } from "../../lib/route";
+import { useShell } from "../../lib/context";
+import { count, limitedCount, percent } from "../../lib/format";
+import { changedHref, href } from "../../lib/route";
 import { AnswersChart, RateChart } from "./Charts";
 import { Anomalies, Stores } from "./Health";
 import { Observed } from "./Observed";
@@ -16,12 +17,27 @@ import { StoredErrors } from "./StoredErrors";
 import { Tiles } from "./Tiles";
 import { Unfinished } from "./Unfinished";
 
-function ByOperation({ stats }: { stats: Stats }) {
+type OperationRow = Partial<Counts> & { operation: string };
+
+/** A killed instance has not reported its last requests, so an operation can have records to settle but no figures. */
+function ByOperation({ stats, operation }: { stats: Stats; operation?: string }) {
+  const status = useShell().status.data;
   const answers = ["replays", "in_progress", "mismatches", "unknown"] as const;
+  const toSettle = new Map<string, number>();
+  for (const row of [...(status?.open.filter((open) => open.status === "unknown") ?? []), ...(status?.abandoned ?? [])])
+    if (!operation || row.operation === operation)
+      toSettle.set(row.operation, (toSettle.get(row.operation) ?? 0) + row.records);
+  const rows: OperationRow[] = [
+    ...stats.operations,
+    ...[...toSettle.keys()]
+      .filter((name) => !stats.operations.some((row) => row.operation === name))
+      .map((name) => ({ operation: name })),
+  ];
+  if (stats.totals.requests === 0 && toSettle.size === 0) return null;
   return (
     <Card title={t.pages.operations.title}>
       <Table
-        rows={stats.operations}
+        rows={rows}
         rowKey={(row) => row.operation}
         columns={[
           {
@@ -33,15 +49,27 @@ function ByOperation({ stats }: { stats: Stats }) {
               </a>
             ),
           },
-          { title: t.fields.requests, kind: "number", cell: (row) => count(row.requests) },
+          toSettle.size > 0 && {
+            title: t.overview.toSettle,
+            kind: "number",
+            cell: ({ operation }) =>
+              toSettle.has(operation) ? (
+                <a class="to-settle" href={href("unknown", { operation })}>
+                  <strong>{limitedCount(toSettle.get(operation) ?? 0, status?.count_limit ?? Infinity)}</strong>
+                </a>
+              ) : (
+                <span class="muted">0</span>
+              ),
+          },
+          { title: t.fields.requests, kind: "number", cell: (row) => count(row.requests ?? 0) },
           ...answers.map((answer) => ({
             title: t.answers[answer],
             kind: "number" as const,
-            cell: (row: Stats["operations"][number]) => (
-              <span class={row[answer] ? undefined : "muted"}>{count(row[answer])}</span>
+            cell: (row: OperationRow) => (
+              <span class={row[answer] ? undefined : "muted"}>{count(row[answer] ?? 0)}</span>
             ),
           })),
-          { title: t.fields.duplicateRate, kind: "number", cell: (row) => percent(row.duplicate_rate) },
+          { title: t.fields.duplicateRate, kind: "number", cell: (row) => percent(row.duplicate_rate ?? 0) },
         ]}
       />
     </Card>
@@ -69,10 +97,10 @@ export function Overview({ query }: { query: Parameters }) {
               <>
                 {stats.observed.length > 0 && <Observed rows={stats.observed} />}
                 <AnswersChart stats={stats} />
-                <ByOperation stats={stats} />
               </>
             )}
           </Figures>
+          {stats && <ByOperation stats={stats} operation={operation} />}
         </div>
         <div class="stack">
           {stats && stats.totals.requests > 0 && (
