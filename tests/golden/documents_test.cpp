@@ -61,6 +61,7 @@ TEST(Documents, shipped_configurations_set_the_current_defaults) {
     const std::regex section(R"((?:^|\n) *idempotent:\n *([^\n]*))");
     const std::regex flow_section(R"(idempotent: \{(?!defaults: "?0\.4))");
     const std::regex command(R"(gateway(?: |", ")--(?:listen|upstream|demo))");
+    const std::regex uses_newest_rules("steps|spring/chain|spring-reference");
     const fs::path root = NEBIS_SOURCE_DIR;
     std::vector<fs::path> files{root / "README.md", root / "README.zh.md"};
     for (const auto* folder : {"deploy", "examples", "docs"})
@@ -73,8 +74,8 @@ TEST(Documents, shipped_configurations_set_the_current_defaults) {
     for (const fs::path& file : files) {
         if (file.extension() == ".png" || file.extension() == ".json") continue;
         const std::string text = text_of(file);
-        const bool has_steps = file.lexically_relative(root).string().find("steps") != std::string::npos;
-        const std::string defaults = has_steps ? "defaults: \"0.5\"" : "defaults: \"0.4\"";
+        const bool needs_newest = std::regex_search(file.lexically_relative(root).string(), uses_newest_rules);
+        const std::string defaults = needs_newest ? "defaults: \"0.5\"" : "defaults: \"0.4\"";
         for (std::sregex_iterator at(text.begin(), text.end(), section), end; at != end; ++at, ++sections)
             EXPECT_TRUE((*at)[1].str().starts_with(defaults)) << file << " must first set the defaults";
         EXPECT_FALSE(std::regex_search(text, flow_section)) << file << " must first set the defaults";
