@@ -69,6 +69,7 @@ std::span<const LeftAlone> settings_left_alone() {
         {{"business-fields."}, "they decide nothing, and nobody lists the records"},
         {{"retryable-exceptions", "final-exceptions", "unknown-exceptions", "exception-classifier"},
          "handlers throw the types of Nebis, which no list changes, and one for `unlisted`"},
+        {{"failure-expression"}, "only the Spring starter acts on it"},
         {{"response-producer"}, "it dresses a refusal that is judged as such"},
         {{"record-expire-hours", "unknown-retention-hours"}, "the same in milliseconds is drawn"},
         {{"longest-retry-millis"}, "it is compared at the start and changes nothing"},
