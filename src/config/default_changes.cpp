@@ -346,6 +346,12 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
      .before = "It is sent. After a failure, the retry may send it with another key.",
      .after = "It is refused before it is sent. It belongs in [an `\"external\"` step](../guide/spring-cloud.md).",
      .to_override = "mark the call as a read"},
+    {.flag = NEBIS_FLAG(requires_known_payments),
+     .subject = "`--free-unmentioned` with a file that lists only open records",
+     .level = DefaultChange::Level::instance,
+     .before = "If `--confirm-free` has the number of all unmentioned records, they are freed with a warning.",
+     .after = "The file must [list the successful payments](records.md#when-a-file-frees-a-record) too.",
+     .to_override = "`--explained`"},
 });
 static_assert(changes_of_0_5.size() <= 8, "each row is a behaviour that must be tested both ways for good");
 

@@ -12,9 +12,13 @@ namespace nebis::bulk {
 
 class BulkTest : public ::testing::Test {
 protected:
-    static Engine open_engine() {
+    explicit BulkTest(const std::string& defaults = "0.2") : engine_(open_engine(defaults)) {}
+
+    static Engine open_engine(const std::string& defaults) {
         OpenOptions options;
-        options.sets = {"datasources.primary.driver=memory", "scheduler-enabled=false",
+        options.sets = {"datasources.primary.driver=memory",
+                        "scheduler-enabled=false",
+                        "defaults=" + defaults,
                         "operations.pay.business-fields.order=#body.order",
                         "operations.pay.business-fields.amount=#body.amount",
                         "operations.pay.business-fields.customer=#body.customer"};
@@ -78,7 +82,7 @@ protected:
     }
     Summary perform(const Request& request) { return perform(plan(admin_, request).value()); }
 
-    Engine engine_ = open_engine();
+    Engine engine_;
     Operation operation_ = engine_.operation({.operation = "pay", .key = header("Idempotency-Key")}).value();
     Admin admin_{engine_};
 };

@@ -42,6 +42,8 @@ public:
     /// Accepts the record whatever operators did before, because this operator has seen it as it is.
     void trust(const RecordView& view) { trusted_.insert(view.id); }
 
+    const base::Behaviours& behaviours() const;
+
     Result<Plan> finish() &&;
 
     const Request& request;

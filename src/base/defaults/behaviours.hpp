@@ -67,6 +67,7 @@ struct Behaviours {
     bool requires_failure_expression = false;
     bool holds_doubtful_failures = false;
     bool refuses_calls_outside_steps = false;
+    bool requires_known_payments = false;
 };
 
 using BehaviourFlag = bool Behaviours::*;
