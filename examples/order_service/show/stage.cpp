@@ -25,6 +25,7 @@ constexpr std::string_view configuration = R"(nebis:
     defaults: "0.4"
     lock-expire-millis: 2000
     scheduler-interval-millis: 500
+    http.unbound-names: [X-Bank-Mode]
     token:
       current: show
       keys:
