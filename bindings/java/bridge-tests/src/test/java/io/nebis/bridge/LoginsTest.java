@@ -68,6 +68,14 @@ class LoginsTest {
         return pool;
     }
 
+    /** Waits for a full pool, because Hikari does not evict a connection that it is still opening. */
+    private static void changeLogin(HikariDataSource pool, String user) {
+        await().until(() -> pool.getHikariPoolMXBean().getTotalConnections() == pool.getMaximumPoolSize());
+        pool.getHikariConfigMXBean().setUsername(user);
+        pool.getHikariConfigMXBean().setPassword("p" + user);
+        pool.getHikariPoolMXBean().softEvictConnections();
+    }
+
     @ParameterizedTest
     @CsvSource({"mariadb,native,false", "postgres,native,true", "mysql,application,true", "postgres,application,false"})
     @SuppressWarnings("try")  // the first pool is closed early on purpose
@@ -83,9 +91,7 @@ class LoginsTest {
                     source.setTargetDataSource(second);
                     first.close();
                 } else {
-                    first.getHikariConfigMXBean().setUsername(after);
-                    first.getHikariConfigMXBean().setPassword("p" + after);
-                    first.getHikariPoolMXBean().softEvictConnections();
+                    changeLogin(first, after);
                 }
                 revoke(server, before);
                 await().ignoreExceptions().until(() -> shop.orders().pay(Shop.unique()), Objects::nonNull);
@@ -133,9 +139,7 @@ class LoginsTest {
         HikariDataSource pool = poolOf(server, before);
         try (Shop shop = Shop.start(pool, properties)) {
             shop.assertWorks();
-            pool.getHikariConfigMXBean().setUsername(after);
-            pool.getHikariConfigMXBean().setPassword("p" + after);
-            pool.getHikariPoolMXBean().softEvictConnections();
+            changeLogin(pool, after);
             revokePrivileges(server, before);
             await().ignoreExceptions().untilAsserted(shop::assertWorks);
         }
