@@ -23,6 +23,7 @@ endif()
 if(NEBIS_BUILD_TESTS)
     enable_testing()
     include(GoogleTest)
+    include(NebisLibraries)
 endif()
 
 nebis_core()

@@ -72,6 +72,7 @@ fmt:  ## Format the sources, and update the links to tests in the documents
 # From here on, the compiler's warnings are errors in build/dev, as they are in CI.
 lint:  ## Check the formatting, and run the linters and the repository's own checks
 	@tools/deps lint
+	@tools/newer-libraries
 	@cmake --preset dev -DNEBIS_WERROR=ON >/dev/null
 	@tools/lint/all
 
@@ -106,6 +107,12 @@ run-cluster:  ## Run three order services while killing them and their servers (
 	$(call BUILD,$(PRESET)) --target nebis-order-cluster
 	build/$(PRESET)/bin/nebis-order-cluster --store $(or $(STORE),postgres) $(ARGS)
 
+run-drogon:  ## Run two Drogon order services on PostgreSQL and Redis, and kill them under duplicates
+	@tools/deps test
+	@tools/newer-libraries
+	$(call BUILD,$(PRESET)) --target drogon_orders
+	examples/drogon/run build/$(PRESET)/bin/drogon_orders $(ARGS)
+
 run-spring:  ## Run the Spring Boot services while killing them (ARGS=orders, hosts, chain, checkout or seata: only that scene)
 	@tools/deps scenes
 	$(call BUILD,$(PRESET)) --target nebis nebis_jni
@@ -119,6 +126,7 @@ servers: deps  ## Start real servers on free loopback ports, until Ctrl-C (SERVE
 
 deps:  ## Install the Debian 12 packages for all tests and linters
 	@tools/deps test-all
+	@tools/newer-libraries
 
 install-spring:  ## Install the Spring Boot and Spring Cloud starters into the local Maven repository
 	@tools/deps spring

@@ -8,6 +8,7 @@ set(NEBIS_GROUP_FOLDERS
     "engines tests/integration/engines"
     "examples examples tests/consume tests/packaging"
     "gateway tests/gateway"
+    "libraries tests/libraries"
     "locks tests/integration/composed tests/integration/etcd tests/integration/zookeeper"
     "mongodb tests/integration/mongodb"
     "proofs proof"

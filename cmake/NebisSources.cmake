@@ -21,7 +21,7 @@ set(NEBIS_BEYOND_C_API
     "src/admin/(inputs|json|key_explainer|list|reseal|search|split|stat|step_records|trial)"
     "src/branch/"
     "src/config/reference_page"
-    "adapters/http/(net/|branch|chunks|cors|dispatcher|failure_log|path|router|server)"
+    "adapters/http/(net/|branch|chunks|cors|dispatcher|failure_log|path|route|server)"
     "adapters/messaging/(consumer[.]|consumer_loop|held_messages|signals)"
     "drivers/starter/connections")
 

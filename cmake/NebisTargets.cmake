@@ -38,11 +38,12 @@ function(nebis_core)
     add_library(Nebis::core ALIAS nebis_core)
     set_target_properties(nebis_core PROPERTIES EXPORT_NAME core)
     target_include_directories(nebis_core PUBLIC "$<BUILD_INTERFACE:${Nebis_SOURCE_DIR}/include>"
+                                                 "$<BUILD_INTERFACE:${Nebis_SOURCE_DIR}/adapters/libraries/include>"
                                                  "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
     target_compile_features(nebis_core PUBLIC cxx_std_20)
     target_link_libraries(nebis_core PUBLIC Boost::json Threads::Threads)
     nebis_install_component_(core nebis_core "${Nebis_SOURCE_DIR}/include" ""
-                             "Threads;Boost 1.81 CONFIG COMPONENTS json;OpenSSL;ZLIB;EXPAT;yaml-cpp CONFIG;prometheus-cpp CONFIG")
+                             "Threads;OpenSSL;ZLIB;EXPAT;yaml-cpp CONFIG;prometheus-cpp CONFIG")
 endfunction()
 
 # nebis_driver(<name> EXPORT <component> SOURCES <cpp>... [LINK <library>...] [PRIVATE_LINK <library>...]
@@ -268,6 +269,11 @@ function(nebis_finish)
     write_basic_package_version_file("${Nebis_BINARY_DIR}/NebisConfigVersion.cmake" COMPATIBILITY AnyNewerVersion)
     install(FILES "${Nebis_BINARY_DIR}/NebisConfig.cmake" "${Nebis_BINARY_DIR}/NebisConfigVersion.cmake"
             DESTINATION "${NEBIS_INSTALL_CMAKE_DIR}" COMPONENT nebis)
+    install(DIRECTORY "${Nebis_SOURCE_DIR}/adapters/libraries/include/" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}"
+            COMPONENT nebis)
+    configure_file("${NEBIS_CMAKE_DIR}/boost_version.hpp.in" "${Nebis_BINARY_DIR}/components/boost_version.hpp" @ONLY)
+    install(FILES "${Nebis_BINARY_DIR}/components/boost_version.hpp"
+            DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}/nebis/detail" COMPONENT nebis)
     install(FILES "${Nebis_SOURCE_DIR}/LICENSE" DESTINATION "${CMAKE_INSTALL_DOCDIR}" COMPONENT nebis)
 endfunction()
 
@@ -286,7 +292,7 @@ endmacro()
 function(nebis_require_all_parts_)
     set(missing "")
     foreach(option IN ITEMS WITH_KAFKA WITH_RABBITMQ WITH_ROCKETMQ WITH_GRPC WITH_COAP BUILD_DASHBOARD BUILD_TESTS
-                            BUILD_EXAMPLES BUILD_PROOF BUILD_BENCH WITH_MONGODB)
+                            BUILD_EXAMPLES BUILD_PROOF BUILD_BENCH WITH_MONGODB HAS_LIBRARIES)
         if(NOT NEBIS_${option})
             list(APPEND missing NEBIS_${option})
         endif()
@@ -299,7 +305,7 @@ function(nebis_require_all_parts_)
         list(JOIN missing ", " missing)
         add_custom_command(TARGET all_parts POST_BUILD VERBATIM
             COMMAND "${CMAKE_COMMAND}" -E echo "Cannot run all tests, because this build lacks: ${missing}."
-            COMMAND "${CMAKE_COMMAND}" -E echo "Run tools/deps test-all, and configure again with none of these options OFF."
+            COMMAND "${CMAKE_COMMAND}" -E echo "Run make deps, and configure again with none of these options OFF."
             COMMAND "${CMAKE_COMMAND}" -E false)
     endif()
     foreach(target IN LISTS ARGN)

@@ -17,6 +17,20 @@ foreach(program IN ITEMS charge server orders)
     set_target_properties(${program} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # a reader has none
 endforeach()
 
+set(server_cache "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+if(TARGET Drogon::Drogon)
+    add_subdirectory(drogon)
+    nebis_script_test(example.drogon COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/drogon/run" $<TARGET_FILE:drogon_orders> --kills 2
+                      LABELS integration TIMEOUT 600 ENVIRONMENT "${server_cache}")
+endif()
+if(NEBIS_HAS_LIBRARIES)
+    add_subdirectory(httplib)
+    nebis_script_test(example.httplib
+        COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/httplib/check"
+                $<TARGET_FILE:httplib_orders>
+        LABELS integration TIMEOUT 120 ENVIRONMENT "${server_cache}")
+endif()
+
 add_subdirectory(01_wrap_a_function)
 add_subdirectory(02_http_server)
 add_subdirectory(03_custom_key_generator)
@@ -41,5 +55,5 @@ nebis_script_test(example.tutorial
     COMMAND "${Nebis_SOURCE_DIR}/tools/servers" run postgres -- "${CMAKE_CURRENT_SOURCE_DIR}/tutorial/check"
             $<TARGET_FILE_DIR:charge>
     NEEDS server orders nebis
-    LABELS integration TIMEOUT 120 ENVIRONMENT "NEBIS_SERVERS_CACHE=${PROJECT_BINARY_DIR}/server-cache")
+    LABELS integration TIMEOUT 120 ENVIRONMENT "${server_cache}")
 nebis_script_test(example.snippets COMMAND "${Nebis_SOURCE_DIR}/tools/snippets" LABELS golden TIER 1)

@@ -5,8 +5,8 @@
 #include "base/handler_pool.hpp"
 #include "identify/request_forms.hpp"
 #include "message_bytes.hpp"
-#include "message_json.hpp"
 #include "method_checks.hpp"
+#include "nebis/detail/protobuf_json.hpp"
 #include "nebis/grpc.hpp"
 #include "replies.hpp"
 
@@ -129,7 +129,7 @@ Request request_of(const MethodState& method, const Message& message) {
     return {.method = "POST",
             .path = method.path,
             .content_type = "application/json",
-            .body = fields_as_json(message),
+            .body = nebis::detail::protobuf::fields_as_json(message),
             .forms = std::move(forms)};
 }
 

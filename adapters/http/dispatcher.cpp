@@ -14,7 +14,7 @@ std::string request_id_of(const Request& request) {
     return request.request_id.empty() ? random_request_id() : request.request_id;
 }
 
-std::string route_label(const Route& route) {
+std::string route_label(const RouteEntry& route) {
     return route.operation ? route.operation.name() : route.method + ' ' + route.pattern;
 }
 
@@ -77,7 +77,7 @@ std::optional<Response> Dispatcher::admit(Incoming& incoming) {
     if (request.path == "*") return Response{204, {{"X-Request-Id", request_id_of(request)}}, {}, false};  // OPTIONS *
     if (const auto method = cors_.preflight_method(request); !method.empty()) {
         // A preflight request succeeds without a route too, so that the page can read the actual request's 404 or 405.
-        const Route* route = router_.find(method, request.path).route;
+        const RouteEntry* route = router_.find(method, request.path).route;
         incoming.preflight = true;
         auto response = cors_.preflight(request, route && route->operation ? route->operation.key_header() : "");
         response.headers.push_back({"X-Request-Id", request_id_of(request)});
@@ -108,7 +108,7 @@ std::optional<Response> Dispatcher::admit(Incoming& incoming) {
     return std::nullopt;
 }
 
-std::optional<Response> Dispatcher::identify_caller(const Route& route, Request& request) const {
+std::optional<Response> Dispatcher::identify_caller(const RouteEntry& route, Request& request) const {
     if (!options_.principal) return std::nullopt;
     std::exception_ptr thrown;
     auto found = [&]() -> Result<std::optional<Principal>> {
@@ -146,18 +146,12 @@ void Dispatcher::serve(Incoming incoming, Answered answered) {
     const auto& route = *incoming.route;
     if (auto refusal = identify_caller(route, incoming.request)) return answered(std::move(*refusal));
     if (!route.operation) return serve_unprotected(std::move(incoming), std::move(answered));
-    Exchange exchange(presentation_);
-    auto handler = exchange.wrap(route.handler);
-    // The engine returns known results at once, on this thread. Handlers run in the pool. A waiting duplicate does not
-    // occupy a thread.
-    AsyncOptions options{.answers = &inline_executor(), .caller_gone = std::move(incoming.gone)};
-    engine_.run_async(route.operation, std::move(incoming.request), std::move(handler), pool_, std::move(options),
-                      [self = shared_from_this(), exchange, answered = std::move(answered)](Answer answer) {
-                          answered(made([&] {
-                              if (answer.request_id.empty()) answer.request_id = random_request_id();
-                              return exchange.respond(std::move(answer));
-                          }));
-                      });
+    route.protection->answer_async(
+        std::move(incoming.request), route.handler, pool_,
+        [self = shared_from_this(), answered = std::move(answered)](Served served) {
+            answered(std::move(served.response));
+        },
+        std::move(incoming.gone));
 }
 
 void Dispatcher::serve_unprotected(Incoming incoming, Answered answered) {
@@ -167,7 +161,7 @@ void Dispatcher::serve_unprotected(Incoming incoming, Answered answered) {
                 answered = std::move(answered)] { answered(made([&] { return self->passed(*route, request); })); });
 }
 
-Response Dispatcher::passed(const Route& route, const Request& request) const {
+Response Dispatcher::passed(const RouteEntry& route, const Request& request) const {
     Response response;
     try {
         Reply reply = route.pass(request);

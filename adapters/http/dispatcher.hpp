@@ -22,6 +22,7 @@ public:
     Router& router() noexcept { return router_; }
     const Engine& engine() const noexcept { return engine_; }
     const ServerOptions& options() const noexcept { return options_; }
+    const Presentation& presentation() const noexcept { return *presentation_; }
     base::HandlerPool& pool() noexcept { return pool_; }
     /// While this is set, the health route returns 503 "stopping".
     void stopping(bool yes) noexcept { stopping_.store(yes, std::memory_order_relaxed); }
@@ -36,10 +37,10 @@ public:
     void log(std::string_view line) override;
 
 private:
-    std::optional<Response> identify_caller(const Route& route, Request& request) const;
+    std::optional<Response> identify_caller(const RouteEntry& route, Request& request) const;
     Response refused(std::string_view word, std::string_view detail, const Request& request) const;
     void serve_unprotected(Incoming incoming, Answered answered);
-    Response passed(const Route& route, const Request& request) const;
+    Response passed(const RouteEntry& route, const Request& request) const;
 
     Engine engine_;
     ServerOptions options_;

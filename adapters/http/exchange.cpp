@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "base/detailed_rejection.hpp"
 #include "headers.hpp"
 #include "nebis/http.hpp"
+#include "problem_choice.hpp"
 #include "problems.hpp"
 #include "telemetry/step_problem.hpp"
 
@@ -15,6 +17,8 @@ struct Exchange::State {
     std::vector<Header> headers;     ///< All headers of the handler's reply, including those that are not stored.
     std::optional<Response> unkept;  ///< A "not executed" or "unknown" reply. It is sent, but never stored.
     bool replied = false;
+    bool rolls_back_errors = false;
+    bool sent_own_reply = false;
 
     Response keep(Response reply);
 };
@@ -33,95 +37,40 @@ long long seconds(std::chrono::milliseconds wait, const Presentation& presentati
                     static_cast<long long>(std::ceil(static_cast<double>(wait.count()) * (1 + 0.2 * spread) / 1000)));
 }
 
-std::string_view word_for(const Error& error) {
-    if (!error.code().empty() && problem_type(error.code()).word == error.code())
-        return problem_type(error.code()).word;
-    if (error.code() == "scheme-unknown") return "unavailable";  // a retry may reach an instance of the later release
-    switch (error.kind()) {
-        case ErrorKind::rejected_input: return "bad-request";
-        case ErrorKind::unavailable:
-        case ErrorKind::maybe_applied: return "unavailable";
-        case ErrorKind::overloaded: return "overloaded";
-        case ErrorKind::misconfigured:
-        case ErrorKind::unsupported: return "misconfigured";
-        case ErrorKind::corrupt: return "corrupt";
-        case ErrorKind::internal: return "internal";
-    }
-    return "internal";
-}
+bool is_problem_type(std::string_view code) { return problem_type(code).word == code; }
 
-/// Maps a handler's exception to a problem for its caller. Only messages that are meant for callers are shown.
-Problem problem_for(const std::exception_ptr& failure) {
-    try {
-        std::rethrow_exception(failure);
-    } catch (const Rejected& refusal) {
-        return {.word = "rejected", .detail = refusal.what(), .status = refusal.status()};
-    } catch (const NotExecuted&) {
-        return {.word = "not-executed", .retry_after = 1};
-    } catch (const RepeatSubmitException& repeat) {
-        return {.word = "not-accepted", .retry_after = (repeat.retry_after_millis() + 999) / 1000};
-    } catch (const OutcomeUnknown&) {
-        return {.word = "outcome-unknown"};
-    } catch (...) {
-        return {.word = "handler-failed"};
-    }
-}
-
-bool retryable(std::string_view word) noexcept {
-    return word == "unavailable" || word == "overloaded" || word == "too-many-new-keys" || word == "unfinished";
+Problem present(remote::ChosenProblem chosen, const Presentation& presentation, std::string_view request_id) {
+    Problem problem{problem_type(chosen.word).word, std::move(chosen.text), chosen.status, std::string(request_id)};
+    if (!chosen.retry_after) return problem;
+    // A handler's own delay is not spread.
+    problem.retry_after = problem.word == "not-accepted"
+                              ? std::chrono::ceil<std::chrono::seconds>(*chosen.retry_after).count()
+                              : seconds(*chosen.retry_after, presentation);
+    return problem;
 }
 
 Problem problem_for(const Answer& answer, const Presentation& presentation) {
-    if (const std::string_view word = telemetry::step_problem_of(answer); word == "unfinished" || word == "stopped")
-        return {.word = word,
-                .detail = answer.error->message(),
+    if (answer.outcome == Outcome::replayed &&
+        telemetry::step_problem_of(answer).empty())  // also a refusal without its text
+        return {.word = "done-not-stored",
+                .detail = answer.message,
                 .request_id = answer.request_id,
-                .retry_after = word == "stopped" ? 0 : seconds(answer.retry_after, presentation)};
-    Problem problem;
-    switch (answer.outcome) {
-        case Outcome::fresh:
-            // If `error` is set, the exception came from a nested protected call and does not describe this request.
-            problem = answer.error ? Problem{.word = "outcome-unknown"} : problem_for(answer.failure);
-            break;
-        case Outcome::replayed:
-            problem = {.word = "done-not-stored", .detail = answer.message, .original_status = answer.response.status};
-            break;
-        case Outcome::in_progress:
-            problem = {.word = "in-progress",
-                       .detail = answer.message,
-                       .status = presentation.in_progress_status,
-                       .retry_after = seconds(answer.retry_after, presentation)};
-            break;
-        case Outcome::mismatch:
-            problem = {.word = "mismatch", .detail = answer.message, .status = presentation.mismatch_status};
-            break;
-        case Outcome::outcome_unknown:
-            problem = {.word = "outcome-unknown", .detail = answer.message};
-            if (answer.retry_after.count() > 0)
-                problem.retry_after = seconds(answer.retry_after, presentation);  // it is being resolved
-            break;
-        case Outcome::duplicate: problem = {.word = "duplicate", .detail = answer.message}; break;
-        case Outcome::fenced_off:
-            problem = {.word = "fenced-off",
-                       .detail = answer.message,
-                       .retry_after = seconds(answer.retry_after, presentation)};
-            break;
-        case Outcome::unavailable:
-        case Outcome::refused:
-            problem.word = answer.error ? word_for(*answer.error)
-                                        : (answer.outcome == Outcome::refused ? "bad-request" : "unavailable");
-            if (answer.error) problem.detail = answer.error->message();
-            // An unavailable store is never the client's fault, so it must not become a 4xx status.
-            if (answer.outcome == Outcome::unavailable && problem_type(problem.word).status < 500)
-                problem.word = "unavailable";
-            // A store that refuses the login, as during a password change, is an outage to the client.
-            if (answer.outcome == Outcome::unavailable && problem.word == "misconfigured" && !answer.handler_ran)
-                problem = {.word = "unavailable", .detail = answer.message};
-            if (retryable(problem.word)) problem.retry_after = seconds(answer.retry_after, presentation);
-            break;
-    }
-    problem.request_id = answer.request_id;
+                .original_status = answer.response.status};
+    Problem problem = present(remote::choose_problem(answer, is_problem_type), presentation, answer.request_id);
+    if (answer.outcome == Outcome::in_progress) problem.status = presentation.in_progress_status;
+    if (answer.outcome == Outcome::mismatch) problem.status = presentation.mismatch_status;
     return problem;
+}
+
+/// Marks a stored refusal that is the handler's whole response, and not the text of an exception.
+constexpr std::string_view rolled_back_header = "Nebis-Rolled-Back";
+
+/// Makes such a refusal an ordinary response again.
+void restore_rolled_back(Answer& answer) {
+    if (!answer.rejected || find_header(answer.response.headers, rolled_back_header) == nullptr) return;
+    std::erase_if(answer.response.headers, [](const Header& header) { return header.name.starts_with("Nebis-"); });
+    answer.rejected = false;
+    answer.failure = nullptr;
 }
 
 /// Has no request id or time, so that the first caller and every duplicate get the same bytes.
@@ -166,14 +115,22 @@ Response Exchange::State::keep(Response reply) {
     reply.headers = end_to_end(std::move(reply.headers));
     remove_reserved_headers(reply.headers, presentation->replayed_header);
     Reply seen{reply.status, std::move(reply.body), std::move(reply.headers)};
-    const auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_of(seen);
+    auto certainty = presentation->certainty ? presentation->certainty(seen) : certainty_of(seen);
+    const bool rolls_back = rolls_back_errors && seen.status >= 400 && !stated_outcome(seen.headers);
+    // The text of a refusal cannot hold a NUL byte.
+    const bool can_be_refusal = seen.status < 500 && !reply.tombstone && seen.body.find('\0') == std::string::npos;
+    if (rolls_back && !can_be_refusal) certainty = Certainty::not_executed;
     reply.body = std::move(seen.body);
     reply.headers =
         replayed_headers(seen.status, seen.headers, presentation->replay_headers, presentation->replays_all_headers);
     headers = std::move(seen.headers);
     replied = true;
     unkept.reset();  // an atomic body may be run again after a deadlock
-    if (certainty != Certainty::not_executed && certainty != Certainty::unknown) return reply;
+    if (certainty != Certainty::not_executed && certainty != Certainty::unknown) {
+        if (!rolls_back) return reply;
+        reply.headers.push_back({std::string(rolled_back_header), "true"});
+        throw base::DetailedRejection(reply);
+    }
     unkept = std::move(reply);
     if (certainty == Certainty::not_executed)
         throw NotExecuted("the handler reported that the request was not executed");
@@ -181,19 +138,29 @@ Response Exchange::State::keep(Response reply) {
 }
 
 Response problem_for(const Error& error, const Presentation& presentation, std::string_view request_id) {
-    Problem problem{
-        .word = word_for(error), .detail = error.message(), .request_id = std::string(sane_request_id(request_id))};
-    if (retryable(problem.word)) problem.retry_after = seconds(std::chrono::milliseconds(0), presentation);
-    return problem_response(problem, presentation);
+    return problem_response(
+        present(remote::choose_problem(error, {}, is_problem_type), presentation, sane_request_id(request_id)),
+        presentation);
 }
 
 Exchange::Exchange(std::shared_ptr<const Presentation> presentation)
     : state_(std::make_shared<State>(State{std::move(presentation), {}, {}, false})) {}
 
 Handler Exchange::wrap(std::shared_ptr<const Handler> handler) const {
+    state_->rolls_back_errors = state_->presentation->rolls_back_errors && handler->runner();
     if (handler->later())
-        throw IdempotentException(Error(ErrorKind::misconfigured, "an HTTP route cannot use Handler::later", {},
-                                        "return the response from the handler, which runs on its own thread"));
+        return Handler::atomic_later(
+            handler->runner(),
+            [state = state_, handler](const Request& request, Execution execution, const Completion& completion) {
+                // It stays alive here, so that an exception is not taken for a dropped callback.
+                const Completion kept =
+                    completion.through([state](Response reply) { return state->keep(std::move(reply)); });
+                try {
+                    handler->later()(request, std::move(execution), kept);
+                } catch (const std::exception&) {
+                    kept.fail(std::current_exception());
+                }
+            });
     if (handler->in_transaction())
         return Handler::atomic(handler->runner(), [state = state_, handler](const Request& request, void* transaction,
                                                                             Execution& execution) {
@@ -206,18 +173,23 @@ Handler Exchange::wrap(std::shared_ptr<const Handler> handler) const {
 
 Response Exchange::keep(Response reply) const { return state_->keep(std::move(reply)); }
 
+bool Exchange::sent_own_reply() const noexcept { return state_->sent_own_reply; }
+
 Response Exchange::respond(Answer answer) const {
+    restore_rolled_back(answer);
     const auto& presentation = *state_->presentation;
     const bool own = answer.outcome == Outcome::fresh && state_->replied && !telemetry::is_blocked_by_step(answer);
     Response response;
     if (own && answer.failure && state_->unkept) {
         response = std::move(*state_->unkept);
         response.headers = state_->headers;
+        state_->sent_own_reply = true;
     } else if (answer.rejected && (answer.outcome == Outcome::fresh || answer.outcome == Outcome::replayed) &&
                !answer.response.tombstone) {
         response = refusal(answer, presentation);
     } else if (has_value(answer) && (own || !answer.response.tombstone)) {
         response = std::move(answer.response);
+        state_->sent_own_reply = own;
         // Stored headers are filtered again, because an older version or a manual edit may have written the record.
         response.headers = own ? state_->headers
                                : replayed_headers(response.status, response.headers, presentation.replay_headers,

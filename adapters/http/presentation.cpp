@@ -9,9 +9,14 @@ namespace nebis::http {
 
 Presentation presentation_from(const Engine& engine, const ServerOptions& options) {
     if (options.presentation) return *options.presentation;
+    Presentation presentation = presentation_of(engine, engine.defaults());
+    if (presentation.documentation_url.empty()) presentation.documentation_url = options.documentation_path;
+    return presentation;
+}
+
+Presentation presentation_of(const Engine& engine, DefaultsVersion defaults) {
     Presentation presentation;
     presentation.documentation_url = engine.setting("http.documentation-url");
-    if (presentation.documentation_url.empty()) presentation.documentation_url = options.documentation_path;
     if (auto name = engine.setting("http.replayed-header"); !name.empty())
         presentation.replayed_header = std::move(name);
     const bool cors = !engine.setting("http.cors.allowed-origins").empty();
@@ -20,7 +25,7 @@ Presentation presentation_from(const Engine& engine, const ServerOptions& option
         if (!cors || !is_cors_header(name)) presentation.replay_headers.emplace_back(name);
     presentation.in_progress_status = std::stoi(engine.setting("http.in-progress-status"));
     presentation.mismatch_status = std::stoi(engine.setting("http.mismatch-status"));
-    const base::Behaviours& behaviours = base::behaviours_of(engine.defaults());
+    const base::Behaviours& behaviours = base::behaviours_of(defaults);
     if (behaviours.releases_key_on_retry_after) presentation.certainty = certainty_with_retry_after;
     if (behaviours.replays_all_headers) presentation.replays_all_headers = true;
     return presentation;

@@ -34,7 +34,7 @@ std::string_view next(std::string_view& path) noexcept {
     return segment;
 }
 
-bool fits(const Route& route, std::string_view path) noexcept {
+bool fits(const RouteEntry& route, std::string_view path) noexcept {
     if (path == "/") return route.segments.empty();
     for (const auto& segment : route.segments) {
         if (path.empty()) return false;
@@ -45,24 +45,24 @@ bool fits(const Route& route, std::string_view path) noexcept {
 }
 
 /// Whether `left` is the more literal of two patterns that fit the same path.
-bool before(const Route& left, const Route& right) noexcept {
+bool before(const RouteEntry& left, const RouteEntry& right) noexcept {
     return std::lexicographical_compare(left.segments.begin(), left.segments.end(), right.segments.begin(),
                                         right.segments.end(),
                                         [](const auto& a, const auto& b) { return !parameter(a) && parameter(b); });
 }
 
-bool same_shape(const Route& left, const Route& right) noexcept {
+bool same_shape(const RouteEntry& left, const RouteEntry& right) noexcept {
     return std::equal(left.segments.begin(), left.segments.end(), right.segments.begin(), right.segments.end(),
                       [](const auto& a, const auto& b) { return (parameter(a) && parameter(b)) || a == b; });
 }
 
-Error misconfigured(const Route& route, const std::string& why) {
+Error misconfigured(const RouteEntry& route, const std::string& why) {
     return Error(ErrorKind::misconfigured, "route '" + route.method + ' ' + route.pattern + "' " + why);
 }
 
 }  // namespace
 
-Result<void> Router::add(Route route) {
+Result<void> Router::add(RouteEntry route) {
     if (route.pattern.empty() || route.pattern.front() != '/') return misconfigured(route, "must begin with '/'");
     route.segments = segments_of(route.pattern);
     std::string sample;  // with its parameters filled in, the pattern must be a normalized path
@@ -79,13 +79,13 @@ Result<void> Router::add(Route route) {
             return misconfigured(route, "is already registered as '" + other->pattern + "'");
     const auto place =
         std::find_if(routes_.begin(), routes_.end(), [&](const auto& other) { return before(route, *other); });
-    routes_.insert(place, std::make_shared<const Route>(std::move(route)));
+    routes_.insert(place, std::make_shared<const RouteEntry>(std::move(route)));
     return {};
 }
 
 Router::Found Router::find(std::string_view method, std::string_view path) const {
     Found found;
-    const Route* to_get = nullptr;
+    const RouteEntry* to_get = nullptr;
     bool get = false;
     bool head = false;
     for (const auto& route : routes_) {

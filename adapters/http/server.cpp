@@ -54,14 +54,14 @@ public:
           drain(options.drain.count() >= 0 ? options.drain
                                            : millis(engine, "limits.drain-timeout-millis", std::chrono::seconds(10))) {}
 
-    void add(Route route) {
+    void add(RouteEntry route) {
         if (auto added = service->router().add(std::move(route)); !added)
             throw IdempotentException(std::move(added).error());
     }
 
     /// Adds a GET route that runs on the I/O thread, so it responds even if all handler threads are busy.
     void say_at_once(std::string_view pattern, std::function<std::pair<int, std::string>()> say) {
-        Route route;
+        RouteEntry route;
         route.method = "GET";
         route.pattern = std::string(pattern);
         route.at_once = true;
@@ -86,15 +86,13 @@ Server::~Server() { stop(); }
 
 Operation Server::protect(std::string_view method, std::string_view route, Policy policy, Handler handler) {
     if (policy.operation.empty()) policy.operation = std::string(method) + ' ' + std::string(route);
-    if (handler.later())
-        throw IdempotentException(Error(ErrorKind::misconfigured,
-                                        "route '" + policy.operation + "' cannot use Handler::later", {},
-                                        "return the response from the handler, which runs on its own thread"));
     auto operation = impl_->service->engine().operation(policy, handler).value();
-    Route added;
+    RouteEntry added;
     added.method = std::string(method);
     added.pattern = std::string(route);
     added.operation = operation;
+    // The connection adds the CORS headers, also to its own errors.
+    added.protection.emplace(Route::Parts{impl_->service->engine(), operation, impl_->service->presentation(), false});
     added.handler = std::make_shared<const Handler>(std::move(handler));
     added.body_limit = operation.max_request_bytes();
     impl_->add(std::move(added));
@@ -102,7 +100,7 @@ Operation Server::protect(std::string_view method, std::string_view route, Polic
 }
 
 void Server::pass(std::string_view method, std::string_view route, std::function<Reply(const Request&)> handler) {
-    Route added;
+    RouteEntry added;
     added.method = std::string(method);
     added.pattern = std::string(route);
     added.pass = std::move(handler);
@@ -119,8 +117,11 @@ AbandonedWatch Server::on_abandoned(std::string_view operation, AbandonedCallbac
                                         "operation '" + std::string(operation) + "' must have exactly one route", {},
                                         "add the route before its callback for abandoned requests"));
     auto presentation = std::make_shared<const Presentation>(presentation_from(service.engine(), service.options()));
-    Handler handler([presentation, own = routes.front()->handler](const Request& request, Execution& execution) {
-        return Exchange(presentation).keep(own->blocking()(request, execution));
+    Handler handler = Handler::later([presentation, own = routes.front()->handler](
+                                         const Request& request, Execution execution, const Completion& done) {
+        const Handler wrapped = Exchange(presentation).wrap(own);
+        wrapped.later() ? wrapped.later()(request, execution, done)
+                        : done.answer(wrapped.blocking()(request, execution));
     });
     return nebis::on_abandoned(service.engine(), routes.front()->operation, std::move(handler), std::move(callback));
 }
@@ -150,7 +151,7 @@ Result<void> Server::start() {
     if (impl.started) return Error(ErrorKind::misconfigured, "the server has already been started");
     const auto& page = impl.service->options().documentation_path;
     if (!page.empty() && impl.service->router().find("GET", page).route == nullptr) {
-        Route route;
+        RouteEntry route;
         route.method = "GET";
         route.pattern = page;
         route.at_once = true;

@@ -45,8 +45,8 @@ void print_row(const Adapter& adapter, const char* store, std::string settings, 
         ours.push_back(adapter.with_nebis(engine_with(settings), sizes.count));
     }
     const double ratio = median(ours) / std::min(median(plain), median(batch));
-    std::printf("| %s | %s | %.0f | %.0f | %.0f | %.2f | %s |\n", adapter.name.c_str(), store, median(ours),
-                median(plain), median(batch), ratio, ratio >= 0.7 ? "met" : "open");
+    std::printf("| %s | %s | %.0f | %.0f | %.0f | %.2f | %.1f, %s |\n", adapter.name.c_str(), store, median(ours),
+                median(plain), median(batch), ratio, adapter.aim, ratio >= adapter.aim ? "met" : "open");
     (void)std::fflush(stdout);
 }
 

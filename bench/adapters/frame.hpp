@@ -17,6 +17,7 @@ struct Adapter {
     /// The same through the adapter, on a new engine. Each request has a key from `new_key`, and a handler that does
     /// nothing.
     std::function<double(const Engine& engine, std::size_t count)> with_nebis;
+    double aim = 0.7;  ///< for the ratio
 };
 
 struct Sizes {

@@ -2,7 +2,7 @@
 #include "atomic_call.hpp"
 
 #include "base/failpoint.hpp"
-#include "payload/credentials.hpp"
+#include "nebis/transaction.hpp"
 #include "sql/atomic_reports.hpp"
 
 #include <utility>
@@ -66,34 +66,27 @@ AtomicCall::Stage AtomicCall::release_claim() {
     const Response none;
     FinishRequest request = driver::end_of(claim, claim.version, RecordStatus::fail, none);
     request.response = nullptr;
-    set_finish(request);
+    set_finish(claim.store->finish_statement(request));
     return Stage::wants_claim;
 }
 
 AtomicCall::Stage AtomicCall::prepare(Response response) {
     runtime::HostTransaction& transaction = blocking_.transaction();
-    const AtomicClaim& claim = transaction.claim();
     statement_.reset();
     base::failpoint("before-finish");
     transaction.handler_ended();
-    if (!claim.unprotected) {
-        std::optional<Response> cleaned;
-        if (payload::has_credentials(response)) cleaned = payload::without_credentials(response);
-        const auto stored =
-            driver::response_to_store(transaction.execution(), claim.version, cleaned ? *cleaned : response,
-                                      claim.max_response_bytes, std::chrono::milliseconds(claim.retention_millis));
-        if (!stored) {
-            prepared_.emplace(stored.error());
-            return Stage::must_roll_back;
-        }
-        set_finish(driver::end_of(claim, claim.version, RecordStatus::success, *stored));
+    auto finish = finish_statement(transaction.execution(), response);
+    if (!finish) {
+        prepared_.emplace(std::move(finish).error());
+        return Stage::must_roll_back;
     }
+    set_finish(*std::move(finish));
     prepared_.emplace(std::move(response));
     return Stage::may_commit;
 }
 
-void AtomicCall::set_finish(const FinishRequest& request) {
-    statement_ = blocking_.transaction().claim().store->finish_statement(request);
+void AtomicCall::set_finish(std::optional<SqlStatement> statement) {
+    statement_ = std::move(statement);
     if (statement_) ClaimStatements::add_row_id(*statement_, row_id_);
 }
 

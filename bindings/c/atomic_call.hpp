@@ -39,7 +39,7 @@ private:
 
     Stage retry_claim(Retry retry);
     Stage next_claim_statement();
-    void set_finish(const FinishRequest& request);
+    void set_finish(std::optional<SqlStatement> statement);
     AtomicReport report_of(const BlockingCall::End& end);
     Stage end_with(AtomicReport report);
 

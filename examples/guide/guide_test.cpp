@@ -227,7 +227,11 @@ TEST_F(GuideDatabase, finishes_the_record_in_the_callers_transaction) {
         exec(tx, "BEGIN IMMEDIATE");
         try {
             exec(tx, "INSERT INTO payments VALUES (" + std::to_string(order) + ")");
+            if (order < 0) throw nebis::Rejected("no such order");
             nebis::sqlite::finish_in(execution, tx, {200, {}, nebis::Codec<std::string>::encode(result)}).value();
+        } catch (const nebis::Rejected&) {
+            exec(tx, "ROLLBACK");
+            throw;  // Nebis stores the refusal
         } catch (const std::exception& error) {
             exec(tx, "ROLLBACK");
             throw nebis::NotExecuted(error.what());
@@ -237,6 +241,8 @@ TEST_F(GuideDatabase, finishes_the_record_in_the_callers_transaction) {
     };
     auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"), body);
     // [/finish-in]
+    EXPECT_THROW(pay(-1), nebis::Rejected);
+    EXPECT_EQ(pay.call(-1).answer.outcome, nebis::Outcome::replayed);
     EXPECT_EQ(pay(7), "paid");
     EXPECT_EQ(pay(7), "paid");
     EXPECT_EQ(delete_payments(), 1);

@@ -107,14 +107,21 @@ struct AbandonedAccess {
             (append_item(saved, Codec<SavedAs<A>>::encode(SavedAs<A>(args))), ...);
             return saved;
         };
-        Handler handler([function](const Request& request, Execution& execution) {
-            std::string_view rest = saved_arguments(request);
-            std::tuple<SavedAs<A>...> arguments{take_argument<SavedAs<A>>(rest)...};
-            if (!rest.empty()) throw OutcomeUnknown("the stored request has too many arguments");
-            Returned<R> own;
-            return std::apply([&](auto&... args) { return function.invoke(execution, nullptr, own, args...); },
-                              arguments);
-        });
+        Handler handler =
+            Handler::later([function](const Request& request, Execution execution, const Completion& done) {
+                std::string_view rest = saved_arguments(request);
+                std::tuple<SavedAs<A>...> arguments{take_argument<SavedAs<A>>(rest)...};
+                if (!rest.empty()) throw OutcomeUnknown("the stored request has too many arguments");
+                const auto own = std::make_shared<Returned<R>>();
+                const auto resume = [&](auto&... args) {
+                    using Kept = typename Idempotent<Fn, R, Pack<A...>>::Kept;
+                    if constexpr (Wrapped<Fn>::later)
+                        function.kept_handler(own, std::make_shared<Kept>(args...)).later()(request, execution, done);
+                    else
+                        done.answer(function.invoke(execution, nullptr, *own, args...));
+                };
+                std::apply(resume, arguments);
+            });
         return on_abandoned(function.engine_, function.operation_, std::move(handler), std::move(callback));
     }
 };

@@ -57,16 +57,16 @@ public:
         : handler_(Handler::atomic(std::move(atomic.runner),
                                    [body = std::make_shared<Fn>(std::move(atomic.body))](
                                        const Request& request, void* transaction, Execution& execution) {
-                                       return call(*body, execution, request, static_cast<Tx>(transaction));
+                                       return call(*body, execution, request, transaction_cast<Tx>(transaction));
                                    })) {}
 
     const std::optional<Handler>& handler() const noexcept { return handler_; }
 
 private:
     template <class Fn, class... Arguments>
-    static Response call(Fn& body, Execution& execution, const Arguments&... arguments) {
+    static Response call(Fn& body, Execution& execution, Arguments&&... arguments) {
         const auto run = [&] {
-            if constexpr (std::is_invocable_v<Fn&, const Arguments&..., Execution&>)
+            if constexpr (std::is_invocable_v<Fn&, Arguments&..., Execution&>)
                 return body(arguments..., execution);
             else
                 return body(arguments...);

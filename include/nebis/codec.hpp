@@ -34,7 +34,8 @@ struct StandardJson {};
 template <class T, class Enable = void>
 struct Codec : detail::StandardCodec<T> {};
 
-/// `static void write(std::string& out, const T&);` Values that differ must get different JSON.
+/// `static void write(std::string& out, const T&);`
+/// Equal values must get equal JSON, and different values must get different JSON.
 template <class T, class Enable = void>
 struct JsonOf : detail::StandardJson<T> {};
 
@@ -234,12 +235,36 @@ inline bool use_current_form() noexcept {
 void mark_engaged(std::string& out, std::size_t start);
 bool looks_empty(std::string_view json) noexcept;
 
+std::string to_base64url(std::string_view bytes);
+
+struct JsonMember;
+/// Lists the members that a key expression may name. Null if they are not known.
+using ListMembers = std::function<std::vector<JsonMember>()>;
+struct JsonMember {
+    std::string name;
+    ListMembers members;
+};
+
+/// The parameter of `JsonOf<T>::members` keeps a specialisation from inheriting the list of another type.
+template <class T>
+ListMembers members_of() {
+    if constexpr (requires { JsonOf<T>::members(std::type_identity<T>()); })
+        return JsonOf<T>::members(std::type_identity<T>());
+    else
+        return nullptr;
+}
+
 template <class T>
 void write_json(std::string& out, const T& value) {
+    constexpr bool is_callback = requires { &T::operator(); };
+    static_assert(JsonWritable<T> || !is_callback,
+                  "nebis: this function takes a callback; include nebis/later.hpp and pass nebis::later(function), so "
+                  "that its record ends when it calls back");
     static_assert(
-        JsonWritable<T>,
+        JsonWritable<T> || is_callback,
         "nebis: an argument of this wrapped function cannot be written as JSON; include nebis/describe.hpp and "
-        "BOOST_DESCRIBE_STRUCT its type and the types inside it, or specialise nebis::JsonOf");
+        "BOOST_DESCRIBE_STRUCT its type and the types inside it, include nebis/nlohmann.hpp or nebis/protobuf.hpp for "
+        "their types, or specialise nebis::JsonOf");
     if constexpr (JsonWritable<T>) JsonOf<T>::write(out, value);
 }
 
@@ -290,6 +315,7 @@ struct JsonOf<T, std::enable_if_t<std::is_enum_v<T>>> {
 
 template <class T>
 struct JsonOf<std::optional<T>> {
+    static detail::ListMembers members(std::type_identity<std::optional<T>>) { return detail::members_of<T>(); }
     static void write(std::string& out, const std::optional<T>& value) {
         if (!value) {
             out += "null";

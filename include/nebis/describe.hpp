@@ -47,6 +47,18 @@ struct JsonOf<T, std::enable_if_t<Described<T>>> {
         out.push_back('}');
     }
 
+    static detail::ListMembers members(std::type_identity<T>) {
+        return [] {
+            std::vector<detail::JsonMember> all;
+            if constexpr (std::is_polymorphic_v<T>) all.push_back({"$type", nullptr});
+            detail::for_each_member<T>([&](auto member) {
+                using Type = std::remove_cv_t<typename decltype(member)::Type>;
+                all.push_back({std::string(member.name()), detail::members_of<Type>()});
+            });
+            return all;
+        };
+    }
+
 private:
     using PublicMembers =
         boost::describe::describe_members<T, boost::describe::mod_public | boost::describe::mod_inherited>;

@@ -58,13 +58,17 @@ private:
     std::shared_ptr<runtime::OperationState> state_;
 };
 
+enum class LogLevel : std::uint8_t { debug, info, warn, error };
+
 /// Options for opening an engine.
 struct OpenOptions {
-    std::vector<std::string> sets;  ///< `a.b=c`, as for `--set`; these override the environment and the file
-    bool use_environment = true;    ///< read NEBIS__… variables
+    std::vector<std::string> sets = {};  ///< `a.b=c`, as for `--set`; these override the environment and the file
+    bool use_environment = true;         ///< read NEBIS__… variables
     /// If false, no background thread renews leases, recovers or cleans up, and the program must call `tick()` often.
     /// For tests and for programs with their own event loop.
     bool background = true;
+    /// Gets each JSON log line in place of stderr, on the log's own thread, until the engine is destroyed.
+    std::function<void(LogLevel level, const std::string& line)> log = {};
 };
 
 /// Options that an adapter passes to `Engine::run_async`.

@@ -10,6 +10,7 @@
 #include "nebis/store.hpp"
 
 #include <exception>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -158,18 +159,23 @@ public:
     virtual AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) = 0;
     /// True if the table of `store` is in this runner's database. Otherwise the operation is refused at registration.
     virtual bool serves(const Store& store) const noexcept = 0;
+    /// False if the runner cannot insert the record. An operation with `claim: inside` is then refused at registration.
+    virtual bool can_claim() const noexcept { return true; }
 };
 
-/// The settings that a store's `finish_in` needs in addition to the Execution.
+/// The options of a store's `finish_in`. A field that is left unset takes the operation's value.
 struct FinishIn {
+    static constexpr std::size_t unset = std::numeric_limits<std::size_t>::max() - 1;
+
     RecordStatus status = RecordStatus::success;  ///< or `rejected`
-    std::chrono::milliseconds retention{std::chrono::hours(24)};
-    std::size_t max_response_bytes = 0;  ///< a larger body leaves a tombstone; 0: no limit
-    std::string_view table = "idempotent_record";
+    std::chrono::milliseconds retention{0};
+    std::size_t max_response_bytes = unset;  ///< a larger body leaves a tombstone; 0: no limit
+    std::string_view table = {};
 };
 
 /// A body bound to its database, as returned by `nebis::sqlite::atomic(db, body)`. Pass it to `Engine::idempotent` or
-/// to an HTTP route. The body is called as `body(arguments…, Tx transaction, Execution&)`.
+/// to an HTTP route. The body is called as `body(arguments…, Tx transaction, Execution&)`. `Tx` is a pointer or a
+/// reference.
 template <class Tx, class Body>
 struct Atomic {
     using transaction_type = Tx;
@@ -181,6 +187,15 @@ template <class T>
 inline constexpr bool is_atomic = false;
 template <class Tx, class Body>
 inline constexpr bool is_atomic<Atomic<Tx, Body>> = true;
+
+/// Converts the pointer that a runner passes to its body.
+template <class Tx>
+Tx transaction_cast(void* transaction) noexcept {
+    if constexpr (std::is_reference_v<Tx>)
+        return *static_cast<std::remove_reference_t<Tx>*>(transaction);
+    else
+        return static_cast<Tx>(transaction);
+}
 
 // ---- drivers and names
 

@@ -6,6 +6,7 @@
 #include "nebis/request.hpp"
 #include "nebis/standard.hpp"
 
+#include <cstddef>
 #include <exception>
 #include <utility>
 
@@ -26,10 +27,15 @@ class Executor {
 public:
     virtual ~Executor() = default;
     virtual void post(std::function<void()> task) = 0;
+    /// Where blocking handlers, resolvers and transaction hooks run. An event loop returns a `thread_pool`.
+    virtual Executor& for_blocking_work() noexcept { return *this; }
 };
 
 /// Runs each task immediately on the posting thread, which is a Nebis worker. Only for handlers that never block.
 Executor& inline_executor() noexcept;
+
+/// Returns an executor that starts up to `max_threads` threads on demand. Its destructor waits for all of its tasks.
+std::unique_ptr<Executor> thread_pool(std::size_t max_threads = 64);
 
 /// Takes the result of an asynchronous handler. Only the first call of `answer` or `fail` counts. If the last copy is
 /// destroyed without either, the attempt is abandoned and the record becomes UNKNOWN. **Threads**: safe.
@@ -38,6 +44,11 @@ public:
     explicit Completion(std::shared_ptr<runtime::CompletionState> state) : state_(std::move(state)) {}
     void answer(Response response) const;
     void fail(std::exception_ptr failure) const;
+
+    /// Returns a Completion that ends this one with the result of `convert(response)`, or with its exception.
+    Completion through(std::function<Response(Response)> convert) const;
+    /// For `Handler::atomic_later`: the open transaction, until `answer` or `fail` is called. Otherwise null.
+    void* transaction() const noexcept;
 
 private:
     std::shared_ptr<runtime::CompletionState> state_;
@@ -61,6 +72,12 @@ public:
         Handler handler{Blocking{}};
         handler.runner_ = std::move(runner);
         handler.in_transaction_ = std::move(run);
+        return handler;
+    }
+    /// For non-blocking calls, with a runner from `async_sql_runner`. With a null runner it is `later`.
+    static Handler atomic_later(std::shared_ptr<TransactionRunner> runner, Later run) {
+        Handler handler = later(std::move(run));
+        handler.runner_ = std::move(runner);
         return handler;
     }
 

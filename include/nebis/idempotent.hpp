@@ -4,6 +4,7 @@
 #include "nebis/codec.hpp"
 #include "nebis/detail/outputs.hpp"
 #include "nebis/detail/step_arguments.hpp"
+#include "nebis/detail/wrapped.hpp"
 #include "nebis/engine.hpp"
 #include "nebis/standard.hpp"
 
@@ -28,6 +29,7 @@ namespace nebis {
 /// The names by which key expressions and the request hash refer to the arguments.
 struct ArgNames {
     std::vector<std::string> names;
+    std::vector<detail::ListMembers> members = {};  ///< set by `Engine::idempotent`
 };
 template <class... Text>
 ArgNames args(Text&&... names) {
@@ -36,119 +38,12 @@ ArgNames args(Text&&... names) {
 
 namespace detail {
 
-/// The parameters and result of a call operator.
-template <class F>
-struct Method;
-template <class C, class R, class... A>
-struct Method<R (C::*)(A...)> {
-    using Result = R;
-    using Args = Pack<A...>;
-};
-template <class C, class R, class... A>
-struct Method<R (C::*)(A...) const> : Method<R (C::*)(A...)> {};
-template <class C, class R, class... A>
-struct Method<R (C::*)(A...) noexcept> : Method<R (C::*)(A...)> {};
-template <class C, class R, class... A>
-struct Method<R (C::*)(A...) const noexcept> : Method<R (C::*)(A...)> {};
-template <class C, class R, class... A, bool Noexcept>
-struct Method<R (C::*)(A...)& noexcept(Noexcept)> : Method<R (C::*)(A...)> {};
-template <class C, class R, class... A, bool Noexcept>
-struct Method<R (C::*)(A...) const& noexcept(Noexcept)> : Method<R (C::*)(A...)> {};
-
-template <class F>
-struct Signature {
-    static_assert(std::is_void_v<F>,
-                  "nebis: cannot deduce the parameters of this callable, because it is generic, overloaded or a member "
-                  "of a class. Wrap it in a lambda that names them");
-    using Result = void;
-    using Args = Pack<>;
-};
-template <class F>
-requires requires { &F::operator(); }
-struct Signature<F> : Method<decltype(&F::operator())> {};
-template <class R, class... A>
-struct Signature<R (*)(A...)> {
-    using Result = R;
-    using Args = Pack<A...>;
-};
-template <class R, class... A>
-struct Signature<R (*)(A...) noexcept> : Signature<R (*)(A...)> {};
-template <class R, class... A>
-struct Signature<R(A...)> : Signature<R (*)(A...)> {};
-
-/// Separates the caller's parameters from those that Nebis passes: a transaction and a final Execution&.
-template <class Done, class Rest>
-struct CallerArgs;
-template <class... Done>
-struct CallerArgs<Pack<Done...>, Pack<>> {
-    using Args = Pack<Done...>;
-    static constexpr bool wants_execution = false;
-};
-template <class... Done>
-struct CallerArgs<Pack<Done...>, Pack<Execution&>> {
-    using Args = Pack<Done...>;
-    static constexpr bool wants_execution = true;
-};
-template <class... Done, class First, class... Rest>
-struct CallerArgs<Pack<Done...>, Pack<First, Rest...>> : CallerArgs<Pack<Done..., First>, Pack<Rest...>> {};
-template <class... Done, class... Rest>
-requires(sizeof...(Rest) > 0) struct CallerArgs<Pack<Done...>, Pack<Execution&, Rest...>> {
-    static_assert(sizeof...(Rest) == 0, "nebis: Execution& must be the last parameter");
-};
-
-template <class P, class Last>
-struct WithoutLast;
-template <class Last>
-struct WithoutLast<Pack<Last>, Last> {
-    using Args = Pack<>;
-};
-template <class First, class... Rest, class Last>
-requires(sizeof...(Rest) > 0) struct WithoutLast<Pack<First, Rest...>, Last> {
-    template <class... Tail>
-    static Pack<First, Tail...> prepend(Pack<Tail...>);
-    using Args = decltype(prepend(typename WithoutLast<Pack<Rest...>, Last>::Args{}));
-};
-
-/// Signature, body and transaction of a plain callable and of an Atomic one.
-template <class Fn>
-struct Wrapped {
-    using Body = Fn;
-    using Sig = Signature<Fn>;
-    using Split = CallerArgs<Pack<>, typename Sig::Args>;
-    using Args = typename Split::Args;
-    static constexpr bool atomic = false;
-};
-template <class Tx, class Fn>
-struct Wrapped<Atomic<Tx, Fn>> {
-    using Body = Fn;
-    using Sig = Signature<Fn>;
-    using Split = CallerArgs<Pack<>, typename Sig::Args>;
-    using Args = typename WithoutLast<typename Split::Args, Tx>::Args;
-    static constexpr bool atomic = true;
-};
-
 template <class T>
 void write_member(std::string& out, const std::string& name, const T& value) {
     if (out.size() > 1) out.push_back(',');
     JsonOf<std::string_view>::write(out, name);
     out.push_back(':');
     write_json(out, value);
-}
-
-// `Engine::idempotent` reports a result without a Codec; these two add no further errors.
-template <class R>
-std::string encode_result([[maybe_unused]] const R& value) {
-    if constexpr (Encodable<R>)
-        return Codec<R>::encode(value);
-    else
-        return {};
-}
-template <class R>
-Result<R> decode_result([[maybe_unused]] std::string_view bytes) {
-    if constexpr (Encodable<R>)
-        return Codec<R>::decode(bytes);
-    else
-        return Error(ErrorKind::unsupported, "no Codec");
 }
 
 /// An argument of a call that runs later. A view of text gets its own copy of that text.
@@ -287,9 +182,12 @@ public:
             items.push_back({std::apply([this](const auto&... args) { return request(args...); }, call)});
         std::vector<Own> own(calls.size());
         auto answers = engine_.run_batch(operation_, items, [&](std::size_t index) {
-            return bound([this, &one = own[index], &call = calls[index]](void* transaction, Execution& execution) {
-                return std::apply([&](auto... args) { return invoke(execution, transaction, one, args...); }, call);
-            });
+            if constexpr (Wrapped::later)
+                return std::apply([&](const auto&... args) { return handler(own[index], args...); }, calls[index]);
+            else
+                return bound([this, &one = own[index], &call = calls[index]](void* transaction, Execution& execution) {
+                    return std::apply([&](auto... args) { return invoke(execution, transaction, one, args...); }, call);
+                });
         });
         std::vector<Called<R>> all;
         all.reserve(answers.size());
@@ -386,6 +284,8 @@ private:
         }
         if constexpr (IsStep)
             if (answer.outcome != received) detail::report_unreadable_value(*step_, answer);
+        if constexpr (Wrapped::fallible)
+            if (!result.value) Wrapped::Results::restore_error(answer, own.value, result.value);
         result.answer = std::move(answer);
         return result;
     }
@@ -422,7 +322,7 @@ private:
                 result.value.emplace(std::move(*own.value));
             else if (answer.response.tombstone)
                 refuse(answer, not_stored());
-            else if (auto decoded = detail::decode_result<R>(detail::result_bytes(answer.response)))
+            else if (auto decoded = Wrapped::Results::decode(detail::result_bytes(answer.response)))
                 result.value.emplace(std::move(*decoded));
             else
                 refuse(answer, std::move(decoded).error());
@@ -436,26 +336,19 @@ private:
     Response invoke(Execution& execution, void* transaction, Own& own, Given&... args) const {
         OutputStates before;
         if constexpr (has_outputs) before = {state_before<A>(args)...};
-        auto call = [&](auto&... filled) -> Response {
-            if constexpr (std::is_void_v<R>)
-                body()(static_cast<A>(args)..., filled...);
-            else
-                own.value.emplace(body()(static_cast<A>(args)..., filled...));
-            return encode(own, before, args...);
-        };
-        (void)transaction;
-        if constexpr (Wrapped::atomic) {
-            auto tx = static_cast<typename Fn::transaction_type>(transaction);
-            if constexpr (Wrapped::Split::wants_execution)
-                return call(tx, execution);
-            else
-                return call(tx);
+        if constexpr (std::is_void_v<R>) {
+            Wrapped::call(*fn_, transaction, execution, passed<A>(args)...);
         } else {
-            if constexpr (Wrapped::Split::wants_execution)
-                return call(execution);
-            else
-                return call();
+            own.value.reset();  // an atomic body runs again after a deadlock
+            own.value.emplace(Wrapped::call(*fn_, transaction, execution, passed<A>(args)...));
         }
+        return encode(own, before, args...);
+    }
+
+    /// A parameter that is taken by value gets a copy.
+    template <class Parameter, class Given>
+    static decltype(auto) passed(Given& argument) noexcept {
+        return static_cast<std::conditional_t<std::is_rvalue_reference_v<Parameter>, Given&&, Given&>>(argument);
     }
 
     using OutputStates = std::array<std::string, has_outputs ? sizeof...(A) : 0>;
@@ -474,9 +367,10 @@ private:
     template <class... Given>
     Response encode([[maybe_unused]] const Own& own, [[maybe_unused]] const OutputStates& before,
                     [[maybe_unused]] const Given&... args) const {
+        if constexpr (Wrapped::fallible) Wrapped::throw_if_error(*fn_, *own.value);
         try {
             Response response{200, {}, {}, false};
-            if constexpr (!std::is_void_v<R>) response.body = detail::encode_result(*own.value);
+            if constexpr (!std::is_void_v<R>) response.body = Wrapped::Results::encode(*own.value);
             if constexpr (has_outputs) {
                 std::size_t i = 0;
                 ((detail::store_output<A>(response, names_->names[i], before[i], args), ++i), ...);
@@ -487,18 +381,12 @@ private:
         }
         return Response{has_outputs ? detail::status_with_outputs : 200, {}, {}, true};
     }
-    auto& body() const {
-        if constexpr (Wrapped::atomic)
-            return fn_->body;
-        else
-            return *fn_;
-    }
 
     /// Makes a blocking or atomic handler, to match the callable. `run` gets the transaction, or null.
     template <class Run>
     Handler bound(Run run) const {
         if constexpr (Wrapped::atomic)
-            return Handler::atomic(fn_->runner,
+            return Handler::atomic(Wrapped::runner(*fn_),
                                    [run = std::move(run)](const Request&, void* transaction, Execution& execution) {
                                        return run(transaction, execution);
                                    });
@@ -510,16 +398,25 @@ private:
     /// For blocking calls. Refers to the caller's arguments, which outlive the call.
     template <class... Given>
     Handler handler(Own& own, Given&... args) const {
-        return bound([this, &own, &args...](void* transaction, Execution& execution) {
-            return invoke(execution, transaction, own, args...);
-        });
+        if constexpr (Wrapped::later)
+            return kept_handler({std::shared_ptr<void>(), &own}, std::make_shared<Kept>(args...));
+        else
+            return bound([this, &own, &args...](void* transaction, Execution& execution) {
+                return invoke(execution, transaction, own, args...);
+            });
     }
 
     Handler kept_handler(std::shared_ptr<Own> own, std::shared_ptr<Kept> kept) const {
-        return bound([self = *this, own, kept](void* transaction, Execution& execution) {
-            return std::apply([&](auto&... args) { return self.invoke(execution, transaction, *own, args.get()...); },
-                              *kept);
-        });
+        if constexpr (Wrapped::later)
+            return Wrapped::handler(fn_, std::move(kept), [self = *this, own](Own returned) {
+                if constexpr (!std::is_void_v<R>) own->value.emplace(*std::move(returned.value));
+                return self.encode(*own, {});
+            });
+        else
+            return bound([self = *this, own, kept](void* transaction, Execution& execution) {
+                return std::apply(
+                    [&](auto&... args) { return self.invoke(execution, transaction, *own, args.get()...); }, *kept);
+            });
     }
 
     Engine engine_;
@@ -541,12 +438,12 @@ private:
 template <class Names, class Fn>
 auto Engine::idempotent(Policy policy, Names names, Fn fn) const {
     using Wrapped = detail::Wrapped<Fn>;
-    using R = std::decay_t<typename Wrapped::Sig::Result>;
-    static_assert(std::is_void_v<R> || Encodable<R>,
-                  "nebis: no Codec for the return type of this function; include nebis/describe.hpp and "
-                  "BOOST_DESCRIBE_STRUCT it and the types inside it (each needs a default constructor and assignable "
-                  "members that own their data), or specialise nebis::Codec");
-    auto count = []<class... A>(detail::Pack<A...>) { return sizeof...(A); }(typename Wrapped::Args{});
+    using R = typename Wrapped::Value;
+    detail::check_result_type<Fn>();
+    names.members = []<class... A>(detail::Pack<A...>) {
+        return std::vector<detail::ListMembers>{detail::members_of<std::decay_t<A>>()...};
+    }(typename Wrapped::Args{});
+    const std::size_t count = names.members.size();
     if (names.names.size() != count)
         throw IdempotentException(
             Error(ErrorKind::misconfigured, "nebis::args names " + std::to_string(names.names.size()) +
@@ -558,8 +455,7 @@ auto Engine::idempotent(Policy policy, Names names, Fn fn) const {
                 throw IdempotentException(Error(
                     ErrorKind::misconfigured,
                     "nebis::args has the name '" + names.names[i] + "' twice in operation '" + policy.operation + "'"));
-    const TransactionRunner* runner = nullptr;
-    if constexpr (Wrapped::atomic) runner = fn.runner.get();
+    const TransactionRunner* const runner = Wrapped::runner(fn).get();
     Operation operation = this->operation(policy, runner, names).value();
     if (operation.on_duplicate() == OnDuplicate::give && !operation.has_response_producer() && !HasDefaultAnswer<R>)
         throw IdempotentException(Error(

@@ -68,12 +68,9 @@ private:
 template <class Fn>
 auto Engine::step(const Policy& parent, Policy policy, Fn fn) const {
     using Wrapped = detail::Wrapped<Fn>;
-    using R = std::decay_t<typename Wrapped::Sig::Result>;
-    static_assert(std::is_void_v<R> || Encodable<R>,
-                  "nebis: no Codec for the return type of this step; include nebis/describe.hpp and "
-                  "BOOST_DESCRIBE_STRUCT it, or specialise nebis::Codec");
-    const TransactionRunner* runner = nullptr;
-    if constexpr (Wrapped::atomic) runner = fn.runner.get();
+    using R = typename Wrapped::Value;
+    detail::check_result_type<Fn>();
+    const TransactionRunner* const runner = Wrapped::runner(fn).get();
     Operation registered = step_operation(parent, std::move(policy), runner).value();
     return Step<Fn, R, typename Wrapped::Args>(*this, std::move(registered), std::move(fn));
 }

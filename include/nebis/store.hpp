@@ -288,6 +288,8 @@ public:
     }
     /// Returns a constant `outcome_ref` that protects a row from `take_over_unknown` and `take_over_lease`, or nothing.
     virtual std::string_view hold_mark() const noexcept { return {}; }
+    /// The name of the record table, without quotes. Empty if the store has no SQL.
+    virtual std::string_view table_name() const noexcept { return {}; }
 };
 
 }  // namespace nebis

@@ -196,3 +196,5 @@ void JsonOf<std::string_view>::write(std::string& out, std::string_view text) {
 }
 
 }  // namespace nebis
+
+std::string nebis::detail::to_base64url(std::string_view bytes) { return base::to_base64url(bytes); }

@@ -23,4 +23,5 @@ nebis_core_part(runtime
             maintenance/step_lookup.cpp reporting/abandoned_requests.cpp
             reporting/canary.cpp reporting/erased_callers.cpp reporting/note_store.cpp reporting/operation_note.cpp reporting/place_note.cpp
             reporting/background_resolver.cpp reporting/questions.cpp reporting/request_series.cpp
-            reporting/record_notes.cpp reporting/reporter.cpp reporting/summarizer.cpp reporting/summary.cpp)
+            reporting/record_notes.cpp reporting/reporter.cpp reporting/summarizer.cpp reporting/summary.cpp
+    LINK prometheus-cpp::core)

@@ -37,7 +37,7 @@ public:
             {
                 const std::lock_guard lock(shared_->mutex);
                 if (shared_->lines.size() >= options_.queue_max) return drop();
-                shared_->lines.push_back(std::move(line));
+                shared_->lines.emplace_back(event.level, std::move(line));
             }
             shared_->changed.notify_one();
         } catch (...) {
@@ -46,11 +46,12 @@ public:
     }
 
 private:
+    using Line = std::pair<Level, std::string>;
     struct Shared {
         std::mutex mutex;
         std::condition_variable changed;
-        std::deque<std::string> lines;
-        std::deque<std::string> batch;  ///< Used by the thread. Created here because even an empty deque allocates.
+        std::deque<Line> lines;
+        std::deque<Line> batch;  ///< Used by the thread. Created here because even an empty deque allocates.
         bool stopping = false;
         Clock::time_point give_up = Clock::time_point::max();
     };
@@ -68,14 +69,15 @@ private:
             auto& batch = shared_->batch;
             batch.swap(shared_->lines);
             lock.unlock();
-            for (auto& line : batch) deliver(std::move(line));
+            for (auto& [level, line] : batch) deliver(level, std::move(line));
             batch.clear();
             lock.lock();
         }
     }
 
-    void deliver(std::string line) noexcept {
+    void deliver(Level level, std::string line) noexcept {
         try {
+            if (options_.sink_with_level) return options_.sink_with_level(level, line);
             if (options_.sink) return options_.sink(line);
             line += '\n';
             // Drop the line if the receiver stalls for 100 ms, so that lines do not pile up in memory.

@@ -64,7 +64,8 @@ struct LogOptions {
     std::size_t queue_max = 4096;  ///< Lines that may wait for the receiver. Further lines are dropped.
     /// Called on the log's thread with each line, without its line break. It must not block forever.
     std::function<void(const std::string&)> sink = {};
-    int descriptor = 2;                                               ///< Used if `sink` is empty.
+    std::function<void(Level, const std::string&)> sink_with_level = {};  ///< Replaces `sink`.
+    int descriptor = 2;                                                   ///< Used if `sink` is empty.
     Counter* dropped = nullptr;                                       ///< Counts dropped lines. Must outlive the log.
     std::function<std::chrono::system_clock::time_point()> now = {};  ///< Empty: the system clock.
 };

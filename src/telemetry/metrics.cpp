@@ -484,18 +484,18 @@ UnenforcedRule& unenforced_rule(OperationMetrics& metrics, std::string_view rule
 StoreMetrics& Metrics::store(std::string_view name) { return find_or_make(state_->mutex, state_->stores, name); }
 InstanceMetrics& Metrics::instance() noexcept { return state_->instance; }
 
-std::string Metrics::text() const {
-    std::vector<MetricFamily> families;
-    {
-        const std::lock_guard lock(state_->mutex);
-        for (const auto& row : all_rows()) {
-            MetricFamily family{std::string(row.shown.name), std::string(row.shown.help), row.type, {}};
-            row.collect(*state_, family);
-            families.push_back(std::move(family));
-        }
+std::vector<MetricFamily> Metrics::families() const {
+    std::vector<MetricFamily> all;
+    const std::lock_guard lock(state_->mutex);
+    for (const auto& row : all_rows()) {
+        MetricFamily family{std::string(row.shown.name), std::string(row.shown.help), row.type, {}};
+        row.collect(*state_, family);
+        all.push_back(std::move(family));
     }
-    return prometheus::TextSerializer().Serialize(families);
+    return all;
 }
+
+std::string Metrics::text() const { return prometheus::TextSerializer().Serialize(families()); }
 
 std::string_view word_of(Would would) noexcept { return would_words[static_cast<std::size_t>(would)]; }
 

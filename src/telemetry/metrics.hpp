@@ -11,6 +11,11 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
+
+namespace prometheus {
+struct MetricFamily;
+}
 
 /// The metrics of Nebis. Their names, labels and help texts are in the table in metrics.cpp.
 namespace nebis {
@@ -175,6 +180,7 @@ public:
     StoreMetrics& store(std::string_view name);
     InstanceMetrics& instance() noexcept;
 
+    std::vector<prometheus::MetricFamily> families() const;
     /// Prometheus text format.
     std::string text() const;
 

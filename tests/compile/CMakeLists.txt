@@ -30,3 +30,16 @@ foreach(kind NESTED_ARGUMENT VIEW_IN_RESULT)
                                                 FAIL_REGULAR_EXPRESSION "error: .*error: ")
     endif()
 endforeach()
+
+list(POP_BACK compile)
+function(nebis_mistake_test name flag advice)
+    nebis_script_test(compile.${name} COMMAND ${compile} ${flag} "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.cpp"
+                      LABELS unit TIMEOUT 120)
+    set_tests_properties(compile.${name} PROPERTIES PASS_REGULAR_EXPRESSION "error: [^\n]*nebis[^\n]*${advice}"
+                                                    FAIL_REGULAR_EXPRESSION "error: .*error: ")
+endfunction()
+nebis_mistake_test(wrong_connection -DWRONG_CONNECTION "pqxx::work&")
+nebis_mistake_test(coroutine -DCOROUTINE "nebis::later")
+nebis_mistake_test(returned_error -DRETURNED_ERROR "nebis::fallible")
+nebis_mistake_test(callback -DCALLBACK "nebis::later")
+nebis_mistake_test(cxx17 -std=c++17 "the C API")

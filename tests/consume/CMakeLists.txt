@@ -14,6 +14,10 @@ nebis_script_test(consume.add_subdirectory
 set(recipes "${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py" "${Nebis_BINARY_DIR}")
 nebis_script_test(consume.recipes COMMAND ${recipes} Installed NEEDS ${installed} nebis_c LABELS integration TIMEOUT 600)
 nebis_script_test(consume.fetch_content COMMAND ${recipes} FromSource.test_fetch_content LABELS long TIMEOUT 3600 PROCESSORS 2)
+nebis_script_test(consume.installed_examples COMMAND ${recipes} InstalledExamples NEEDS ${installed} nebis_c
+                  LABELS long TIMEOUT 1200)
+nebis_script_test(consume.drogon_from_git COMMAND ${recipes} FromSource.test_drogon_example
+                  LABELS long TIMEOUT 3600 PROCESSORS 2)
 nebis_script_test(consume.subdirectory_recipe COMMAND ${recipes} FromSource.test_subdirectory
                   LABELS long TIMEOUT 3600 PROCESSORS 2)
 if(NEBIS_BATCHES)

@@ -59,12 +59,46 @@ class Recipe(unittest.TestCase):
         self.shell(next(block for block in blocks("docs/tutorial.md", "sh") if block.startswith("cmake -S")))
         self.assert_charges_once("build/charge")
 
+    def build_example(self, name, lines=(FIND_PACKAGE,), options=""):
+        project = shutil.copytree(ROOT / "examples" / name, self.folder / name) / "CMakeLists.txt"
+        project.write_text(project.read_text().replace(FIND_PACKAGE, "\n".join(lines)))
+        self.shell(f"cmake -S {name} -B out -DDrogon_DIR='{ROOT}/cmake/trixie' {options} && "
+                   f"cmake --build out --target {name}_orders")
 
-class Installed(Recipe):
+    def assert_drogon_example_runs(self):
+        self.assertIn("doubled=0 lost=0", self.shell(f"'{ROOT}/examples/drogon/run' out/drogon_orders --kills 2"))
+
+
+class WithPrefix(Recipe):
     def setUp(self):
         super().setUp()
         self.prefix = self.folder / "prefix"
         self.shell(f"cmake --install '{BUILD}' --prefix '{self.prefix}'")
+
+
+class InstalledExamples(WithPrefix):
+    def test_drogon(self):
+        self.build_example("drogon", options=f"-DCMAKE_PREFIX_PATH='{self.prefix}'")
+        self.assert_drogon_example_runs()
+
+    def test_httplib(self):
+        self.build_example("httplib", options=f"-DCMAKE_PREFIX_PATH='{self.prefix}'")
+        self.shell(f"'{ROOT}/tools/servers' run postgres -- '{ROOT}/examples/httplib/check' out/httplib_orders")
+
+
+class Installed(WithPrefix):
+    def test_another_boost_stops_the_build_with_both_versions(self):
+        (self.folder / "boost").mkdir()
+        self.write("boost/version.hpp", '#define BOOST_VERSION 107400\n#define BOOST_LIB_VERSION "1_74"\n')
+        self.write("BoostConfig.cmake", "")
+        self.write("BoostConfigVersion.cmake", "set(PACKAGE_VERSION 1.74.0)")
+        self.write("CMakeLists.txt", self.project.replace(FIND_PACKAGE, f"find_package(Boost CONFIG)\n{FIND_PACKAGE}"))
+        self.write("small.cpp", "#include <nebis/error.hpp>\n")
+        compiler = "g++ -std=c++20 -fsyntax-only -I. -Iprefix/include small.cpp"
+        for command in compiler, f"cmake -S . -B out -DBoost_DIR=$PWD -DCMAKE_PREFIX_PATH='{self.prefix}'":
+            output = " ".join(self.shell(f"! {command}").split())
+            self.assertRegex(output, r"built with Boost 1.\d+, but .* Boost 1.74. Use the same Boost")
+        self.shell(f"{compiler} -DNEBIS_NO_BOOST_CHECK")
 
     def test_cmake_package(self):
         self.environment["CMAKE_PREFIX_PATH"] += f":{self.prefix}"
@@ -86,10 +120,17 @@ class Installed(Recipe):
 class FromSource(Recipe):
     """These build the last commit, not the working tree."""
 
-    def test_fetch_content(self):
+    def fetch_content(self):
         commit = self.shell(f"git -C '{ROOT}' rev-parse HEAD").strip()
-        self.build_with(line.replace("<url>", f"file://{ROOT}").replace("<commit>", commit)
-                        for line in install_recipe("FetchContent"))
+        return [line.replace("<url>", f"file://{ROOT}").replace("<commit>", commit)
+                for line in install_recipe("FetchContent")]
+
+    def test_fetch_content(self):
+        self.build_with(self.fetch_content())
+
+    def test_drogon_example(self):
+        self.build_example("drogon", self.fetch_content())
+        self.assert_drogon_example_runs()
 
     def test_subdirectory(self):
         self.shell(f"git clone --quiet '{ROOT}' nebis")

@@ -21,3 +21,6 @@ if(NEBIS_BUILD_GATEWAY)
     add_subdirectory(gateway)
 endif()
 add_subdirectory(faultproxy)
+
+nebis_test(embedding_test SOURCES public/function_shapes_test.cpp public/building_blocks_test.cpp
+           LINK Nebis::http Nebis::memory Nebis::sqlite prometheus-cpp::core LABELS unit)

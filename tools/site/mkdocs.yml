@@ -55,6 +55,7 @@ nav:
       - docs/guide/spring-undeclared.md
       - docs/operate/platforms.md
   - C++ and C:
+      - docs/guide/cpp.md
       - docs/tutorial.md
       - docs/guide/functions.md
       - docs/guide/failures.md
@@ -64,6 +65,7 @@ nav:
       - docs/guide/grpc.md
       - docs/guide/coap.md
       - docs/guide/testing.md
+      - docs/guide/adapting.md
       - docs/guide/extending.md
       - docs/guide/c.md
   - Topics:

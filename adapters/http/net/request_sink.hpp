@@ -12,15 +12,15 @@
 
 namespace nebis::http {
 
-struct Route;
+struct RouteEntry;
 
 /// A request as it passes from the connection to its handler.
 struct Incoming {
-    Request request;               ///< Has no body in `admit`, and is complete in `serve`.
-    const Route* route = nullptr;  ///< Set by `admit`.
-    std::size_t body_limit = 0;    ///< Set by `admit`.
-    bool preflight = false;        ///< `admit` answered a CORS preflight request.
-    std::stop_token gone;          ///< Triggered if the client disconnects while the request is served.
+    Request request;                    ///< Has no body in `admit`, and is complete in `serve`.
+    const RouteEntry* route = nullptr;  ///< Set by `admit`.
+    std::size_t body_limit = 0;         ///< Set by `admit`.
+    bool preflight = false;             ///< `admit` answered a CORS preflight request.
+    std::stop_token gone;               ///< Triggered if the client disconnects while the request is served.
 };
 
 /// The interface between the network layer, which handles HTTP syntax, and the application layer. Neither includes the

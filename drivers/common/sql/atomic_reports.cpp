@@ -2,6 +2,7 @@
 #include "sql/atomic_reports.hpp"
 
 #include "base/this_thread.hpp"
+#include "payload/sealed_store.hpp"
 #include "payload/sealer.hpp"
 #include "payload/spill_files.hpp"
 #include "runtime/attempt/execution_state.hpp"
@@ -102,11 +103,17 @@ void set_fencing_token(const Execution& execution, const BeginOutcome& begun) {
     state->attempt.store(begun.attempts);
 }
 
-Result<void> check(const FinishIn& how) {
-    if (how.status == RecordStatus::success || how.status == RecordStatus::rejected) return {};
-    return Error(ErrorKind::misconfigured, "finish_in accepts only the statuses SUCCESS and REJECTED", {},
-                 "to report a failure, roll back and throw")
-        .with_code("finish-status");
+Result<FinishIn> resolve(FinishIn how, const Execution& execution) {
+    if (!is_terminal(how.status))
+        return Error(ErrorKind::misconfigured, "finish_in accepts only the statuses SUCCESS and REJECTED", {},
+                     "to report a failure, roll back and throw")
+            .with_code("finish-status");
+    const runtime::ExecutionState& state = *execution.state();
+    if (how.retention.count() == 0) how.retention = state.retention;
+    if (how.max_response_bytes == FinishIn::unset) how.max_response_bytes = state.max_response_bytes;
+    if (how.table.empty() && state.store) how.table = payload::without_seals(*state.store).table_name();
+    if (how.table.empty()) how.table = default_table;
+    return how;
 }
 
 Result<Response> response_to_store(const Execution& execution, const FinishIn& how, const Response& response,

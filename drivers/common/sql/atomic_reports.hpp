@@ -45,8 +45,8 @@ void set_fencing_token(const Execution& execution, const BeginOutcome& begun);
 
 // ---- finish_in
 
-/// **Errors**: `misconfigured` for a status that `finish_in` does not write.
-Result<void> check(const FinishIn& how);
+/// Fills the unset fields from the operation. **Errors**: `misconfigured` for a status that `finish_in` does not write.
+Result<FinishIn> resolve(FinishIn how, const Execution& execution);
 Result<Response> response_to_store(const Execution& execution, const FinishIn& how, const Response& response,
                                    std::size_t store_limit = 0);
 /// The request that `finish_in` writes. It points at `response`.

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "sql/finish_statement.hpp"
 
+#include "nebis/transaction.hpp"
 #include "payload/response_format.hpp"
+#include "payload/sealed_store.hpp"
+#include "runtime/attempt/execution_state.hpp"
+#include "sql/atomic_reports.hpp"
 
 #include <string>
 
@@ -32,3 +36,22 @@ SqlStatement finish_update(const FinishRequest& request, std::string_view table,
 }
 
 }  // namespace nebis::driver
+
+namespace nebis {
+
+Result<std::optional<SqlStatement>> finish_statement(const Execution& execution, const Response& response,
+                                                     RecordStatus status) {
+    const auto how = driver::resolve({.status = status}, execution);
+    if (!how) return how.error();
+    if (execution.state()->unprotected) return std::optional<SqlStatement>();
+    const auto stored = driver::response_to_store(execution, *how, response);
+    if (!stored) return stored.error();
+    const Store& store = payload::without_seals(*execution.state()->store);
+    auto statement = store.finish_statement(driver::end_of(execution, *how, *stored));
+    if (statement) return statement;
+    return Error(ErrorKind::misconfigured,
+                 "the records of operation '" + execution.operation() + "' are not in an SQL database", {},
+                 "set datasource-name to the database of the transaction");
+}
+
+}  // namespace nebis

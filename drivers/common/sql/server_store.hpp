@@ -37,6 +37,7 @@ public:
 
     const Options& options() const noexcept { return options_; }
     const std::string& table() const noexcept { return table_; }
+    std::string_view table_name() const noexcept override { return table_; }
 
 protected:
     ServerStore(Options options, std::string table, TableNameRule names)

@@ -40,9 +40,10 @@ std::optional<SqlStatement> MysqlStore::finish_statement(const FinishRequest& re
 }
 
 Result<void> finish_in(const Execution& execution, st_mysql* transaction, const Response& response,
-                       const FinishIn& how) {
-    if (auto good = driver::check(how); !good) return good;
-    const std::string table(how.table);
+                       const FinishIn& options) {
+    const auto how = driver::resolve(options, execution);
+    if (!how) return how.error();
+    const std::string table(how->table);
     if (!good_table_name(table)) return bad_table_name();
     // With autocommit off, the first statement opens a transaction.
     if ((transaction->server_status & SERVER_STATUS_IN_TRANS) == 0 &&
@@ -68,9 +69,9 @@ Result<void> finish_in(const Execution& execution, st_mysql* transaction, const 
             return driver::not_read_committed();
     }
 
-    const auto stored = driver::response_to_store(execution, how, response, largest_body(max_packet));
+    const auto stored = driver::response_to_store(execution, *how, response, largest_body(max_packet));
     if (!stored) return stored.error();
-    const FinishRequest request = driver::end_of(execution, how, *stored);
+    const FinishRequest request = driver::end_of(execution, *how, *stored);
     Script clock, update;
     write_clock(clock);
     write_finish(update, "`" + table + "`", request);

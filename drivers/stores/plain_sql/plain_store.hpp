@@ -22,6 +22,7 @@ public:
     std::optional<ResponseLimit> response_limit() const override { return dialect().response_limit(); }
     std::optional<SqlStatement> finish_statement(const FinishRequest& request) const override;
     std::string_view hold_mark() const noexcept override { return dialect().hold_mark(); }
+    std::string_view table_name() const noexcept override { return database_->table; }
 
 private:
     /// Until the server has answered, no key is claimed, so no statement of the default dialect is run.

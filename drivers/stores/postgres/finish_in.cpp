@@ -79,9 +79,10 @@ std::optional<SqlStatement> PostgresStore::finish_statement(const FinishRequest&
 }
 
 Result<void> finish_in(const Execution& execution, pg_conn* transaction, const Response& response,
-                       const FinishIn& how) {
-    if (auto good = driver::check(how); !good) return good;
-    const std::string table(how.table);
+                       const FinishIn& options) {
+    const auto how = driver::resolve(options, execution);
+    if (!how) return how.error();
+    const std::string table(how->table);
     if (!good_table_name(table)) return bad_table_name();
     if (PQtransactionStatus(transaction) != PQTRANS_INTRANS || PQpipelineStatus(transaction) != PQ_PIPELINE_OFF)
         return driver::no_transaction("BEGIN");
@@ -91,9 +92,9 @@ Result<void> finish_in(const Execution& execution, pg_conn* transaction, const R
     if (!around) return std::move(around).error();
     if (around->bytes(0, 0) != "read committed") return driver::not_read_committed();
 
-    const auto stored = driver::response_to_store(execution, how, response);
+    const auto stored = driver::response_to_store(execution, *how, response);
     if (!stored) return stored.error();
-    const FinishRequest request = driver::end_of(execution, how, *stored);
+    const FinishRequest request = driver::end_of(execution, *how, *stored);
     auto written =
         write_end(transaction, table, name, finished_rows(std::span(&request, 1)), around->bytes(0, 5) == "1");
     if (!written) return std::move(written).error();

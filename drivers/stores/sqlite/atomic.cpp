@@ -319,17 +319,18 @@ std::optional<SqlStatement> SqliteStore::finish_statement(const FinishRequest& r
 }
 
 Result<void> finish_in(const Execution& execution, sqlite3* transaction, const Response& response,
-                       const FinishIn& how) {
+                       const FinishIn& options) {
     if (sqlite3_get_autocommit(transaction) != 0) return driver::no_transaction("BEGIN IMMEDIATE");
-    if (auto good = driver::check(how); !good) return good;
+    const auto how = driver::resolve(options, execution);
+    if (!how) return how.error();
     Rows rows;
-    if (auto ready = rows.prepare(transaction, std::string(how.table), Rows::Part::finish); !ready) return ready;
-    const auto stored = driver::response_to_store(execution, how, response);
+    if (auto ready = rows.prepare(transaction, std::string(how->table), Rows::Part::finish); !ready) return ready;
+    const auto stored = driver::response_to_store(execution, *how, response);
     if (!stored) return stored.error();
     const auto micros =
         std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::system_clock::now().time_since_epoch())
             .count();
-    const FinishRequest request = driver::end_of(execution, how, *stored);
+    const FinishRequest request = driver::end_of(execution, *how, *stored);
     auto finished = rows.finish(request, {micros / 1000, static_cast<std::uint64_t>(micros)});
     if (!finished) return std::move(finished).error();
     if (finished->applied) return {};

@@ -30,6 +30,7 @@ public:
 
     const detail::File& file() const noexcept { return *file_; }
     const std::string& table() const noexcept { return table_; }
+    std::string_view table_name() const noexcept override { return table_; }
 
 private:
     Result<std::unique_ptr<Connection>> connect(Deadline deadline) const;

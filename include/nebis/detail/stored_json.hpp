@@ -55,8 +55,12 @@ enum class Form : std::uint8_t {
     list,
     tuple,
     described,
-    codec
+    codec,
+    marked_codec  ///< by its Codec. Without the mark, an earlier release has stored what Boost.JSON guessed.
 };
+
+template <class T>
+concept HasOwnCodec = Encodable<T> && !std::is_base_of_v<StandardCodec<T>, Codec<T>>;
 
 /// How a type is stored inside a described result.
 template <class T>
@@ -87,7 +91,7 @@ constexpr Form form_of() {
                        std::is_same_v<T, std::string_view>)
         return Form::none;
     else if constexpr (boost::json::has_value_from<T>::value && boost::json::has_value_to<T>::value)
-        return Form::boost_json;
+        return HasOwnCodec<T> ? Form::marked_codec : Form::boost_json;
     else if constexpr (Encodable<T>)
         return Form::codec;
     else
@@ -179,6 +183,9 @@ void write_stored(std::string& out, const T& value) {
             write_stored(out.append(":"), member.of(value));
         });
         out.push_back('}');
+    } else if constexpr (form == Form::marked_codec) {
+        JsonOf<std::string_view>::write(out.append("{\"$codec\":"), Codec<T>::encode(value));
+        out.push_back('}');
     } else {
         JsonOf<std::string_view>::write(out, Codec<T>::encode(value));
     }
@@ -225,6 +232,10 @@ public:
             });
         } else if constexpr (form == Form::described) {
             return read_described<T>(json);
+        } else if constexpr (form == Form::marked_codec) {
+            if (const StoredValue* const marked = json.member("$codec"))
+                return present<T>(Codec<T>::decode(marked->text));
+            return present<T>(boost::json::try_value_to<T>(to_boost(json)));
         } else {
             return json.kind == Kind::string ? present<T>(Codec<T>::decode(json.text)) : std::nullopt;
         }

@@ -49,7 +49,11 @@ struct ExecutionState {
     std::size_t spilled_max = 0;                  ///< the largest body that is spilled
     std::optional<Response> spilled;              ///< the reference to the last spilled response
 
-    bool keeps_no_answer = false;  ///< `atomic` with max-response-bytes 0: the record is a tombstone
+    bool unprotected = false;      ///< the attempt runs without a record
+    const Store* store = nullptr;  ///< of the record, with its seals
+    std::chrono::milliseconds retention{std::chrono::hours(24)};
+    std::size_t max_response_bytes = 0;  ///< 0: no limit, unless `keeps_no_answer` is set
+    bool keeps_no_answer = false;        ///< max-response-bytes 0: the record is a tombstone
 
     std::size_t store_limit = std::numeric_limits<std::size_t>::max();  ///< see StoreClient::response_limit
     std::string refusal_type;             ///< `atomic`: the type of the `Rejected` that the body threw

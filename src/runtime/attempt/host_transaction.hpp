@@ -36,6 +36,9 @@ public:
     /// Another transaction was in the way. The call is answered, or the runner adopts an attempt again.
     virtual void claim_failed(Retry retry) = 0;
 
+    /// Starts the function of `Handler::atomic_later`. `ended` is called once, with its response or its exception.
+    virtual void start_handler(void* transaction,
+                               std::function<void(std::optional<Response>, std::exception_ptr)> ended) = 0;
     /// A commit or a rollback follows.
     virtual void handler_ended() noexcept = 0;
     virtual void end(AtomicReport report) = 0;
@@ -48,7 +51,7 @@ public:
     virtual void finish(Response response) = 0;
 };
 
-/// The runner of such attempts, for non-blocking calls. The handler's own function is not called.
+/// The runner of such attempts, for non-blocking calls.
 class HostRunner : public TransactionRunner {
 public:
     /// Called on the call's executor.
@@ -56,7 +59,8 @@ public:
 
     AtomicReport run(const AtomicClaim&, Execution&, const Body&, Deadline) final {
         AtomicReport report;
-        report.error = Error(ErrorKind::unsupported, "a host's transaction needs a non-blocking call");
+        report.error = Error(ErrorKind::unsupported, "this kind of transaction needs a non-blocking call", {},
+                             "use `async` or `awaitable`");
         return report;
     }
 };

@@ -13,6 +13,7 @@ namespace nebis::runtime {
 Result<Response> sealed_for(const ExecutionState* state, Response response, std::string_view trace_id,
                             std::uint64_t version) {
     payload::remove_credentials(response);
+    if (state && !state->binding.empty()) identify::remove_binding(response);
     if (state && state->keeps_no_answer && !(response.body.empty() && response.headers.empty()))
         response = Response{response.status, {}, {}, true};
     if (state && !response.tombstone) {

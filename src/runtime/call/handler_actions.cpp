@@ -45,8 +45,9 @@ struct Call::PostedTask {
 /// Runs work that may block, on the caller's thread or executor. The inline executor needs no task.
 Call::Next Call::dispatch(Event::Kind ends_with, std::function<Next()> work) {
     const bool extension = ends_with == Event::Kind::hooked || ends_with == Event::Kind::resolved;
-    Executor* const executor = extension && options_.extensions ? options_.extensions : options_.executor;
+    Executor* executor = extension && options_.extensions ? options_.extensions : options_.executor;
     if (blocking() || executor == &inline_executor()) return work();
+    if (extension || !runner_.handler().later()) executor = &executor->for_blocking_work();
     auto task = std::make_shared<PostedTask>(shared_from_this(), ends_with, std::move(work));
     const DrainLatch::Hold hold(ctx_.engine->drain);  // the call may end before `post` returns
     try {
@@ -98,7 +99,7 @@ Call::Next Call::run_handler(const Action& action) {
     start_attempt(action);
     if (must_prepare_steps_) return prepare_steps();
     if (HostRunner* const host = host_runner()) return run_hosted(*host);
-    const bool later = static_cast<bool>(runner_.handler().later());
+    const bool later = runner_.handler().later() && !runner_.handler().runner();
     return dispatch(Event::Kind::handled, [this, later]() -> Next {
         if (!blocking() && came_too_late(ctx_.execution))
             return not_started(Event::Kind::handled, "the lease expired before the executor started the handler");
@@ -222,6 +223,7 @@ AtomicReport Call::transact(const Action& action) {
 protocol::Event Call::atomic_ended(AtomicReport report) {
     Event event = make_event(Event::Kind::atomic_ended);
     event.report = report.kind;
+    const bool left_transaction = report.error && report.error->code() == "transaction-ended";
     if (report.error) answers_.set_error(*std::move(report.error));
     switch (report.kind) {
         case AtomicReport::Kind::committed:
@@ -245,7 +247,7 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
                 event.result = result_.set_exception(std::move(report.failure), runner_.started());
                 // Nothing was committed, even if a classifier reports success.
                 if (event.result == RecordStatus::success) event.result = RecordStatus::fail;
-                if (ctx_.settings().behaviours().holds_unknown_after_rollback &&
+                if ((left_transaction || ctx_.settings().behaviours().holds_unknown_after_rollback) &&
                     ctx_.rules().on_unknown != OnUnknown::retry)
                     hold_mark_ = report.hold_mark;
                 result_.check_size(Overflow::tombstone);

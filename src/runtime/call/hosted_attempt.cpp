@@ -10,6 +10,7 @@
 #include "payload/sealed_store.hpp"
 #include "runtime/attempt/host_transaction.hpp"
 #include "runtime/call/call.hpp"
+#include "runtime/call/completion_state.hpp"
 
 #include <algorithm>
 #include <thread>
@@ -81,6 +82,20 @@ public:
             read_at_ = Clock::now();
             return decide(std::move(found), retries);
         });
+    }
+
+    void start_handler(void* transaction, CompletionState::Receiver ended) override {
+        const auto self = shared_from_this();  // the attempt may end before the handler returns
+        const Completion completion = Completion(std::make_shared<CompletionState>(std::move(ended), transaction))
+                                          .through([self](Response response) {
+                                              self->call_->runner_.throw_injected_fault();
+                                              return response;
+                                          });
+        try {
+            call_->runner_.handler().later()(*ctx_.request, execution(), completion);
+        } catch (...) {
+            completion.fail(std::current_exception());
+        }
     }
 
     void handler_ended() noexcept override {

@@ -55,6 +55,42 @@ std::optional<Error> check_field_names(const config::Settings& all, const Policy
     return std::nullopt;
 }
 
+struct UnknownMember {
+    std::string name, hint;
+};
+
+/// Returns the members of the value of `#argument.member…`, if its type lists them.
+detail::ListMembers members_at(const identify::Expression& path, const ArgNames& arguments,
+                               std::optional<UnknownMember>& unknown) {
+    using Op = identify::Expression::Op;
+    if (path.op == Op::variable) {
+        auto position =
+            static_cast<std::size_t>(std::ranges::find(arguments.names, path.text) - arguments.names.begin());
+        if (position == arguments.names.size()) position = identify::argument_position(path.text).value_or(position);
+        return position < arguments.members.size() ? arguments.members[position] : nullptr;
+    }
+    // Conditions and defaults accept a missing member, so only what becomes a part of the key is checked.
+    if (path.op == Op::join || path.op >= Op::lower || path.op == Op::element)
+        for (const auto& part : path.children) members_at(part, arguments, unknown);
+    const auto list = path.op == Op::property ? members_at(path.children.front(), arguments, unknown) : nullptr;
+    if (!list) return nullptr;
+    const std::vector<detail::JsonMember> members = list();
+    if (const auto found = std::ranges::find(members, path.text, &detail::JsonMember::name); found != members.end())
+        return found->members;
+    unknown = {path.text, "its members are:"};
+    for (const auto& member : members) unknown->hint += " " + member.name;
+    return nullptr;
+}
+
+std::optional<UnknownMember> find_unknown_member(const KeyRule& key, const ArgNames* arguments) {
+    std::optional<UnknownMember> unknown;
+    identify::ParseError unused;
+    if (arguments && key.kind() == KeyRule::Kind::expression)
+        if (const auto parsed = identify::parse_expression(key.text(), unused))
+            members_at(*parsed, *arguments, unknown);
+    return unknown;
+}
+
 }  // namespace
 
 std::optional<Error> check_runner(const config::Settings& all, const config::OperationSettings& operation,
@@ -78,16 +114,25 @@ std::optional<Error> check_runner(const config::Settings& all, const config::Ope
                             "operation '" + operation.operation +
                                 "' stores its records in a different database from the one its handler uses",
                             "set datasource-name to the handler's database");
+    if (atomic && operation.claim == Claim::inside && !runner->can_claim())
+        return config_error(
+            location_of(all, operation.operation, "claim", false),
+            "operation '" + operation.operation + "' has claim: inside, which its database library does not support",
+            "set claim: before for this operation");
     return std::nullopt;
 }
 
 std::optional<Error> check_key_names(const config::Settings& all, const Policy& policy,
                                      const identify::Identifier& identifier, const ArgNames* arguments) {
-    const auto unknown = identify::check_roots(identifier, arguments ? &arguments->names : nullptr);
-    if (!unknown) return check_field_names(all, policy, arguments);
     const std::string& operation = identifier.rules().operation;
-    return unknown_root_error(location_of(all, operation, "key-expression", policy.key != KeyRule()),
-                              "the key expression of operation '" + operation + "'", *unknown, arguments != nullptr);
+    const auto at = location_of(all, operation, "key-expression", policy.key != KeyRule());
+    const std::string subject = "the key expression of operation '" + operation + "'";
+    if (const auto unknown = identify::check_roots(identifier, arguments ? &arguments->names : nullptr))
+        return unknown_root_error(at, subject, *unknown, arguments != nullptr);
+    if (const auto unknown = find_unknown_member(identifier.rules().key, arguments))
+        return config_error(at, subject + " names the member '" + unknown->name + "', which its type does not have",
+                            unknown->hint);
+    return check_field_names(all, policy, arguments);
 }
 
 }  // namespace nebis::runtime

@@ -61,6 +61,11 @@ Result<std::shared_ptr<Core>> Core::make(Engine::Parts parts, config::Settings s
     telemetry::LogOptions log;
     log.instance = instance;
     log.sink = core->parts_.log;
+    static_assert(static_cast<LogLevel>(telemetry::Level::error) == LogLevel::error);
+    if (const auto& sink = core->parts_.options.log)
+        log.sink_with_level = [sink](telemetry::Level level, const std::string& line) {
+            sink(static_cast<LogLevel>(level), line);
+        };
     log.dropped = &telemetry->metrics.instance().log_dropped;
     telemetry->log = telemetry::make_log(std::move(log));
     telemetry->messages = telemetry::Messages(settings.messages.language, settings.messages.overrides);

@@ -3,6 +3,7 @@
 
 #include "nebis/engine.hpp"
 #include "nebis/health.hpp"
+#include "nebis/prometheus.hpp"
 #include "runtime/engine/backends.hpp"
 #include "runtime/engine/operation_registry.hpp"
 #include "runtime/maintenance/scheduler.hpp"
@@ -44,6 +45,7 @@ public:
     std::vector<std::string> warnings() const;
     /// In the Prometheus text format.
     std::string metrics() const;
+    prometheus::Collectable& collectable();
     Health health() const;
 
     /// Refuses new calls and waits for those in progress.
@@ -67,10 +69,13 @@ private:
 
     Core() = default;
     Result<void> start_reporter(const Shard& default_table);
+    void update_gauges() const;
+    std::vector<prometheus::MetricFamily> metric_families() const;
 
     Engine::Parts parts_;
     std::shared_ptr<Components> components_;
     mutable std::mutex scraping_;
+    std::shared_ptr<prometheus::Collectable> collectable_;
 };
 
 }  // namespace nebis::runtime

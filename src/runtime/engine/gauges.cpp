@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The gauges that are computed for each scrape: queues, sessions, clock skew, and the backlog that maintenance last
 // counted.
+#include "nebis/prometheus.hpp"
 #include "runtime/engine/core.hpp"
+
+#include <prometheus/collectable.h>
+#include <prometheus/metric_family.h>
 
 #include <algorithm>
 #include <optional>
@@ -84,30 +88,53 @@ void set_abandoned_gauge(const OperationState& operation, Scheduler& scheduler) 
 
 }  // namespace
 
+void Core::update_gauges() const {
+    const std::lock_guard lock(components_->mutex);
+    for (const auto& [name, shard] : components_->backends.tables()) reset_gauges(shard.store->reporter().metrics());
+    for (const auto& [name, shard] : components_->backends.tables()) {
+        auto& metrics = shard.store->reporter().metrics();
+        add(metrics, shard.store->state());
+        if (const auto skew = skew_of(shard.store->clock())) metrics.clock_skew_millis.set(*skew);
+        if (const auto backlog = components_->scheduler->backlog(*shard.store))
+            keep_greatest(metrics.cleanup_lag_millis, backlog->cleanup_lag_millis);
+    }
+    for (const auto& [name, gate] : components_->backends.gates()) {
+        if (!gate) continue;  // no lock service is configured
+        reset_gauges(gate->reporter().metrics());
+        add(gate->reporter().metrics(), gate->state());
+    }
+    for (const auto& [name, operation] : components_->operations.all()) {
+        set_backlog_gauges(*operation, *components_->scheduler);
+        set_abandoned_gauge(*operation, *components_->scheduler);
+    }
+}
+
 std::string Core::metrics() const {
     const std::lock_guard one_at_a_time(scraping_);
-    {
-        const std::lock_guard lock(components_->mutex);
-        for (const auto& [name, shard] : components_->backends.tables())
-            reset_gauges(shard.store->reporter().metrics());
-        for (const auto& [name, shard] : components_->backends.tables()) {
-            auto& metrics = shard.store->reporter().metrics();
-            add(metrics, shard.store->state());
-            if (const auto skew = skew_of(shard.store->clock())) metrics.clock_skew_millis.set(*skew);
-            if (const auto backlog = components_->scheduler->backlog(*shard.store))
-                keep_greatest(metrics.cleanup_lag_millis, backlog->cleanup_lag_millis);
-        }
-        for (const auto& [name, gate] : components_->backends.gates()) {
-            if (!gate) continue;  // no lock service is configured
-            reset_gauges(gate->reporter().metrics());
-            add(gate->reporter().metrics(), gate->state());
-        }
-        for (const auto& [name, operation] : components_->operations.all()) {
-            set_backlog_gauges(*operation, *components_->scheduler);
-            set_abandoned_gauge(*operation, *components_->scheduler);
-        }
-    }
+    update_gauges();
     return context()->telemetry->metrics.text();
 }
 
+std::vector<prometheus::MetricFamily> Core::metric_families() const {
+    if (inherited()) return {};
+    const std::lock_guard one_at_a_time(scraping_);
+    update_gauges();
+    return context()->telemetry->metrics.families();
+}
+
+prometheus::Collectable& Core::collectable() {
+    struct Families final : prometheus::Collectable {
+        explicit Families(const Core& of) : core(of) {}
+        std::vector<prometheus::MetricFamily> Collect() const override { return core.metric_families(); }
+        const Core& core;
+    };
+    const std::lock_guard one_at_a_time(scraping_);
+    if (!collectable_) collectable_ = std::make_shared<Families>(*this);
+    return *collectable_;
+}
+
 }  // namespace nebis::runtime
+
+std::shared_ptr<prometheus::Collectable> nebis::collectable(const Engine& engine) {
+    return {engine.core(), &engine.core()->collectable()};
+}

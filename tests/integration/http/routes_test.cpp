@@ -86,8 +86,21 @@ TEST_F(HttpRoutes, wrong_routes_and_policies_are_refused_when_they_are_added) {
     EXPECT_THROW(web->post("/n", {.operation = "n", .key = "#reqest.id"}, [](const Request&) { return Reply{}; }),
                  IdempotentException);
     EXPECT_NO_THROW(web->post("/n", {.operation = "n", .key = "#request.id"}, [](const Request&) { return Reply{}; }));
-    EXPECT_THROW(web->post("/d", by_header(), Handler::later([](const nebis::Request&, Execution, Completion) {})),
-                 IdempotentException);
+}
+
+TEST_F(HttpRoutes, a_handler_may_answer_later) {
+    std::jthread worker;
+    open().post("/later", by_header(), Handler::later([&](const nebis::Request&, Execution, Completion done) {
+                    worker = std::jthread([done] { done.answer({201, {{"Set-Cookie", "a=1"}}, "tea"}); });
+                }));
+    web->start().value();
+    test::HttpClient caller("127.0.0.1", web->port());
+    for (const char* cookie : {"a=1", ""}) {
+        const auto reply = caller.post("/later", "", {{"Idempotency-Key", "k"}}).value();
+        EXPECT_EQ(reply.body, "tea");
+        EXPECT_EQ(reply.header("Set-Cookie"), cookie);
+    }
+    web->stop();
 }
 
 TEST_F(HttpRoutes, key_may_be_optional_and_then_the_answer_says_that_nothing_protects_it) {

@@ -72,7 +72,7 @@ Response to_stored(const Reply& reply);
 
 /// Calls `fn` with the `Execution` as its last argument, if it takes one.
 template <class Fn, class... Args>
-Response invoke_handler(Fn& fn, Execution& execution, const Request& request, Args... args) {
+Response invoke_handler(Fn& fn, Execution& execution, const Request& request, Args&&... args) {
     if constexpr (std::is_invocable_r_v<Reply, Fn&, const Request&, Args..., Execution&>) {
         return to_stored(fn(request, args..., execution));
     } else {
@@ -88,7 +88,7 @@ Handler handler_of(Fn fn) {
     if constexpr (is_atomic<Fn>) {
         return Handler::atomic(own->runner, [own](const Request& request, void* transaction, Execution& execution) {
             return invoke_handler(own->body, execution, request,
-                                  static_cast<typename Fn::transaction_type>(transaction));
+                                  transaction_cast<typename Fn::transaction_type>(transaction));
         });
     } else {
         return {

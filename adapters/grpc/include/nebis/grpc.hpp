@@ -127,7 +127,7 @@ Body body_of(Fn fn) {
     if constexpr (is_atomic<Fn>) {
         const auto run = [own](const Message& in, Message& out, void* transaction, Call& call) {
             return invoke_handler(own->body, call, static_cast<const In&>(in), static_cast<Out&>(out),
-                                  static_cast<typename Fn::transaction_type>(transaction));
+                                  transaction_cast<typename Fn::transaction_type>(transaction));
         };
         return {.run = run, .runner = own->runner};
     } else if constexpr (AnswersLater<Fn, In, Out>) {

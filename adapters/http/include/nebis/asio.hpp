@@ -2,11 +2,14 @@
 #pragma once
 
 #include "nebis/engine.hpp"
+#include "nebis/later.hpp"
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/async_result.hpp>
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
@@ -54,7 +57,36 @@ auto resumer(Completion completion) {
     };
 }
 
+struct SpawnOnAsio {
+    template <class R>
+    void spawn(boost::asio::awaitable<R> task, Done<R> done) const {
+        boost::asio::co_spawn(executor, run(std::move(task), std::move(done)), boost::asio::detached);
+    }
+
+    template <class R>
+    static boost::asio::awaitable<void> run(boost::asio::awaitable<R> task, Done<R> done) {
+        try {
+            if constexpr (std::is_void_v<R>) {
+                co_await std::move(task);
+                done();
+            } else {
+                done(co_await std::move(task));
+            }
+        } catch (...) {
+            done.fail(std::current_exception());
+        }
+    }
+
+    boost::asio::any_io_executor executor;
+};
+
 }  // namespace detail
+
+/// Wraps a function that returns `asio::awaitable<R>`, and runs it on `executor`. See nebis/later.hpp.
+template <class Fn>
+Later<Fn, detail::SpawnOnAsio> later(boost::asio::any_io_executor executor, Fn function) {
+    return {later(std::move(function)).function, {std::move(executor)}};
+}
 
 /// Calls `wrapped(args…)` without blocking: the callable runs on `handlers`, the completion handler gets `Called<R>` on
 /// its own executor.

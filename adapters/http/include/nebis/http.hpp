@@ -23,7 +23,7 @@
 #include <vector>
 
 /// An HTTP/1.1 server with idempotent routes, and its building blocks for programs that have their own server.
-/// `nebis/http_beast.hpp` connects them to Boost.Beast.
+/// `nebis/http_route.hpp` joins them into a protected route for any server.
 ///
 /// docs/reference/problems.md lists the error responses. They follow draft-ietf-httpapi-idempotency-key-header, RFC
 /// 9457, RFC 9110 and RFC 9112.
@@ -70,7 +70,13 @@ struct Presentation {
     std::function<double()> jitter = {};
     /// Stores and replays every header except credentials and those that describe one response or connection.
     bool replays_all_headers = false;
+    /// An `atomic` handler that responds with 400 or more is rolled back, unless it sets `Idempotency-Outcome: final`.
+    /// A 4xx status is then stored as usual, and a 5xx status lets the key run again.
+    bool rolls_back_errors = false;
 };
+
+/// Returns the presentation that the `http.*` settings and these defaults describe.
+Presentation presentation_of(const Engine& engine, DefaultsVersion defaults);
 
 /// A cheap handle to one protected request between a server and the engine. It holds the headers that only the first
 /// caller may see, and turns the engine's Answer into the response.
@@ -80,7 +86,7 @@ class Exchange {
 public:
     explicit Exchange(std::shared_ptr<const Presentation> presentation);
 
-    /// Returns the handler to pass to the engine. Throws `misconfigured` for `Handler::later`, which is not supported.
+    /// Returns the handler to pass to the engine.
     Handler wrap(std::shared_ptr<const Handler> handler) const;
 
     /// For an asynchronous handler: returns the part of its response that may be stored. Throws `NotExecuted` or
@@ -89,6 +95,8 @@ public:
 
     /// Returns the HTTP response. The server must add Content-Length, Connection and Date.
     Response respond(Answer answer) const;
+    /// True if `respond` has returned the reply that the handler made for this caller.
+    bool sent_own_reply() const noexcept;
 
 private:
     struct State;
@@ -185,7 +193,7 @@ Handler handler_of(Fn fn) {
         auto body = std::make_shared<decltype(fn.body)>(std::move(fn.body));
         return Handler::atomic(std::move(fn.runner),
                                [body](const Request& request, void* opaque, Execution& execution) {
-                                   auto transaction = static_cast<Tx>(opaque);
+                                   Tx transaction = transaction_cast<Tx>(opaque);
                                    if constexpr (std::is_invocable_v<decltype(*body), const Request&, Tx, Execution&>) {
                                        return to_response((*body)(request, transaction, execution));
                                    } else {
@@ -231,8 +239,8 @@ public:
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    /// A protected route: the policy, and a callable `Reply(const Request&)`, `Reply(const Request&, Execution&)` or
-    /// `atomic(db, body)`.
+    /// A protected route: the policy, and a callable `Reply(const Request&)`, `Reply(const Request&, Execution&)`,
+    /// `atomic(db, body)` or `Handler::later(…)`.
     template <class Fn>
     void post(std::string_view route, const Policy& policy, Fn fn) {
         protect("POST", route, policy, detail::handler_of(std::move(fn)));

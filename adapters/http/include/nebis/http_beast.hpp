@@ -2,7 +2,7 @@
 #pragma once
 
 #include "nebis/asio.hpp"
-#include "nebis/http.hpp"
+#include "nebis/http_route.hpp"
 
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/http/message.hpp>
@@ -52,14 +52,15 @@ inline boost::beast::http::response<boost::beast::http::string_body> to_message(
 /// One protected route: its operation, handler and presentation. Create it once.
 class Protected {
 public:
-    /// `handler` is as for `Server::post`. **Errors**: throws the error of `Engine::operation`.
+    /// `handler` is as for `Server::post`. The presentation comes from the engine's settings unless you pass one.
+    /// **Errors**: throws the error of `Engine::operation`.
     template <class Fn>
-    Protected(Engine engine, const Policy& policy, Fn handler, Presentation presentation = {})
-        : engine_(std::move(engine)),
-          handler_(std::make_shared<const Handler>(detail::handler_of(std::move(handler)))),
-          operation_(engine_.operation(policy, *handler_).value()),
-          presentation_(std::make_shared<const Presentation>(std::move(presentation))),
-          cors_(std::make_shared<const Cors>(engine_, *presentation_)) {}
+    Protected(Engine engine, const Policy& policy, Fn handler)
+        : Protected(engine, policy, std::move(handler), presentation_of(engine, engine.defaults())) {}
+    template <class Fn>
+    Protected(Engine engine, const Policy& policy, Fn handler, Presentation presentation)
+        : handler_(std::make_shared<const Handler>(detail::handler_of(std::move(handler)))),
+          route_(Route::Parts{engine, engine.operation(policy, *handler_).value(), std::move(presentation)}) {}
 
     /// Runs the request through the engine. The route's handler runs on `handlers`, and the completion handler gets the
     /// Response on its own executor. Signal `gone` when the client disconnects, so that a waiting duplicate stops
@@ -70,32 +71,20 @@ public:
         return boost::asio::async_initiate<Token, void(Response)>(
             [](auto completion, Protected route, Request asked, Executor* on, std::stop_token left) {
                 auto resume = nebis::detail::resumer<decltype(completion), Response>(std::move(completion));
-                if (!route.cors_->preflight_method(asked).empty())
-                    return resume(route.cors_->preflight(asked, route.operation_.key_header()));
-                std::string origin(route.cors_->enabled() ? Cors::origin_of(asked) : std::string_view{});
-                Exchange exchange(route.presentation_);
-                AsyncOptions options{.answers = &inline_executor(), .caller_gone = std::move(left)};
-                route.engine_.run_async(
-                    route.operation_, std::move(asked), exchange.wrap(route.handler_), *on, std::move(options),
-                    [exchange, resume, cors = route.cors_, origin = std::move(origin)](Answer answer) mutable {
-                        Response response = exchange.respond(std::move(answer));
-                        cors->add_headers(origin, response);
-                        resume(std::move(response));
-                    });
+                route.route_.answer_async(
+                    std::move(asked), route.handler_, *on,
+                    [resume](Served served) mutable { resume(std::move(served.response)); }, std::move(left));
             },
             token, *this, std::move(request), &handlers, std::move(gone));
     }
 
-    const Operation& operation() const noexcept { return operation_; }
-    const Presentation& presentation() const noexcept { return *presentation_; }
-    const Cors& cors() const noexcept { return *cors_; }
+    const Operation& operation() const noexcept { return route_.operation(); }
+    const Presentation& presentation() const noexcept { return route_.presentation(); }
+    const Cors& cors() const noexcept { return route_.cors(); }
 
 private:
-    Engine engine_;
     std::shared_ptr<const Handler> handler_;
-    Operation operation_;
-    std::shared_ptr<const Presentation> presentation_;
-    std::shared_ptr<const Cors> cors_;
+    Route route_;
 };
 
 }  // namespace nebis::http::beast

@@ -90,7 +90,7 @@ public:
     MessageHandler(Atomic<Tx, Body> atomic) : runner_(std::move(atomic.runner)) {  // NOLINT: implicit on purpose
         run_ = [body = std::make_shared<Body>(std::move(atomic.body))](const Message& message, void* transaction,
                                                                        Execution& execution) {
-            call(*body, execution, message, static_cast<Tx>(transaction));
+            call(*body, execution, message, transaction_cast<Tx>(transaction));
         };
     }
 
@@ -101,12 +101,11 @@ public:
 
 private:
     template <class Fn, class... Args>
-    static void call(Fn& fn, Execution& execution, const Args&... args) {
+    static void call(Fn& fn, Execution& execution, Args&&... args) {
         // A returned `false` or error would be ignored, and the message acknowledged.
-        constexpr bool takes_execution = std::invocable<Fn&, const Args&..., Execution&>;
-        using Returned =
-            typename std::conditional_t<takes_execution, std::invoke_result<Fn&, const Args&..., Execution&>,
-                                        std::invoke_result<Fn&, const Args&...>>::type;
+        constexpr bool takes_execution = std::invocable<Fn&, Args&..., Execution&>;
+        using Returned = typename std::conditional_t<takes_execution, std::invoke_result<Fn&, Args&..., Execution&>,
+                                                     std::invoke_result<Fn&, Args&...>>::type;
         static_assert(std::is_void_v<Returned>,
                       "nebis: a message handler returns void, and throws to report a failure");
         if constexpr (takes_execution)

@@ -4,6 +4,7 @@
 #include "base/detailed_rejection.hpp"
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"
+#include "identify/senders/response_binding.hpp"
 #include "nebis/refusals.hpp"
 #include "payload/credentials.hpp"
 #include "payload/record_details.hpp"
@@ -30,11 +31,22 @@ constexpr const char* interrupted_in_step = "a test has interrupted the request 
 
 }  // namespace
 
+/// Gives the execution what a transaction needs to finish its record.
+void HandlerRunner::describe_record() {
+    ExecutionState& state = ctx_.execution;
+    state.store = ctx_.store().store().get();
+    state.store_limit = ctx_.store().response_limit();
+    state.retention = ctx_.settings().retention;
+    state.max_response_bytes = std::min(ctx_.settings().max_response_bytes, payload::largest_body(state.store_limit));
+    state.keeps_no_answer = ctx_.settings().max_response_bytes == 0;
+}
+
 bool HandlerRunner::start_attempt(const protocol::Action& action) {
     if (std::exchange(in_attempt_, true)) return false;
     ctx_.engine->attempts.fetch_add(1, std::memory_order_relaxed);
     ctx_.metrics().in_flight.add();
-    ctx_.execution.store_limit = ctx_.store().response_limit();
+    describe_record();
+    ctx_.execution.unprotected = action.unprotected;
     if (!action.unprotected) ctx_.execution.version.store(action.version, std::memory_order_release);
     return true;
 }
@@ -112,13 +124,17 @@ std::optional<Error> HandlerRunner::seal_request(BeginRequest& begin, std::strin
     return std::nullopt;
 }
 
+void HandlerRunner::throw_injected_fault() const {
+    if (ctx_.operation->take_fault(fakes::StepFault::in)) throw NotExecuted(interrupted_in_step);
+}
+
 /// The transaction runner records a `Rejected` itself, and reads its type name from the execution (see `sealed_for`).
 Response HandlerRunner::run_body(void* transaction, Execution& execution) {
     ctx_.execution.refusal_type.clear();  // the body runs again after a deadlock
     ctx_.execution.refusal_headers.clear();
     try {
         Response response = handler_->in_transaction()(*ctx_.request, transaction, execution);
-        if (ctx_.operation->take_fault(fakes::StepFault::in)) throw NotExecuted(interrupted_in_step);
+        throw_injected_fault();
         return response;
     } catch (const Rejected& refusal) {
         ctx_.execution.refusal_type = refusal_type(refusal);
@@ -132,14 +148,14 @@ std::optional<Error> HandlerRunner::complete_claim(AtomicClaim& claim, std::stri
     const config::OperationSettings& settings = ctx_.settings();
     ExecutionState& state = ctx_.execution;
     if (auto error = seal_request(claim.begin, sealed_body)) return error;
+    state.unprotected = claim.unprotected;
     claim.owner = state.owner;
     claim.trace_id = state.trace_id;
     claim.retention_millis = settings.retention.count();
-    state.store_limit = ctx_.store().response_limit();
-    claim.max_response_bytes = std::min(settings.max_response_bytes, payload::largest_body(state.store_limit));
+    describe_record();  // the key may have moved to another shard
+    claim.max_response_bytes = state.max_response_bytes;
     claim.lock_wait = ctx_.rules().wait_for_answer ? std::max(settings.budget, settings.wait) : settings.budget;
     claim.store = &payload::without_seals(*ctx_.store().store());
-    state.keeps_no_answer = settings.max_response_bytes == 0;
     started_ = Clock::now();
     return std::nullopt;
 }
@@ -178,6 +194,8 @@ AtomicReport HandlerRunner::run_in_transaction(AtomicClaim claim, Execution& exe
             caller_headers = response.headers;
             payload::remove_credentials(response);
         }
+        // An application's own runner may store the response as it is.
+        identify::add_binding(response, ctx_.execution.binding);
         base::failpoint("before-finish");
         return response;
     };
@@ -185,6 +203,7 @@ AtomicReport HandlerRunner::run_in_transaction(AtomicClaim claim, Execution& exe
     try {
         AtomicReport report = handler_->runner()->run(claim, execution, body, deadline);
         base::failpoint("transaction-over");
+        if (!ctx_.execution.binding.empty()) identify::remove_binding(report.response);
         if (!caller_headers.empty()) report.response.headers = std::move(caller_headers);
         return report;
     } catch (...) {

@@ -47,6 +47,9 @@ public:
     /// `atomic`: completes `claim` and runs the handler in a transaction. Calls `on_start`, if set, before the handler.
     AtomicReport run_in_transaction(AtomicClaim claim, Execution& execution, const std::function<void()>& on_start);
 
+    /// `atomic`: throws if a test has asked to interrupt this step before its commit.
+    void throw_injected_fault() const;
+
     /// `hooked`: calls the transaction hooks, and passes on what they throw.
     std::optional<Error> begin_hooked(const Execution& execution);
     std::optional<Error> end_hooked(bool commit);
@@ -56,6 +59,7 @@ public:
     Resolution::Kind resolve(Record record, Deadline deadline);
 
 private:
+    void describe_record();
     std::optional<Error> seal_request(BeginRequest& begin, std::string& sealed_body) const;
     Response run_body(void* transaction, Execution& execution);
 

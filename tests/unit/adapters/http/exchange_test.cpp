@@ -337,12 +337,5 @@ TEST(HttpExchange, S26_a_produced_answer_is_given_as_it_is) {
     EXPECT_EQ(answered(answer).response.status, 200);
 }
 
-TEST(HttpExchange, handlers_that_answer_later_are_refused) {
-    Exchange exchange(std::make_shared<const Presentation>(plain()));
-    EXPECT_THROW((void)exchange.wrap(std::make_shared<const Handler>(
-                     Handler::later([](const nebis::Request&, Execution, Completion) {}))),
-                 IdempotentException);
-}
-
 }  // namespace
 }  // namespace nebis::http

@@ -6,8 +6,8 @@
 namespace nebis::http {
 namespace {
 
-Route route(std::string method, std::string pattern) {
-    Route made;
+RouteEntry route(std::string method, std::string pattern) {
+    RouteEntry made;
     made.method = std::move(method);
     made.pattern = std::move(pattern);
     return made;

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "message_json.hpp"
+#pragma once
 
-#include "base/digest.hpp"
+#include "nebis/codec.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/message.h>
 #include <google/protobuf/unknown_field_set.h>
 
 #include <array>
@@ -16,19 +17,18 @@
 #include <memory>
 #include <vector>
 
-namespace nebis::rpc::detail {
-namespace {
+namespace nebis::detail::protobuf {
 
 namespace json = boost::json;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
 /// Each level of `Any` copies its content, so deeper ones are compared by their bytes.
-constexpr int max_any_depth = 8;
+inline constexpr int max_any_depth = 8;
 
-void write_message(json::object& out, const Message& message, int any_depth);
+inline void write_message(json::object& out, const Message& message, int any_depth);
 
-void write_real(json::value& out, double number) {
+inline void write_real(json::value& out, double number) {
     if (std::isfinite(number))
         out = number;
     else
@@ -36,7 +36,7 @@ void write_real(json::value& out, double number) {
 }
 
 /// Writes a singular field, or element `i` of a repeated one.
-void write_value(json::value& out, const Message& in, const FieldDescriptor* field, int i, int any_depth) {
+inline void write_value(json::value& out, const Message& in, const FieldDescriptor* field, int i, int any_depth) {
     const auto& r = *in.GetReflection();
     const bool many = field->is_repeated();
     switch (field->cpp_type()) {
@@ -67,7 +67,7 @@ void write_value(json::value& out, const Message& in, const FieldDescriptor* fie
             const std::string& text =
                 many ? r.GetRepeatedStringReference(in, field, i, &scratch) : r.GetStringReference(in, field, &scratch);
             if (field->type() == FieldDescriptor::TYPE_BYTES)
-                out = base::to_base64url(text);
+                out = to_base64url(text);
             else
                 out = text;
             break;
@@ -80,7 +80,7 @@ void write_value(json::value& out, const Message& in, const FieldDescriptor* fie
 }
 
 /// Sorted, so that the text is the same even where the engine compares bytes.
-void write_map(json::object& out, const Message& message, const FieldDescriptor* field, int any_depth) {
+inline void write_map(json::object& out, const Message& message, const FieldDescriptor* field, int any_depth) {
     const auto& reflection = *message.GetReflection();
     std::map<std::string, const Message*> entries;
     for (int i = 0; i < reflection.FieldSize(message, field); ++i) {
@@ -94,7 +94,7 @@ void write_map(json::object& out, const Message& message, const FieldDescriptor*
 }
 
 /// Returns false if the content cannot be unpacked.
-bool write_any(json::object& out, const Message& any, int any_depth) {
+inline bool write_any(json::object& out, const Message& any, int any_depth) {
     const auto& reflection = *any.GetReflection();
     const auto* descriptor = any.GetDescriptor();
     const std::string url = reflection.GetString(any, descriptor->FindFieldByName("type_url"));
@@ -109,7 +109,7 @@ bool write_any(json::object& out, const Message& any, int any_depth) {
     return true;
 }
 
-void write_message(json::object& out, const Message& message, int any_depth) {
+inline void write_message(json::object& out, const Message& message, int any_depth) {
     const bool is_any = message.GetDescriptor()->well_known_type() == google::protobuf::Descriptor::WELLKNOWNTYPE_ANY;
     if (is_any && any_depth < max_any_depth && write_any(out, message, any_depth)) return;
 
@@ -117,7 +117,8 @@ void write_message(json::object& out, const Message& message, int any_depth) {
     std::vector<const FieldDescriptor*> fields;
     reflection.ListFields(message, &fields);
     for (const FieldDescriptor* field : fields) {
-        json::value& member = field->is_extension() ? out['[' + field->full_name() + ']'] : out[field->name()];
+        json::value& member =
+            field->is_extension() ? out['[' + std::string(field->full_name()) + ']'] : out[field->name()];
         if (field->is_map()) {
             write_map(member.emplace_object(), message, field, any_depth);
         } else if (field->is_repeated()) {
@@ -131,13 +132,17 @@ void write_message(json::object& out, const Message& message, int any_depth) {
     if (const auto& unknown = reflection.GetUnknownFields(message); !unknown.empty()) {
         std::string bytes;
         unknown.SerializeToString(&bytes);
-        out["@unknown"] = base::to_base64url(bytes);
+        out["@unknown"] = to_base64url(bytes);
     }
 }
 
-}  // namespace
-
-std::string fields_as_json(const Message& message) {
+/// Writes the fields that are set as a JSON object, which the engine hashes and key rules read. Stored hashes depend on
+/// this form, so it must not change.
+///
+/// Members have the names of the .proto file. Enums are numbers, bytes are base64url, and maps are objects. An `Any` is
+/// unpacked if its type is linked in. Unknown fields are bytes under "@unknown". Protobuf's own JSON printer does not
+/// serve here: it drops unknown fields and fails on an `Any` of an unknown type.
+inline std::string fields_as_json(const Message& message) {
     std::array<unsigned char, 2048> buffer;
     json::monotonic_resource memory(buffer.data(), buffer.size());
     json::object root(&memory);
@@ -145,4 +150,4 @@ std::string fields_as_json(const Message& message) {
     return json::serialize(root);
 }
 
-}  // namespace nebis::rpc::detail
+}  // namespace nebis::detail::protobuf

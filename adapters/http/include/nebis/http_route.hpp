@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/http.hpp"
+
+#include <stop_token>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// A protected route for any HTTP server. An adapter only converts requests and responses; see docs/guide/adapting.md.
+namespace nebis::http {
+
+struct Served {
+    Response response;  ///< the server adds Content-Length, Connection and Date
+    /// True if it is the reply that the handler made for this caller. Only then may an adapter add what it has kept
+    /// back, such as cookies or a streamed body.
+    bool is_own = false;
+};
+
+/// A cheap handle; create it once for each route. **Threads**: safe. **Lifetime**: keeps its engine alive.
+class Route {
+public:
+    /// Registers the operation, and reads the `http.*` settings. It has the defaults "0.5" unless the policy names
+    /// others, and `Presentation::rolls_back_errors`. `runner` is that of an `atomic` handler.
+    /// **Errors**: throws the error of `Engine::operation`.
+    Route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRunner> runner = {});
+
+    /// For an operation that is registered already.
+    struct Parts {
+        Engine engine;
+        Operation operation;
+        Presentation presentation;
+        bool handles_cors = true;
+        /// Refuses an empty body with a Content-Length above 0, because different uploads would look the same.
+        bool requires_body = false;
+    };
+    explicit Route(Parts parts);
+
+    /// Blocks until there is a response. `request` comes from `request_from`. A handler whose body is streamed sets
+    /// `Response::tombstone`; duplicates then get "done-not-stored".
+    Served answer(const Result<Request>& request, Handler handler) const;
+    /// Holds no thread. The handler runs on `handlers`. `send` is called once, on any thread, and must not block.
+    /// Signal `gone` when the client disconnects, so that a waiting duplicate stops waiting.
+    void answer_async(Result<Request> request, std::shared_ptr<const Handler> handler, Executor& handlers,
+                      std::function<void(Served)> send, std::stop_token gone = {}) const;
+
+    const Operation& operation() const noexcept;
+    const Presentation& presentation() const noexcept;
+    const Cors& cors() const noexcept;
+
+private:
+    struct State;
+    Engine engine_;
+    std::shared_ptr<const State> state_;
+};
+
+struct FormPart {
+    std::string_view name, file_name, content_type, content;
+};
+
+/// For a server that takes a multipart body apart: puts it together again, for the request hash and key expressions.
+void set_form(Request& request, const std::vector<FormPart>& parts);
+
+/// Sets the authenticated caller. A text is the user's name; an empty one means that there is none.
+void set_caller(Request& request, Principal caller);
+void set_caller(Request& request, std::string name);
+
+/// Compares two header names without regard to case.
+bool same_name(std::string_view left, std::string_view right) noexcept;
+
+}  // namespace nebis::http

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "base/digest.hpp"
+#include "headers.hpp"
+#include "nebis/http_route.hpp"
+
+#include <new>
+
+namespace nebis::http {
+namespace {
+
+Route::Parts register_route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRunner> runner) {
+    if (!policy.defaults) policy.defaults = DefaultsVersion::v0_5;
+    Operation operation = engine.operation(policy, Handler::atomic(std::move(runner), {})).value();
+    Presentation presentation = presentation_of(engine, operation.defaults());
+    presentation.rolls_back_errors = true;
+    return {.engine = engine,
+            .operation = std::move(operation),
+            .presentation = std::move(presentation),
+            .requires_body = true};
+}
+
+bool has_lost_its_body(const Request& request) {
+    const Header* const length = request.body.empty() ? find_header(request.headers, "Content-Length") : nullptr;
+    return length != nullptr && length->value.find_first_not_of('0') != std::string::npos;
+}
+
+/// Different texts stay different, and none can end its header.
+std::string escaped_in_form(std::string_view text) {
+    std::string escaped;
+    for (const unsigned char byte : text) {
+        if (std::string_view("%\"\\\r\n").find(static_cast<char>(byte)) == std::string_view::npos)
+            escaped += static_cast<char>(byte);
+        else
+            escaped.append("%").append(base::to_hex({&byte, 1}));
+    }
+    return escaped;
+}
+
+}  // namespace
+
+/// Calls in progress share it. It has no handle to the engine, whose destructor waits for those calls.
+struct Route::State {
+    /// Returns the response to a request that must not reach the engine.
+    std::optional<Response> answer_at_once(const Result<Request>& request) const {
+        if (!request) return problem_for(request.error(), presentation);
+        if (handles_cors && !cors.preflight_method(*request).empty())
+            return cors.preflight(*request, operation.key_header());
+        if (!requires_body || !has_lost_its_body(*request)) return std::nullopt;
+        return problem_for(Error(ErrorKind::misconfigured,
+                                 "The server has not passed the request's body to Nebis. Read the whole body first, or "
+                                 "call nebis::http::set_form."),
+                           presentation, request->request_id);
+    }
+
+    std::string origin_of(const Request& request) const {
+        return std::string(handles_cors && cors.enabled() ? Cors::origin_of(request) : std::string_view());
+    }
+
+    /// The client waits without a timeout, so it must get a response even if memory runs out.
+    Served respond(const Exchange& exchange, Answer answer, std::string_view origin) const try {
+        if (answer.request_id.empty()) answer.request_id = random_request_id();
+        Response response = exchange.respond(std::move(answer));
+        if (handles_cors) cors.add_headers(origin, response);
+        return {std::move(response), exchange.sent_own_reply()};
+    } catch (const std::bad_alloc&) {
+        return {{503, {}, {}, false}};
+    }
+
+    Operation operation;
+    Presentation presentation;
+    Cors cors;
+    bool handles_cors, requires_body;
+};
+
+Route::Route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRunner> runner)
+    : Route(register_route(engine, std::move(policy), std::move(runner))) {}
+
+Route::Route(Parts parts)
+    : engine_(std::move(parts.engine)),
+      state_(std::make_shared<const State>(State{parts.operation, parts.presentation, Cors(engine_, parts.presentation),
+                                                 parts.handles_cors, parts.requires_body})) {}
+
+Served Route::answer(const Result<Request>& request, Handler handler) const {
+    if (auto response = state_->answer_at_once(request)) return {*std::move(response)};
+    const Exchange exchange(std::shared_ptr<const Presentation>(state_, &state_->presentation));
+    Answer answer =
+        engine_.run(state_->operation, *request, exchange.wrap(std::make_shared<const Handler>(std::move(handler))));
+    return state_->respond(exchange, std::move(answer), state_->origin_of(*request));
+}
+
+void Route::answer_async(Result<Request> request, std::shared_ptr<const Handler> handler, Executor& handlers,
+                         std::function<void(Served)> send, std::stop_token gone) const {
+    if (auto response = state_->answer_at_once(request)) return send({*std::move(response)});
+    const Exchange exchange(std::shared_ptr<const Presentation>(state_, &state_->presentation));
+    auto respond = [state = state_, exchange, origin = state_->origin_of(*request), send = std::move(send)](
+                       Answer answer) { send(state->respond(exchange, std::move(answer), origin)); };
+    engine_.run_async(state_->operation, *std::move(request), exchange.wrap(std::move(handler)), handlers,
+                      {.answers = &inline_executor(), .caller_gone = std::move(gone)}, std::move(respond));
+}
+
+const Operation& Route::operation() const noexcept { return state_->operation; }
+const Presentation& Route::presentation() const noexcept { return state_->presentation; }
+const Cors& Route::cors() const noexcept { return state_->cors; }
+
+void set_form(Request& request, const std::vector<FormPart>& parts) {
+    // No part can contain a digest of itself, and a retry gets the same boundary.
+    std::string boundary = "empty";
+    for (const FormPart& part : parts) boundary = base::to_hex(base::hmac_sha256(boundary, part.content));
+    std::string body;
+    for (const FormPart& part : parts) {
+        body += "--" + boundary + "\r\nContent-Disposition: form-data; name=\"" + escaped_in_form(part.name) + '"';
+        if (!part.file_name.empty()) body += "; filename=\"" + escaped_in_form(part.file_name) + '"';
+        if (!part.content_type.empty()) body += "\r\nContent-Type: " + escaped_in_form(part.content_type);
+        body.append("\r\n\r\n").append(part.content).append("\r\n");
+    }
+    request.body = std::move(body) + "--" + boundary + "--\r\n";
+    request.content_type = "multipart/form-data; boundary=" + boundary;
+}
+
+void set_caller(Request& request, Principal caller) {
+    request.principal = std::move(caller.name);
+    request.tenant = std::move(caller.tenant);
+}
+
+void set_caller(Request& request, std::string name) { request.principal = std::move(name); }
+
+}  // namespace nebis::http

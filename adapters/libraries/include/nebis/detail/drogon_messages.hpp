@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/http_route.hpp"
+
+#include <drogon/HttpRequest.h>
+#include <drogon/HttpResponse.h>
+
+#include <map>
+
+namespace nebis::drogon::detail {
+
+inline Result<Request> to_request(const ::drogon::HttpRequest& in) {
+    std::vector<Header> headers;
+    headers.reserve(in.headers().size() + 1);
+    for (const auto& [name, value] : in.headers()) headers.push_back({name, value});
+    std::string cookies;  // Drogon takes them out of the headers
+    for (const auto& [name, value] : std::map(in.cookies().begin(), in.cookies().end()))
+        cookies += (cookies.empty() ? "" : "; ") + name + '=' + value;
+    if (!cookies.empty()) headers.push_back({"Cookie", std::move(cookies)});
+    const std::string target = in.getOriginalPath() + (in.query().empty() ? "" : '?' + in.query());
+    auto request = http::request_from(in.methodString(), target, in.version() == ::drogon::Version::kHttp10 ? 10 : 11,
+                                      std::move(headers), std::string(in.body()));
+    if (request) http::set_client_address(*request, in.peerAddr().toIp());
+    return request;
+}
+
+template <class Out>
+bool is_streamed(const Out& out) {
+    if constexpr (requires { out.asyncStreamCallback(); })  // later releases
+        if (out.asyncStreamCallback()) return true;
+    return !out.sendfileName().empty() || out.streamCallback();
+}
+
+inline Response to_response(const ::drogon::HttpResponsePtr& out) {
+    if (!out) throw std::logic_error("the handler returned no response");
+    Response response{out->statusCode(), {}, std::string(out->body()), is_streamed(*out)};
+    for (const auto& [name, value] : out->headers()) response.headers.push_back({name, value});
+    if (out->getHeader("content-type").empty() && !out->contentTypeString().empty())
+        response.headers.push_back({"Content-Type", out->contentTypeString()});
+    return response;
+}
+
+/// `own` is the handler's response, if it is for this caller. A handler may share one between requests, so it is copied
+/// unless it streams.
+inline ::drogon::HttpResponsePtr to_drogon(Response response, const ::drogon::HttpResponsePtr& own) {
+    if (own && is_streamed(*own)) {
+        for (const auto& [name, value] : response.headers)
+            if (!http::same_name(name, "Content-Type")) own->addHeader(name, value);
+        return own;
+    }
+    auto out = ::drogon::HttpResponse::newHttpResponse();
+    out->setStatusCode(static_cast<::drogon::HttpStatusCode>(response.status));
+    out->setContentTypeCode(::drogon::CT_NONE);
+    out->setBody(std::move(response.body));
+    for (const auto& [name, value] : response.headers) {
+        if (http::same_name(name, "Content-Type"))
+            out->setContentTypeString(value);
+        else if (const std::string& earlier = out->getHeader(name); earlier.empty() || earlier == value)
+            out->addHeader(name, value);
+        else
+            out->addHeader(name, earlier + ", " + value);
+    }
+    if (!own) return out;
+    for (const auto& [name, cookie] : own->cookies()) out->addCookie(cookie);
+    out->setCloseConnection(own->ifCloseConnection());
+    return out;
+}
+
+}  // namespace nebis::drogon::detail

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/transaction.hpp"
+
+/// `atomic` on a connection of the application's own library: what the blocking and the non-blocking runner share.
+///
+/// The record's row is not locked while the body runs, so a paused owner does not hold up its successor. The last
+/// statement compares the version and the random owner. That fences off such an owner, and proves that the connection
+/// leads to the database of the record.
+namespace nebis::driver::borrowed {
+
+/// PostgreSQL evaluates this cursor at a commit, which then fails with its text. So a body cannot commit.
+inline constexpr const char* forbid_commit =
+    "DECLARE nebis_guard CURSOR WITH HOLD FOR SELECT current_setting('nebis: an atomic body must not commit')";
+inline constexpr const char* allow_commit = "CLOSE nebis_guard";
+
+bool supports(const Store& store) noexcept;
+bool is_postgres(const AtomicClaim& claim) noexcept;
+
+/// Returns the SQL with its values as digits, which need no escaping. They go into `parameters` if that is set.
+std::string sql_text(const SqlStatement& statement, const AtomicClaim& claim, std::vector<std::string>* parameters);
+
+/// The part of an attempt in which one of Nebis's own statements runs.
+enum class Phase : std::uint8_t { begin, check, finish, commit };
+
+AtomicReport statement_failed(Phase phase, const std::exception_ptr& failure);
+AtomicReport body_failed(const AtomicClaim& claim, std::exception_ptr failure);
+AtomicReport no_row_changed(const Execution& execution);
+AtomicReport committed(Response response);
+
+}  // namespace nebis::driver::borrowed

@@ -1,0 +1,10 @@
+cmake_minimum_required(VERSION 3.25)
+project(drogon_orders LANGUAGES CXX)
+
+# [link]
+find_package(Nebis CONFIG REQUIRED)
+find_package(Drogon CONFIG REQUIRED)
+
+add_executable(drogon_orders main.cpp)
+target_link_libraries(drogon_orders PRIVATE Nebis::starter Nebis::http Drogon::Drogon)
+# [/link]

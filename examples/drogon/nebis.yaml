@@ -1,0 +1,17 @@
+nebis:
+  idempotent:
+    defaults: "0.5"
+    datasources:
+      primary:
+        driver: postgres
+        address: 127.0.0.1:${PGPORT:5432}
+        database: postgres
+        username: app
+        create-schema: true
+    lock:
+      driver: redis
+      address: 127.0.0.1:${REDIS_PORT:6379}
+    token:
+      keys:
+        k1:
+          secret: ${TOKEN_SECRET}

@@ -1,0 +1,3 @@
+-- There is no unique index, so a request that ran twice would leave two rows.
+CREATE TABLE orders (id bigserial PRIMARY KEY, item text NOT NULL);
+CREATE TABLE payments (id bigserial PRIMARY KEY, order_id bigint NOT NULL REFERENCES orders);

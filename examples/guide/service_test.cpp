@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+// The code of the guide's pages for an existing service. `tools/snippets --fix` copies the marked regions into them.
+#include <gtest/gtest.h>
+
+#include <nebis/fallible.hpp>
+#include <nebis/http_route.hpp>
+#include <nebis/later.hpp>
+#include <nebis/memory.hpp>
+
+#include <thread>
+
+namespace {
+
+class GuideService : public testing::Test {
+protected:
+    nebis::Engine engine = nebis::Engine::make({.store = nebis::memory::store()}).value();
+    long receipts = 0;
+};
+
+TEST_F(GuideService, declares_what_errors_mean) {
+    // [fallible]
+    enum class PayError { no_funds, bank_closed, timeout };
+    auto charge = [&](long cents) -> std::variant<long, PayError> {
+        if (cents > 100'000) return PayError::no_funds;
+        return ++receipts;
+    };
+    auto meaning = [](PayError error) {
+        if (error == PayError::no_funds) return nebis::Certainty::rejected;
+        if (error == PayError::bank_closed) return nebis::Certainty::not_executed;
+        return nebis::Certainty::unknown;
+    };
+    auto pay = engine.idempotent({.operation = "pay"}, nebis::args("cents"), nebis::fallible(charge, meaning));
+    // [/fallible]
+    EXPECT_EQ(pay(1), pay(1));
+    EXPECT_EQ(std::get<PayError>(pay(200'000)), PayError::no_funds);
+    EXPECT_TRUE(pay.call(200'000).answer.rejected);
+}
+
+TEST_F(GuideService, wraps_a_function_with_a_callback) {
+    std::jthread bank;
+    const auto call_bank = [&](long, auto reply) { bank = std::jthread([&, reply] { reply(++receipts); }); };
+    // [later]
+    auto charge = [&](long order, nebis::Done<long> done) {
+        call_bank(order, [done](long receipt) { done(receipt); });
+    };
+    auto pay = engine.idempotent({.operation = "pay", .key = "#order"}, nebis::args("order"), nebis::later(charge));
+    // [/later]
+    EXPECT_EQ(pay(7), 1);
+    EXPECT_EQ(pay(7), 1);
+}
+
+struct Incoming {
+    std::string method, raw_target;
+    std::vector<nebis::Header> headers;
+    std::string body, address, user;
+};
+
+TEST_F(GuideService, adapts_another_server) {
+    // [route]
+    const nebis::http::Route route(engine, {.operation = "createOrder", .key = nebis::header("Idempotency-Key")});
+
+    auto serve = [&](const Incoming& in) {
+        auto request = nebis::http::request_from(in.method, in.raw_target, 11, in.headers, in.body);
+        if (request) {
+            nebis::http::set_client_address(*request, in.address);
+            nebis::http::set_caller(*request, in.user);
+        }
+        const nebis::Handler handler([&](const nebis::Request&, nebis::Execution&) {
+            return nebis::Response{201, {{"Content-Type", "text/plain"}}, std::to_string(++receipts)};
+        });
+        return route.answer(request, handler).response;
+    };
+    // [/route]
+    for (const auto& [user, receipt] : {std::pair("ann", "1"), std::pair("bob", "2"), std::pair("ann", "1")})
+        EXPECT_EQ(serve({"POST", "/orders", {{"Host", "shop"}, {"Idempotency-Key", "k"}}, "tea", "::1", user}).body,
+                  receipt);
+}
+
+}  // namespace

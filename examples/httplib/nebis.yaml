@@ -1,0 +1,10 @@
+nebis:
+  idempotent:
+    defaults: "0.5"
+    datasources:
+      primary:
+        driver: postgres
+        address: ${PGHOST:127.0.0.1}:${PGPORT:5432}
+        database: postgres
+        username: ${PGUSER}
+        create-schema: true

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "nebis/extend.hpp"
+
+#include <cstdint>
+#include <exception>
+#include <optional>
+#include <string>
+#include <vector>
+
+/// Finishes a record in a transaction of the application's own database library. `nebis/pqxx.hpp`, `nebis/soci.hpp`
+/// and `nebis/drogon_orm.hpp` are built on this. See docs/guide/adapting.md.
+namespace nebis {
+
+/// Returns the UPDATE that finishes this attempt's record, with the operation's table, retention, size limit, sealing
+/// and sender. Run it before the commit, and roll back unless it changes one row. Empty if the attempt has no record,
+/// as in observe mode. `status` is `success` or `rejected`. **Errors**: roll back.
+Result<std::optional<SqlStatement>> finish_statement(const Execution& execution, const Response& response,
+                                                     RecordStatus status = RecordStatus::success);
+
+/// An idle connection that is borrowed for one attempt. Nebis begins and ends its transaction with SQL.
+class SqlConnection {
+public:
+    virtual ~SqlConnection() = default;
+    /// The address of the object that the body gets.
+    virtual void* handle() = 0;
+    /// Runs one statement without parameters, and returns the number of changed rows. Throws if it fails. The first
+    /// line of the exception's text is logged, so it must not quote the statement.
+    virtual std::int64_t execute(const std::string& sql) = 0;
+};
+
+/// A transaction that the library has begun. Its destructor rolls back, unless `commit` was called.
+class SqlTransaction : public SqlConnection {
+public:
+    virtual void commit() = 0;
+};
+
+/// Returns a runner for records in PostgreSQL, MariaDB or MySQL. It calls `borrow` for each attempt, on the handler's
+/// thread. If that throws, the body does not run, and the caller is asked to retry.
+std::shared_ptr<TransactionRunner> sql_runner(std::function<std::unique_ptr<SqlConnection>()> borrow);
+
+/// A transaction of a non-blocking library. Each function calls `done` once, or fails by throwing or dropping it. After
+/// a failed statement, the library must not run further ones outside the transaction. The destructor rolls back, unless
+/// `commit` was called.
+class AsyncSqlTransaction {
+public:
+    using Done = std::function<void(std::exception_ptr failure, std::int64_t changed_rows)>;
+
+    virtual ~AsyncSqlTransaction() = default;
+    virtual void begin(Done done) = 0;
+    /// The address of the object that the body gets.
+    virtual void* handle() = 0;
+    /// The parameters are texts. `sql` has the server's own placeholders: `$1` for PostgreSQL, and otherwise `?`.
+    virtual void execute(std::string sql, std::vector<std::string> parameters, Done done) = 0;
+    virtual void commit(Done done) = 0;
+};
+
+/// Returns a runner for `Handler::atomic_later`, which holds no thread. It calls `make` for each attempt, on the call's
+/// executor. The body starts on the thread on which the transaction calls `done`.
+std::shared_ptr<TransactionRunner> async_sql_runner(std::function<std::unique_ptr<AsyncSqlTransaction>()> make);
+
+}  // namespace nebis

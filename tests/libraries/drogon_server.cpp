@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+// drogon_server PORT STYLE CONNECTION, on one event loop. The style `callback` uses MariaDB, and `coroutine`
+// PostgreSQL.
+#include "shop.hpp"
+
+#include <drogon/HttpController.h>
+#include <nebis/drogon.hpp>
+#include <nebis/drogon_orm.hpp>
+
+namespace {
+
+using namespace drogon;
+using nebis::drogon::Callback, nebis::drogon::protect, nebis::drogon::Transaction;
+
+trantor::EventLoop* this_loop() { return trantor::EventLoop::getEventLoopOfCurrentThread(); }
+const std::string& action_of(const HttpRequestPtr& in) { return in->getHeader("X-Request-Id"); }
+const std::string& key_of(const HttpRequestPtr& in) { return in->getHeader("Idempotency-Key"); }
+
+HttpResponsePtr response_for(const std::string& action, const std::string& receipt) {
+    shop::throw_if_asked(action);
+    const auto stream = [rest = std::string("streamed")](char* to, std::size_t size) mutable {
+        return to ? std::exchange(rest, {}).copy(to, size) : 0;
+    };
+    auto out = action == "stream" ? HttpResponse::newStreamResponse(stream)
+                                  : HttpResponse::newHttpJsonResponse(Json::Value(receipt));
+    if (action != "no-status") out->setStatusCode(static_cast<HttpStatusCode>(shop::status_for(action)));
+    if (out->statusCode() == 409) out->addHeader("Retry-After", "1");
+    if (out->statusCode() == 410) out->addHeader("Idempotency-Outcome", "final");
+    out->addHeader("X-Order-Id", receipt);
+    out->addCookie("cart", "empty");
+    return out;
+}
+
+void respond(const HttpRequestPtr& in, const Callback& send, const std::string& receipt) {
+    if (shop::must_wait(action_of(in)))
+        this_loop()->runAfter(0.02, [=] { respond(in, send, receipt); });
+    else if (action_of(in) != "drop")
+        send(response_for(action_of(in), receipt));
+}
+
+void by_callback(const HttpRequestPtr& in, Callback&& send) { respond(in, send, shop::note_run(key_of(in))); }
+
+Task<HttpResponsePtr> by_coroutine(HttpRequestPtr in) {
+    const std::string receipt = shop::note_run(key_of(in));
+    do co_await sleepCoro(this_loop(), 0.02);
+    while (shop::must_wait(action_of(in)));
+    co_return response_for(action_of(in), receipt);
+}
+
+HttpResponsePtr by_blocking(const HttpRequestPtr& in) {
+    const std::string receipt = shop::note_run(key_of(in));
+    while (shop::must_wait(action_of(in))) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    shop::pause_if_slow(in->body());
+    return response_for(action_of(in), receipt);
+}
+
+void pay_by_callback(const HttpRequestPtr& in, Callback&& send, const Transaction& tx) {
+    tx->execSqlSync(shop::insert(key_of(in), action_of(in)));
+    by_callback(in, std::move(send));
+}
+
+Task<HttpResponsePtr> pay_by_coroutine(HttpRequestPtr in, Transaction tx) {
+    co_await tx->execSqlCoro(shop::insert(key_of(in), action_of(in)));
+    if (action_of(in) == "commit") co_await tx->execSqlCoro("COMMIT");
+    try {
+        if (action_of(in) == "swallow") co_await tx->execSqlCoro("SELECT * FROM nowhere");
+    } catch (const std::exception&) {}
+    co_return co_await by_coroutine(in);
+}
+
+void add_routes(const nebis::Engine& engine, auto order, auto pay) {
+    const auto user = [](const HttpRequestPtr& in) { return nebis::http::Principal{in->getHeader("X-Login")}; };
+    app().registerHandlerViaRegex("/orders.*", protect(engine, shop::by_header("order"), order), {Post});
+    app().registerHandler("/content", protect(engine, shop::by_content, order), {Post});
+    app().registerHandler("/users", protect(engine, shop::by_header("user"), order, user), {Post});
+    shop::add_sender_routes([&](const auto& path, const auto& policy) {
+        app().registerHandler(path, protect(engine, policy, by_blocking, user), {Post});
+    });
+    app().registerHandler("/pay", protect(engine, shop::by_header("pay"), pay), {Post});
+}
+
+Task<> buy_item(HttpRequestPtr in, Callback send, long item) {
+    send(response_for(action_of(in), std::to_string(item) + ":" + shop::note_run(key_of(in))));
+    co_return;
+}
+
+}  // namespace
+
+// [controller]
+class Items : public HttpController<Items, false> {
+public:
+    METHOD_LIST_BEGIN
+    ADD_METHOD_TO(Items::buy, "/items/{id}", Post);
+    METHOD_LIST_END
+
+    explicit Items(const nebis::Engine& engine) : buy_(protect(engine, {.operation = "buy"}, buy_item)) {}
+
+    Task<HttpResponsePtr> buy(HttpRequestPtr request, long id) { return buy_.task(request, id); }
+
+private:
+    nebis::drogon::Protected<long> buy_;
+};
+// [/controller]
+
+int main(int, char** argv) {
+    const auto engine = nebis::Engine::open("nebis.yaml").value();
+    const bool callbacks = std::string_view(argv[2]) == "callback";
+    const auto db = callbacks ? orm::DbClient::newMysqlClient(argv[3], 2) : orm::DbClient::newPgClient(argv[3], 2);
+    if (callbacks)
+        add_routes(engine, by_callback, nebis::drogon::atomic(db, pay_by_callback));
+    else
+        add_routes(engine, by_coroutine, nebis::drogon::atomic(db, pay_by_coroutine));
+    app().registerHandler("/blocking", protect(engine, shop::by_header("blocking"), by_blocking), {Post});
+    app().registerController(std::make_shared<Items>(engine));
+    app().registerHandler("/quit", [](const HttpRequestPtr&, Callback&&) { app().quit(); });
+
+    const auto insert = [](std::string key, Transaction tx) -> Task<> {
+        co_await tx->execSqlCoro(shop::insert(key, ""));
+    };
+    const auto book = engine.step(shop::checkout, {.operation = "book"}, nebis::drogon::atomic(db, insert));
+    const auto checkout = [book](HttpRequestPtr in, nebis::Execution& request) -> Task<HttpResponsePtr> {
+        co_await book.of(request).awaitable(nebis::drogon::executor(), key_of(in));
+        co_return co_await by_coroutine(in);
+    };
+    app().registerHandler("/checkout", protect(engine, shop::checkout, checkout), {Post});
+    app().addListener("127.0.0.1", static_cast<std::uint16_t>(std::stoi(argv[1]))).setThreadNum(1);
+    nebis::drogon::run(engine);
+}

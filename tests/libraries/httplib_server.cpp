@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+// httplib_server PORT LIBRARY CONNECTION, where LIBRARY is pqxx, or SOCI's backend.
+#include "shop.hpp"
+
+#include <nebis/httplib.hpp>
+#include <nebis/pqxx.hpp>
+#include <nebis/soci.hpp>
+
+#include <csignal>
+
+// Their headers would need those of both database clients.
+extern "C" const soci::backend_factory* factory_mysql();
+extern "C" const soci::backend_factory* factory_postgresql();
+
+namespace {
+
+using httplib::Request, httplib::Response, nebis::httplib::protect;
+
+void order(const Request& in, Response& out) {
+    const std::string action = in.get_header_value("X-Request-Id");
+    const std::string receipt = shop::note_run(in.get_header_value("Idempotency-Key"));
+    while (shop::must_wait(action)) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    shop::pause_if_slow(in.body);
+    shop::throw_if_asked(action);
+    if (action != "no-status") out.status = shop::status_for(action);
+    if (out.status == 409) out.set_header("Retry-After", "1");
+    if (out.status == 410) out.set_header("Idempotency-Outcome", "final");
+    out.set_header("X-Order-Id", receipt);
+    out.set_header("Set-Cookie", "cart=empty");
+    if (action != "stream") return out.set_content('"' + receipt + '"', "application/json");
+    out.set_content_provider(
+        8, "text/plain", [](std::size_t, std::size_t, httplib::DataSink& sink) { return sink.write("streamed", 8); });
+}
+
+void execute(pqxx::transaction_base& tx, const std::string& sql) { tx.exec(sql); }
+void execute(soci::session& tx, const std::string& sql) { tx << sql; }
+
+template <class Tx>
+void pay(const Request& in, Response& out, Tx& tx) {
+    const std::string action = in.get_header_value("X-Request-Id");
+    if (action == "escape") execute(tx, "ROLLBACK");
+    execute(tx, shop::insert(in.get_header_value("Idempotency-Key"), action));
+    if (action == "commit") tx.commit();
+    try {
+        if (action == "swallow") execute(tx, "SELECT * FROM nowhere");
+    } catch (const std::exception&) {}
+    order(in, out);
+}
+
+template <class Tx>
+void add_payments(httplib::Server& server, const nebis::Engine& engine, const auto& atomic) {
+    server.Post("/pay", protect(engine, shop::by_header("pay"), atomic(&pay<Tx>)));
+    const auto book = engine.step(shop::checkout, {.operation = "book"},
+                                  atomic([](const std::string& key, Tx& tx) { execute(tx, shop::insert(key, "")); }));
+    server.Post("/checkout",
+                protect(engine, shop::checkout, [book](const Request& in, Response& out, nebis::Execution& request) {
+                    book(request, in.get_header_value("Idempotency-Key"));
+                    order(in, out);
+                }));
+}
+
+}  // namespace
+
+int main(int, char** argv) {
+    const auto engine = nebis::Engine::open("nebis.yaml").value();
+    const std::string library = argv[2], url = argv[3];
+    soci::connection_pool pool(2);
+    httplib::Server server;
+    server.Post("/orders.*", protect(engine, shop::by_header("order"), order));
+    server.Post("/content", protect(engine, shop::by_content, [](const auto& in, auto& out) { order(in, out); }));
+    const auto user = [](const Request& in) { return in.get_header_value("X-Login"); };
+    server.Post("/users", protect(engine, shop::by_header("user"), order, user));
+    shop::add_sender_routes(
+        [&](const auto& path, const auto& policy) { server.Post(path, protect(engine, policy, order, user)); });
+    if (library == "pqxx") {
+        const auto connect = [url] { return std::make_unique<pqxx::connection>(url); };
+        add_payments<pqxx::transaction_base>(server, engine,
+                                             [&](auto body) { return nebis::pqxx::atomic(connect, body); });
+    } else {
+        for (const std::size_t i : {0, 1})
+            pool.at(i).open(library == "mysql" ? *factory_mysql() : *factory_postgresql(), url);
+        add_payments<soci::session>(server, engine, [&](auto body) { return nebis::soci::atomic(pool, body); });
+    }
+    static httplib::Server* const running = &server;
+    std::signal(SIGTERM, [](int) { running->stop(); });
+    server.set_socket_options([](int socket) {
+        const int on = 1;
+        setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    });
+    return server.listen("127.0.0.1", std::stoi(argv[1])) ? 0 : 1;
+}

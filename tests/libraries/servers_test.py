@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the cases on each server and database library. Usage: servers_test.py PROGRAM_FOLDER [unittest arguments]"""
+import unittest
+
+from route_cases import DrogonCases, RouteCases
+from support import Maria, Postgres, ServerTest
+from transaction_cases import SHORT_LEASE, PostgresCases, TransactionCases
+
+
+class HttplibWithPqxx6(RouteCases, PostgresCases, ServerTest):
+    program, variant, Database = "httplib_server", "pqxx", Postgres
+
+
+class NewerHttplibWithPqxx7(HttplibWithPqxx6):
+    program = "newer_httplib_server"
+
+
+class SociOnPostgres(PostgresCases, ServerTest):
+    program, variant, Database = "httplib_server", "postgresql", Postgres
+
+    def test_a_body_that_writes_outside_its_transaction_blocks_the_key(self):
+        for action in "escape", "":
+            self.assertIn("outcome-unknown", self.post("/pay", action).body)
+        self.assertEqual(self.rows(), 1)
+
+
+class SociOnMariadb(TransactionCases, ServerTest):
+    program, variant, Database = "httplib_server", "mysql", Maria
+
+    def test_the_body_cannot_end_its_transaction(self):
+        self.assertEqual(self.post("/pay", "escape").status, 500)
+        self.assert_rolled_back(self.post("/pay", "commit"), 500)
+
+
+class DrogonCoroutinesOnPostgres(DrogonCases, PostgresCases, ServerTest):
+    program, variant, Database = "drogon_server", "coroutine", Postgres
+
+
+class DrogonCallbacksOnMariadb(DrogonCases, TransactionCases, ServerTest):
+    program, variant, Database = "drogon_server", "callback", Maria
+    statuses_after_a_lost_connection = (0, 503)
+
+    def server_that_loses_a_connection(self):
+        """Drogon before 1.9.12 aborts after a statement on a lost connection to MariaDB, also without Nebis."""
+        return self.launch(self.stack, SHORT_LEASE)
+
+    def test_a_dropped_callback_blocks_the_key_unless_it_was_rolled_back(self):
+        for action in "drop", "":
+            self.assertIn("outcome-unknown", self.post(action=action).body)
+        self.assert_rolled_back(self.post("/pay", "drop"), 503)
+
+
+if __name__ == "__main__":
+    unittest.main()
