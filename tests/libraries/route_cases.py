@@ -38,7 +38,8 @@ class RouteCases:
         self.assert_replay(first, again)
         for answer in first, again:
             self.assertEqual(answer.headers["X-Order-Id"], json.loads(first.body))
-            self.assertEqual([kind.split(";")[0] for kind in answer.headers.get_all("Content-Type")], ["application/json"])
+            types = [kind.split(";")[0] for kind in answer.headers.get_all("Content-Type")]
+            self.assertEqual(types, ["application/json"])
         self.assertIn("cart=empty", first.headers["Set-Cookie"])
         self.assertIsNone(again.headers["Set-Cookie"])
 

@@ -34,8 +34,8 @@ class Postgres:
                  "CREATE TABLE paid (id text, account int REFERENCES accounts INITIALLY DEFERRED)")
 
     def sql(self, text):
-        return subprocess.check_output(["psql", "-XqAt", f"-h{HOST}", f"-p{self.port}", "-Uadmin", self.name, "-c", text],
-                                       text=True).split()
+        command = ["psql", "-XqAt", f"-h{HOST}", f"-p{self.port}", "-Uadmin", self.name, "-c", text]
+        return subprocess.check_output(command, text=True).split()
 
     def cut_transactions(self):
         return self.sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity "
@@ -96,9 +96,10 @@ class ServerTest(unittest.TestCase):
     def post(self, path="/orders", action="", body="tea", to=None, **headers):
         """Returns the status 0 if the connection ends."""
         headers = {"Idempotency_Key": self.key, "Content_Type": "text/plain", "X_Request_Id": action} | headers
+        headers = {name.replace("_", "-"): text for name, text in headers.items() if text}
         with contextlib.closing(http.client.HTTPConnection(HOST, (to or self.server).port, timeout=120)) as connection:
             try:
-                connection.request("POST", path, body, {name.replace("_", "-"): text for name, text in headers.items() if text})
+                connection.request("POST", path, body, headers)
                 got = connection.getresponse()
                 return Answer(got.status, got.headers, got.read().decode())
             except ConnectionError:
