@@ -29,13 +29,13 @@ constexpr std::array sections{
     Section{"Retention", "record-expire-hours", ""},
     Section{"Duplicates", "duplicate-handler", ""},
     Section{"Failures", "effects", ""},
-    Section{"Limits, snapshots, tables", "quota.new-keys", ""},
+    Section{"Limits, stored bodies, tables", "quota.new-keys", ""},
     Section{"Stores and locks", "datasources.<name>.driver",
             "The keys in this and the following sections apply to the whole instance, not to one operation."},
     Section{"Recovery and clean-up", "scheduler-enabled", ""},
     Section{"Instance limits", "batch-max", ""},
     Section{"One-time tokens", "token.keys.<name>.secret", ""},
-    Section{"Sealed snapshots", "seal.keys.<name>.secret", ""},
+    Section{"Sealed bodies", "seal.keys.<name>.secret", ""},
     Section{"Large responses", "spill.folder", ""},
     Section{"HTTP and messages", "http.listen", ""},
     Section{"CORS", "http.cors.allowed-origins", "For pages that call the HTTP server from another origin."},
@@ -86,6 +86,7 @@ Leave the others at their defaults until an error or a guide names one. The gate
 | [`key-expression`](#key-expression) | take the key from the request, such as an order number |
 | [`noise`](#noise) | ignore fields that change with each try, such as a timestamp |
 | [`scope`](#scope) | let the users of a tenant, or all users, share their keys |
+| [`effects`](#effects) | in Spring, say what a method changes |
 | [`mode`](#mode) | say whether the effect and the record commit together |
 | [`record-expire-hours`](#record-expire-hours) | protect a request for as long as it may be retried |
 | [`duplicate-handler`](#duplicate-handler) | let a duplicate wait for the first response |

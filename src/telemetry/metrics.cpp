@@ -273,7 +273,7 @@ std::vector<Row> operation_rows() {
                 "used it.",
                 operation_field(&O::filter, "decision", filter_words)),
         counter("nebis_stored_bytes_total", "operation, part",
-                "Bytes of snapshots written to records, before they are sealed.",
+                "Bytes of bodies written to records, before they are sealed.",
                 operation_field(&O::stored_bytes, "part", part_words)),
         gauge("nebis_processing_records", "operation",
               "PROCESSING records of all instances, counted periodically, up to 10000 per table. Every instance "

@@ -61,14 +61,15 @@ TEST(Documents, shipped_configurations_set_the_current_defaults) {
     const std::regex section(R"((?:^|\n) *idempotent:\n *([^\n]*))");
     const std::regex flow_section(R"(idempotent: \{(?!defaults: "?0\.4))");
     const std::regex command(R"(gateway(?: |", ")--(?:listen|upstream|demo))");
-    const std::regex uses_newest_rules("steps|spring/chain|spring-reference");
+    const std::regex uses_newest_rules("steps|spring/chain|spring-reference|drogon|httplib|guide/cpp");
     const fs::path root = NEBIS_SOURCE_DIR;
     std::vector<fs::path> files{root / "README.md", root / "README.zh.md"};
     for (const auto* folder : {"deploy", "examples", "docs"})
         for (auto entry = fs::recursive_directory_iterator(root / folder); entry != fs::end(entry); ++entry) {
             if (entry->path().filename() == "target") entry.disable_recursion_pending();  // Maven's output
-            // The upgrade page also shows files that an older release must read.
-            if (entry->is_regular_file() && entry->path().filename() != "upgrade.md") files.push_back(entry->path());
+            // The upgrade pages also show files that an older release must read.
+            if (entry->is_regular_file() && !entry->path().filename().string().starts_with("upgrade"))
+                files.push_back(entry->path());
         }
     int sections = 0;
     for (const fs::path& file : files) {

@@ -18,6 +18,7 @@ plugins:
 # The theme would load these two from the internet.
 extra:
   polyfills: [scripts/iframe-worker.js]
+extra_css: [site.css]
 extra_javascript: [scripts/mermaid.js]
 markdown_extensions:
   - md_in_html
@@ -93,6 +94,7 @@ nav:
       - docs/operate/move.md
       - docs/operate/shards.md
       - docs/operate/upgrade.md
+      - docs/operate/upgrade-older.md
   - Reference:
       - docs/reference/configuration.md
       - docs/reference/cli.md

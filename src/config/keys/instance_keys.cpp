@@ -416,8 +416,8 @@ std::vector<Row> seal_rows() {
          .max = 1'024,
          .alternative = "seal-secret",
          .fleet = true,
-         .unset = "none, so snapshots are stored unencrypted",
-         .about = "A secret of at least 32 random bytes that seals (encrypts with AES-256-GCM) stored snapshots. If a "
+         .unset = "none, so bodies are stored unencrypted",
+         .about = "A secret of at least 32 random bytes that seals (encrypts with AES-256-GCM) stored bodies. If a "
                   "key is set, every body in a record and in the lock service is sealed. `<name>` is the key id stored "
                   "with each sealed body: 1 to 16 letters, digits, `_` or `-`. If a record's key is missing, its "
                   "request is rejected and never runs again."},
@@ -444,7 +444,7 @@ std::vector<Row> seal_rows() {
          .field = [](T& t) -> Field { return &t.settings.seal.required; },
          .kind = Kind::flag,
          .fleet = true,
-         .about = "Reject records whose snapshots are not sealed. Leave this off until every instance seals and all "
+         .about = "Reject records whose bodies are not sealed. Leave this off until every instance seals and all "
                   "older records are sealed or deleted."},
     };
 }

@@ -80,14 +80,14 @@ std::vector<Row> storage_rows() {
         {.path = "store-request",
          .field = [](T& t) -> Field { return &t.operation.store_request; },
          .kind = Kind::flag,
-         .about = "Store a redacted snapshot of the request in the record. It helps operators settle unknown outcomes, "
+         .about = "Store a redacted copy of the request in the record. It helps operators settle unknown outcomes, "
                   "but may contain personal data."},
         {.path = "redact",
          .field = [](T& t) -> Field { return &t.operation.redact; },
          .kind = Kind::list,
          .max = 64,
          .check = check_json_pointer,
-         .about = "Fields of a JSON body that are replaced with `***` in the request snapshot and in business fields, "
+         .about = "Fields of a JSON body that are replaced with `***` in the stored request and in business fields, "
                   "as exact JSON pointers. "
                   "`*` matches one level: `[/card/number, /items/*/note]`. If the list is not empty, a body that is "
                   "not JSON is not stored. An operation's list replaces the global list."},
@@ -98,7 +98,7 @@ std::vector<Row> storage_rows() {
          .max = 128,
          .check = check_plain_name,
          .unset = "none",
-         .about = "The registered name of the Redactor, which removes secrets from snapshots before they are stored."},
+         .about = "The registered name of the Redactor, which removes secrets from bodies before they are stored."},
 
         // ---- where records are stored
         {.path = "service",
