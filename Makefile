@@ -133,9 +133,15 @@ install-spring:  ## Install the Spring Boot and Spring Cloud starters into the l
 	cmake --preset install -DNEBIS_SPRING_ONLY=ON >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
 	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)
 
+# The Debian packages have every component, so a missing library must fail their build.
+PACKS_DEBS = $(if $(filter tarball jar image,$(ARGS)),$(filter debs,$(ARGS)),debs)
+ALL_PARTS  = $(foreach part,KAFKA RABBITMQ ROCKETMQ GRPC COAP MONGODB ELASTICSEARCH,-DNEBIS_WITH_$(part)=ON)
+
 package:  ## Build Debian packages, a tarball and the Spring jars into build/packages/ (ARGS='jar macos-aarch64': only that)
 	@tools/deps package
-	cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr >/dev/null
+	@$(if $(PACKS_DEBS),tools/deps debs)
+	tools/package build/install $(ARGS) --check
+	cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr $(if $(PACKS_DEBS),$(ALL_PARTS)) >/dev/null
 	cmake --build build/install -j$(JOBS) $(if $(filter debs tarball image,$(ARGS)),,$(if $(filter jar,$(ARGS)),--target nebis_jni))
 	rm -rf build/packages
 	tools/package build/install $(ARGS)
@@ -144,6 +150,7 @@ release:  ## Build all packages and the container image for a tag (TAG=v1.2.3; n
 	@grep -qF "project(Nebis VERSION $${TAG#v} " CMakeLists.txt || { echo 'TAG must be v and the version in CMakeLists.txt' >&2; exit 2; }
 	@tools/deps image
 	$(MAKE) package ARGS='jar debs image'
+	tests/packaging/start_test.py build/packages
 
 ##@ More tests
 

@@ -6,7 +6,10 @@ permissions:
   contents: read
 env:
   TAG: ${{ github.ref_name }}
+  NEBIS_PROJECT_URL: ${{ github.server_url }}/${{ github.repository }}
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
@@ -25,7 +28,7 @@ jobs:
           path: build/packages
           retention-days: 3
   publish:
-    needs: build
+    needs: [ci, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
@@ -38,4 +41,4 @@ jobs:
           name: packages
       - run: sha256sum --check SHA256SUMS
       - run: gh release view "$TAG" || gh release create "$TAG" --draft --verify-tag --title "Nebis ${TAG#v}" --notes "See CHANGELOG.md."
-      - run: gh release upload "$TAG" ./*
+      - run: gh release upload "$TAG" ./* --clobber

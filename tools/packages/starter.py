@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Lays out the native libraries and licences of the Spring starter's jar, and packs the jars for Maven."""
+"""Lays out the native libraries and licences of the Spring starter's jar."""
 import hashlib
 import os
 import shutil
-import zipfile
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -45,21 +44,6 @@ def list_licences(classes: Path) -> None:
     (classes / CONTENTS).write_text(
         cyclonedx("nebis-spring-boot-starter", release, packages | in_portable(classes / LICENCES)))
     (classes / "META-INF/THIRD-PARTY.txt").write_text("\n".join(lines) + "\n")
-
-
-def write_repository(boot: Path, cloud: Path, folder: Path) -> Path:
-    """Writes the jars and their POMs as a zip file with the layout of a Maven repository."""
-    version = boot.stem.removeprefix("nebis-spring-boot-starter-")
-    artifacts = {"nebis-parent": [JAVA / "pom.xml"],
-                 "nebis-spring-boot-starter": [JAVA / "starter/pom.xml", boot],
-                 "nebis-spring-cloud-starter": [JAVA / "cloud-starter/pom.xml", cloud]}
-    path = folder / f"nebis-maven-{version}.zip"
-    with zipfile.ZipFile(path, "w", strict_timestamps=False) as archive:
-        for artifact, files in artifacts.items():
-            for file in files:
-                name = f"io/nebis/{artifact}/{version}/{artifact}-{version}{file.suffix.replace('xml', 'pom')}"
-                archive.write(file, name)
-    return path
 
 
 def share_downloads(repository: Path) -> None:
