@@ -62,12 +62,9 @@ Problem problem_for(const Answer& answer, const Presentation& presentation) {
     return problem;
 }
 
-/// Marks a stored refusal that is the handler's whole response, and not the text of an exception.
-constexpr std::string_view rolled_back_header = "Nebis-Rolled-Back";
-
-/// Makes such a refusal an ordinary response again.
+/// Makes the refusal of a handler that was rolled back an ordinary response again.
 void restore_rolled_back(Answer& answer) {
-    if (!answer.rejected || find_header(answer.response.headers, rolled_back_header) == nullptr) return;
+    if (!answer.rejected || find_header(answer.response.headers, base::rolled_back_header) == nullptr) return;
     std::erase_if(answer.response.headers, [](const Header& header) { return header.name.starts_with("Nebis-"); });
     answer.rejected = false;
     answer.failure = nullptr;
@@ -128,7 +125,7 @@ Response Exchange::State::keep(Response reply) {
     unkept.reset();  // an atomic body may be run again after a deadlock
     if (certainty != Certainty::not_executed && certainty != Certainty::unknown) {
         if (!rolls_back) return reply;
-        reply.headers.push_back({std::string(rolled_back_header), "true"});
+        reply.headers.push_back({std::string(base::rolled_back_header), "true"});
         throw base::DetailedRejection(reply);
     }
     unkept = std::move(reply);

@@ -8,11 +8,19 @@
 namespace nebis::http {
 namespace {
 
+/// A handler that turns each exception into a 500 must not end a request whose steps are half done.
+Certainty certainty_with_steps(const Reply& reply) {
+    if (reply.status >= 500 && !stated_outcome(reply.headers))
+        throw std::runtime_error("the handler responded with the status " + std::to_string(reply.status));
+    return certainty_with_retry_after(reply);
+}
+
 Route::Parts register_route(const Engine& engine, Policy policy, std::shared_ptr<TransactionRunner> runner) {
     if (!policy.defaults) policy.defaults = DefaultsVersion::v0_5;
     Operation operation = engine.operation(policy, Handler::atomic(std::move(runner), {})).value();
     Presentation presentation = presentation_of(engine, operation.defaults());
     presentation.rolls_back_errors = true;
+    if (!policy.steps.empty()) presentation.certainty = certainty_with_steps;
     return {.engine = engine,
             .operation = std::move(operation),
             .presentation = std::move(presentation),

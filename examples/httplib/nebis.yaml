@@ -6,5 +6,5 @@ nebis:
         driver: postgres
         address: ${PGHOST:127.0.0.1}:${PGPORT:5432}
         database: postgres
-        username: ${PGUSER}
+        username: ${PGUSER:app}
         create-schema: true

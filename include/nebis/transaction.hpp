@@ -40,9 +40,8 @@ public:
 /// thread. If that throws, the body does not run, and the caller is asked to retry.
 std::shared_ptr<TransactionRunner> sql_runner(std::function<std::unique_ptr<SqlConnection>()> borrow);
 
-/// A transaction of a non-blocking library. Each function calls `done` once, or fails by throwing or dropping it. After
-/// a failed statement, the library must not run further ones outside the transaction. The destructor rolls back, unless
-/// `commit` was called.
+/// A transaction of a non-blocking library. A function with `done` calls it once, or fails by throwing or dropping it.
+/// After a failed statement or a rollback, the library must not run further statements outside the transaction.
 class AsyncSqlTransaction {
 public:
     using Done = std::function<void(std::exception_ptr failure, std::int64_t changed_rows)>;
@@ -54,6 +53,10 @@ public:
     /// The parameters are texts. `sql` has the server's own placeholders: `$1` for PostgreSQL, and otherwise `?`.
     virtual void execute(std::string sql, std::vector<std::string> parameters, Done done) = 0;
     virtual void commit(Done done) = 0;
+    /// Called unless the commit has succeeded, also while the body is still running. It must not throw.
+    virtual void roll_back() = 0;
+    /// Runs a task later, on the thread that calls `done`. It is called from any thread.
+    virtual void post(std::function<void()> task) = 0;
 };
 
 /// Returns a runner for `Handler::atomic_later`, which holds no thread. It calls `make` for each attempt, on the call's

@@ -7,6 +7,9 @@
 
 namespace nebis::base {
 
+/// Marks a stored refusal that is the handler's whole response, and not the text of an exception.
+inline constexpr std::string_view rolled_back_header = "Nebis-Rolled-Back";
+
 /// A refusal whose headers are stored with its status and text, so that an adapter can replay it exactly.
 class DetailedRejection final : public Rejected {
 public:

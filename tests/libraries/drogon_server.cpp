@@ -26,6 +26,7 @@ HttpResponsePtr response_for(const std::string& action, const std::string& recei
     if (action != "no-status") out->setStatusCode(static_cast<HttpStatusCode>(shop::status_for(action)));
     if (out->statusCode() == 409) out->addHeader("Retry-After", "1");
     if (out->statusCode() == 410) out->addHeader("Idempotency-Outcome", "final");
+    if (action == "custom") out->setCustomStatusCode(460, "No stock");
     out->addHeader("X-Order-Id", receipt);
     out->addCookie("cart", "empty");
     return out;
@@ -56,11 +57,14 @@ HttpResponsePtr by_blocking(const HttpRequestPtr& in) {
 
 void pay_by_callback(const HttpRequestPtr& in, Callback&& send, const Transaction& tx) {
     tx->execSqlSync(shop::insert(key_of(in), action_of(in)));
+    if (action_of(in) == "await-commit") return tx->setCommitCallback([send](bool) { send(response_for("", "")); });
     by_callback(in, std::move(send));
 }
 
 Task<HttpResponsePtr> pay_by_coroutine(HttpRequestPtr in, Transaction tx) {
     co_await tx->execSqlCoro(shop::insert(key_of(in), action_of(in)));
+    if (action_of(in) == "tenant") co_await tx->execSqlCoro("SET LOCAL search_path = tenant");
+    if (action_of(in) == "publish") tx->setCommitCallback([](bool) { shop::note_run("published"); });
     if (action_of(in) == "commit") co_await tx->execSqlCoro("COMMIT");
     try {
         if (action_of(in) == "swallow") co_await tx->execSqlCoro("SELECT * FROM nowhere");
@@ -123,6 +127,13 @@ int main(int, char** argv) {
         co_return co_await by_coroutine(in);
     };
     app().registerHandler("/checkout", protect(engine, shop::checkout, checkout), {Post});
+    const auto inner = engine.idempotent({.operation = "inner"}, nebis::args("key"), shop::note_run);
+    const auto nested = [inner](HttpRequestPtr in) -> Task<HttpResponsePtr> {
+        const auto response = co_await by_coroutine(in);
+        co_await inner.awaitable(nebis::drogon::executor(), key_of(in));
+        co_return response;
+    };
+    app().registerHandler("/nested", protect(engine, shop::by_header("nested"), nested), {Post});
     app().addListener("127.0.0.1", static_cast<std::uint16_t>(std::stoi(argv[1]))).setThreadNum(1);
     nebis::drogon::run(engine);
 }

@@ -25,6 +25,7 @@ void order(const Request& in, Response& out) {
     if (action != "no-status") out.status = shop::status_for(action);
     if (out.status == 409) out.set_header("Retry-After", "1");
     if (out.status == 410) out.set_header("Idempotency-Outcome", "final");
+    out.set_header("X-Seen", out.get_header_value("X-Preset"));
     out.set_header("X-Order-Id", receipt);
     out.set_header("Set-Cookie", "cart=empty");
     if (action != "stream") return out.set_content('"' + receipt + '"', "application/json");
@@ -40,6 +41,7 @@ void pay(const Request& in, Response& out, Tx& tx) {
     const std::string action = in.get_header_value("X-Request-Id");
     if (action == "escape") execute(tx, "ROLLBACK");
     execute(tx, shop::insert(in.get_header_value("Idempotency-Key"), action));
+    if (action == "tenant") execute(tx, "SET LOCAL search_path = tenant");
     if (action == "commit") tx.commit();
     try {
         if (action == "swallow") execute(tx, "SELECT * FROM nowhere");
@@ -66,6 +68,7 @@ int main(int, char** argv) {
     const std::string library = argv[2], url = argv[3];
     soci::connection_pool pool(2);
     httplib::Server server;
+    server.set_default_headers({{"X-Preset", "a"}, {"X-Request-Id", "own"}, {"Content-Type", "text/html"}});
     server.Post("/orders.*", protect(engine, shop::by_header("order"), order));
     server.Post("/content", protect(engine, shop::by_content, [](const auto& in, auto& out) { order(in, out); }));
     const auto user = [](const Request& in) { return in.get_header_value("X-Login"); };

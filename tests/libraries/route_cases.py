@@ -9,6 +9,8 @@ from support import HOST, PROGRAMS, wait_for
 
 
 class RouteCases:
+    path_at_shutdown = "/orders"
+
     def by_content(self, **headers):
         return self.post("/content", body=json.dumps({"id": self.key}), Content_Type="application/json",
                          Idempotency_Key="", **headers)
@@ -107,15 +109,21 @@ class RouteCases:
 
     def test_a_shutdown_lets_a_running_request_end(self):
         server = self.launch(self.stack)
-        first = self.hold("/orders", to=server)
+        first = self.hold(self.path_at_shutdown, to=server)
         server.process.terminate()
         wait_for("the server to refuse requests", lambda: self.post(to=server).status in (0, 503))
         self.release()
-        self.assert_replay(first.result(), self.post())
+        self.assert_replay(first.result(), self.post(self.path_at_shutdown))
         self.assertEqual(server.process.wait(120), 0)
 
 
 class DrogonCases(RouteCases):
+    path_at_shutdown = "/nested"  # it calls a wrapped function after the signal
+
+    def test_a_custom_error_status_is_sent_and_rolls_back(self):
+        self.assert_replay(self.post("/pay", "custom"), self.post("/pay"), 460)
+        self.assertEqual(self.rows(), 0)
+
     def test_fifty_requests_wait_on_one_loop(self):
         futures = [self.threads.submit(self.post, action="wait", Idempotency_Key=f"{self.key}-{i}") for i in range(50)]
         wait_for("all handlers to start", lambda: self.runs() == 50)

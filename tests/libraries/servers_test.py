@@ -4,12 +4,17 @@
 import unittest
 
 from route_cases import DrogonCases, RouteCases
-from support import Maria, Postgres, ServerTest
+from support import Maria, Postgres, ServerTest, wait_for
 from transaction_cases import SHORT_LEASE, PostgresCases, TransactionCases
 
 
 class HttplibWithPqxx6(RouteCases, PostgresCases, ServerTest):
     program, variant, Database = "httplib_server", "pqxx", Postgres
+
+    def test_the_handler_sees_the_servers_headers_and_none_is_doubled(self):
+        for answer in self.post(), self.post():
+            self.assertEqual([answer.headers.get_all(name) for name in ("X-Preset", "X-Seen", "X-Request-Id")],
+                             [["a"], ["a"], ["own"]])
 
 
 class NewerHttplibWithPqxx7(HttplibWithPqxx6):
@@ -36,6 +41,10 @@ class SociOnMariadb(TransactionCases, ServerTest):
 class DrogonCoroutinesOnPostgres(DrogonCases, PostgresCases, ServerTest):
     program, variant, Database = "drogon_server", "coroutine", Postgres
 
+    def test_the_bodys_commit_callback_runs(self):
+        self.assertEqual(self.post("/pay", "publish").status, 201)
+        wait_for("the callback", lambda: self.runs() == 2)
+
 
 class DrogonCallbacksOnMariadb(DrogonCases, TransactionCases, ServerTest):
     program, variant, Database = "drogon_server", "callback", Maria
@@ -44,6 +53,14 @@ class DrogonCallbacksOnMariadb(DrogonCases, TransactionCases, ServerTest):
     def server_that_loses_a_connection(self):
         """Drogon before 1.9.12 aborts after a statement on a lost connection to MariaDB, also without Nebis."""
         return self.launch(self.stack, SHORT_LEASE)
+
+    def test_a_body_that_waits_for_the_commit_gives_its_connection_back(self):
+        server = self.launch(self.stack, SHORT_LEASE | {"lock-renew.max-expire-millis": "5s"})
+        for _ in range(2):  # the size of the pool
+            wait_for("the end of the lease",
+                     lambda: "within its lease" in self.post("/pay", "await-commit", to=server).body)
+        wait_for("a payment", lambda: self.post("/pay", to=server).status == 201)
+        self.assertEqual(self.rows(), 1)
 
     def test_a_dropped_callback_blocks_the_key_unless_it_was_rolled_back(self):
         for action in "drop", "":

@@ -4,7 +4,7 @@ import base64
 
 from support import wait_for
 
-SHORT_LEASE = {"lock-expire-millis": "2s", "budget-millis": "1s"}
+SHORT_LEASE = {"lock-expire-millis": "5s", "budget-millis": "3s"}
 
 
 class TransactionCases:
@@ -36,6 +36,17 @@ class TransactionCases:
 
     def test_a_server_error_rolls_back(self):
         self.assert_rolled_back(self.post("/pay", "status-503"), 503)
+
+    def test_a_server_error_does_not_end_a_request_with_steps(self):
+        self.assertIn("unfinished", self.post("/checkout", "status-500").body)
+        self.assert_paid_once("/checkout")
+
+    def test_the_body_of_a_client_error_is_not_logged(self):
+        server = self.launch(self.stack)
+        self.assertEqual(self.post("/pay", "status-402", to=server).status, 402)
+        self.post("/pay", "throw", to=server, Idempotency_Key=self.key + "-next")
+        wait_for("the next line of the log", lambda: server.has_logged("runtime_error"))
+        self.assertFalse(server.has_logged("Rejection"))
 
     def test_a_refusal_rolls_back_and_is_replayed(self):
         for action in "refuse", "status-402":
@@ -105,3 +116,6 @@ class PostgresCases(TransactionCases):
     def test_the_body_cannot_commit(self):
         self.assertGreaterEqual(self.post("/pay", "commit").status, 400)
         self.assertEqual(self.rows(), 0)
+
+    def test_the_body_may_change_its_search_path(self):
+        self.assert_replay(self.post("/pay", "tenant"), self.post("/pay"))

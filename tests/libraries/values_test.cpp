@@ -48,11 +48,11 @@ TEST_F(LibraryValues, json_is_an_argument_a_result_and_a_member) {
     const std::vector<json> all{json{{"id", 1}, {"items", {"tea", 0.1, nullptr}}},
                                 json("\xff"),
                                 json(INFINITY),
-                                json::array({nullptr}),
+                                json(),
                                 json::array(),
                                 json::binary({1, 2}, 7)};
     for (int round = 0; round < 2; ++round)
-        for (const json& value : all) EXPECT_TRUE(echo(value).details == value);
+        for (const json& value : all) EXPECT_TRUE(echo({{"id", 1}, {"value", value}}).details["value"] == value);
     EXPECT_EQ(runs_, all.size());
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/coverage_point.hpp"
 #include "base/credential_headers.hpp"
+#include "base/detailed_rejection.hpp"
 #include "base/digest.hpp"
 #include "base/exception_info.hpp"
 #include "runtime/attempt/foreign_exception.hpp"
@@ -65,6 +66,17 @@ bool is_callback_waiting(const std::exception_ptr& failure) {
     }
 }
 
+/// Its text is the body of a response, which does not belong in a log.
+bool is_rolled_back_response(const std::exception_ptr& failure) {
+    try {
+        std::rethrow_exception(failure);
+    } catch (const base::DetailedRejection& refusal) {
+        return !refusal.headers().empty() && refusal.headers().back().name == base::rolled_back_header;
+    } catch (...) {
+        return false;
+    }
+}
+
 /// Writes lines about one call, with the fields that identify its record and its request.
 class RequestLines {
 public:
@@ -74,6 +86,7 @@ public:
 
     void exception(const std::exception_ptr& failure, const AttemptResult& result) const {
         if (abandoned_record(ctx_.request) && is_callback_waiting(failure)) return;
+        if (is_rolled_back_response(failure)) return;
         const bool unknown = result.thrown_as() == RecordStatus::unknown && !ctx_.execution.steps;
         telemetry::Event event{.level = unknown ? telemetry::Level::error : telemetry::Level::warn,
                                .message = "the handler threw an exception",

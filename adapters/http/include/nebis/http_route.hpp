@@ -65,6 +65,11 @@ void set_form(Request& request, const std::vector<FormPart>& parts);
 /// Sets the authenticated caller. A text is the user's name; an empty one means that there is none.
 void set_caller(Request& request, Principal caller);
 void set_caller(Request& request, std::string name);
+void set_caller(Request& request, std::integral auto id) { set_caller(request, std::to_string(id)); }
+template <class Caller>
+void set_caller(Request& request, std::optional<Caller> caller) {
+    if (caller) set_caller(request, *std::move(caller));
+}
 
 /// Compares two header names without regard to case.
 bool same_name(std::string_view left, std::string_view right) noexcept;

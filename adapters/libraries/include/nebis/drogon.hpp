@@ -32,9 +32,7 @@ public:
 
     /// The same for a controller's method that is a coroutine.
     ::drogon::Task<::drogon::HttpResponsePtr> task(::drogon::HttpRequestPtr request, Parameters... parameters) const {
-        Awaiter awaiter;
-        awaiter.start = [&](Callback send) { serve_(request, std::move(send), std::move(parameters)...); };
-        co_return co_await awaiter;
+        return wait_for([=, serve = serve_](Callback send) { serve(request, std::move(send), parameters...); });
     }
 
 private:
@@ -48,6 +46,12 @@ private:
         std::function<void(Callback)> start;
     };
 
+    static ::drogon::Task<::drogon::HttpResponsePtr> wait_for(std::function<void(Callback)> start) {
+        Awaiter awaiter;
+        awaiter.start = std::move(start);
+        co_return co_await awaiter;
+    }
+
     Function serve_;
 };
 
@@ -56,6 +60,15 @@ namespace detail {
 using nebis::detail::Pack;
 using nebis::detail::Wrapped;
 using Reply = Done<::drogon::HttpResponsePtr>;
+
+/// The protected requests of this process that have no response yet, for `drain`.
+inline std::atomic<std::size_t> running = 0;
+inline std::atomic<bool> stopping = false;
+
+inline std::shared_ptr<void> count_as_running() {
+    ++running;
+    return {nullptr, [](void*) { --running; }};
+}
 
 template <class Args>
 struct Shape;
@@ -141,19 +154,25 @@ Protected<P...> make_protected(const Engine& engine, const Policy& policy, Fn ha
     static_assert(!is_atomic<Fn> || C::blocks != MayEndLater,
                   "nebis: the body of nebis::drogon::atomic is a coroutine or takes a callback; the body of any other "
                   "`atomic` blocks, and returns its HttpResponsePtr");
+    static_assert(!(std::is_constructible_v<P, std::shared_ptr<::drogon::orm::Transaction>> || ...),
+                  "nebis: this handler takes a transaction; pass nebis::drogon::atomic(handler)");
+    static_assert(!std::is_same_v<typename C::Returned, ::drogon::AsyncTask>,
+                  "nebis: an exception in an AsyncTask ends the process; return drogon::Task<> instead");
     const auto runner = Wrapped<Fn>::runner(handler);
     return Protected<P...>(
         [route = http::Route(engine, policy, runner), runner, caller, fn = std::make_shared<Fn>(std::move(handler))](
             const ::drogon::HttpRequestPtr& in, Callback send, P... parameters) {
-            auto request = to_request(*in);
+            auto counted = count_as_running();
+            auto request = stopping ? Error(ErrorKind::unavailable, "The server is shutting down.") : to_request(*in);
             if constexpr (!std::is_null_pointer_v<Caller>)
                 if (request) http::set_caller(*request, caller(in));
             const auto call = std::make_shared<C>(C{fn, in, {std::move(parameters)...}});
             Executor& loop = executor();
             route.answer_async(
                 std::move(request), std::make_shared<const Handler>(handler_of(call, runner)), loop,
-                [&loop, call, send = std::move(send)](http::Served served) mutable {
-                    loop.post([call, send = std::move(send), served = std::move(served)]() mutable {
+                [&loop, call, counted = std::move(counted), send = std::move(send)](http::Served served) mutable {
+                    loop.post([call, counted = std::move(counted), send = std::move(send),
+                               served = std::move(served)]() mutable {
                         send(to_drogon(std::move(served.response), served.is_own ? call->response : nullptr));
                     });
                 });
@@ -177,9 +196,19 @@ auto protect(const Engine& engine, const Policy& policy, Later<Fn> handler, Call
     return detail::make_protected<true>(engine, policy, std::move(handler.function), std::move(caller), Parameters());
 }
 
-/// Replaces `app().run()`. On SIGTERM or SIGINT, new protected requests get 503, and Drogon quits when the running ones
-/// have ended, or after `limits.drain-timeout-millis`. By itself, Drogon would cut them off, and their outcome would be
-/// unknown.
+/// Answers new protected requests with 503, and waits up to `limits.drain-timeout-millis` for the running ones. Call it
+/// before `app().quit()`, and not on an event loop. Returns true if all have ended.
+inline bool drain(const Engine& engine) {
+    using namespace std::chrono;
+    const auto deadline = steady_clock::now() + milliseconds(std::stoll(engine.setting("limits.drain-timeout-millis")));
+    detail::stopping = true;
+    // The engine comes last, because a running handler may still call a wrapped function.
+    while (detail::running > 0 && steady_clock::now() < deadline) std::this_thread::sleep_for(milliseconds(10));
+    return engine.drain(std::max(ceil<milliseconds>(deadline - steady_clock::now()), milliseconds(0)));
+}
+
+/// Replaces `app().run()`, and calls `drain` on SIGTERM or SIGINT. By itself, Drogon would cut the running requests
+/// off, and their outcome would be unknown.
 inline void run(const Engine& engine) {
     static std::atomic<bool> signalled = false;
     auto& app = ::drogon::app();
@@ -188,7 +217,7 @@ inline void run(const Engine& engine) {
     app.getLoop()->runEvery(0.1, [&] {
         if (!signalled || draining.joinable()) return;
         draining = std::jthread([&] {
-            engine.drain(std::chrono::milliseconds(std::stoll(engine.setting("limits.drain-timeout-millis"))));
+            drain(engine);
             app.quit();
         });
     });

@@ -17,9 +17,6 @@ namespace detail {
 class OrmTransaction final : public AsyncSqlTransaction {
 public:
     explicit OrmTransaction(::drogon::orm::DbClientPtr client) : client_(std::move(client)) {}
-    ~OrmTransaction() override {
-        if (transaction_) transaction_->rollback();  // Drogon's destructor would commit
-    }
 
     void begin(Done done) override {
         if (!client_) throw std::runtime_error("Drogon has no such database client");
@@ -47,12 +44,15 @@ public:
         statement.exec();
     }
 
-    /// Drogon commits when the last pointer to the transaction is gone.
-    void commit(Done done) override {
-        std::exchange(transaction_, nullptr)->setCommitCallback([done = on_loop(std::move(done))](bool committed) {
-            done(failure_unless(committed, "Drogon's log has the reason"), 0);
-        });
+    /// Drogon commits only when the last pointer is gone, and has one commit callback, which the body may use. So this
+    /// commits at once, and leaves Drogon an empty transaction.
+    void commit(Done done) override { execute("COMMIT AND CHAIN", {}, std::move(done)); }
+
+    void roll_back() override {
+        if (transaction_) transaction_->rollback();
     }
+
+    void post(std::function<void()> task) override { loop_->post(std::move(task)); }
 
 private:
     static std::exception_ptr failure_unless(bool ok, const char* why) {
@@ -82,7 +82,7 @@ private:
 }  // namespace detail
 
 /// Binds a coroutine, or a function with a callback, to a database. It gets a `Transaction` after its own parameters,
-/// and must not keep it beyond its result. `client` is a `DbClientPtr`, or a function that returns one. Pass the result
+/// and must not commit it. `client` is a `DbClientPtr`, or a function that returns one. Pass the result
 /// to `protect`, `Engine::idempotent` or `Engine::step`, and call the last two with `async` or `awaitable`.
 template <class Client, class Body>
 Later<Atomic<const Transaction&, Body>> atomic(Client client, Body body) {

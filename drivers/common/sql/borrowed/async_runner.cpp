@@ -4,6 +4,8 @@
 #include "sql/atomic_reports.hpp"
 #include "sql/borrowed/rules.hpp"
 
+#include <atomic>
+
 namespace nebis::driver::borrowed {
 namespace {
 
@@ -21,7 +23,7 @@ public:
     void start(const MakeTransaction& make) {
         guarded([&] {
             transaction_ = make();
-            transaction()->begin(then(&AsyncAttempt::guard));
+            transaction_->begin(then(&AsyncAttempt::guard));
         });
     }
 
@@ -31,13 +33,31 @@ private:
     void guard() { execute_on_postgres(forbid_commit, &AsyncAttempt::run_body); }
 
     void run_body() {
-        attempt_->start_handler(transaction_->handle(), [self = shared_from_this()](std::optional<Response> response,
-                                                                                    const std::exception_ptr& failure) {
-            self->attempt_->handler_ended();
-            if (failure) return self->end(body_failed(self->attempt_->claim(), failure));
-            self->response_ = *std::move(response);
-            self->guarded([&] { self->check(); });
-        });
+        on_lost_lease_.emplace(attempt_->execution().stop_token(),
+                               [weak = weak_from_this(), open = std::weak_ptr(transaction_)] {
+                                   if (const auto transaction = open.lock())
+                                       transaction->post([weak] {
+                                           if (const auto self = weak.lock()) self->abandon_body();
+                                       });
+                               });
+        attempt_->start_handler(transaction_->handle(), std::bind_front(&AsyncAttempt::body_ended, shared_from_this()));
+    }
+
+    void body_ended(std::optional<Response> response, const std::exception_ptr& failure) {
+        if (body_is_over_.exchange(true)) return;
+        attempt_->handler_ended();
+        if (failure) return end(body_failed(attempt_->claim(), failure));
+        response_ = *std::move(response);
+        guarded([&] { check(); });
+    }
+
+    /// A body that never ends must not keep its connection and its locks.
+    void abandon_body() {
+        if (body_is_over_.exchange(true)) return;
+        attempt_->handler_ended();
+        end(ended(AtomicReport::Kind::rolled_back,
+                  Error(ErrorKind::unavailable, "the `atomic` body did not end within its lease, and was rolled back",
+                        {}, "respond without waiting for the commit, or raise `lock-renew.max-expire-millis`")));
     }
 
     void check() {
@@ -53,25 +73,26 @@ private:
         if (!*statement) return commit();
         std::vector<std::string> parameters;
         std::string sql = sql_text(**statement, attempt_->claim(), &parameters);
-        transaction()->execute(std::move(sql), std::move(parameters), then(&AsyncAttempt::commit_if_finished));
+        transaction_->execute(std::move(sql), std::move(parameters), then(&AsyncAttempt::commit_if_finished));
     }
 
     void commit_if_finished() { changed_rows_ == 1 ? commit() : end(no_row_changed(attempt_->execution())); }
 
     void commit() {
         phase_ = Phase::commit;
-        transaction()->commit(then(&AsyncAttempt::succeed));
+        transaction_->commit(then(&AsyncAttempt::succeed));
     }
 
     void succeed() { end(committed(std::move(response_))); }
 
     void end(AtomicReport report) {
-        transaction_.reset();
-        if (attempt_) std::exchange(attempt_, nullptr)->end(std::move(report));
+        if (!attempt_) return;
+        if (transaction_ && report.kind != AtomicReport::Kind::committed) transaction_->roll_back();
+        std::exchange(attempt_, nullptr)->end(std::move(report));
     }
 
     void execute_on_postgres(const char* sql, Next next) {
-        is_postgres(attempt_->claim()) ? transaction()->execute(sql, {}, then(next)) : (this->*next)();
+        is_postgres(attempt_->claim()) ? transaction_->execute(sql, {}, then(next)) : (this->*next)();
     }
 
     AsyncSqlTransaction::Done then(Next next) {
@@ -89,11 +110,10 @@ private:
         end(statement_failed(phase_, std::current_exception()));
     }
 
-    /// A copy, because the attempt may end before a call of the transaction has returned.
-    std::shared_ptr<AsyncSqlTransaction> transaction() const { return transaction_; }
-
     std::shared_ptr<runtime::HostTransaction> attempt_;
     std::shared_ptr<AsyncSqlTransaction> transaction_;
+    std::optional<std::stop_callback<std::function<void()>>> on_lost_lease_;
+    std::atomic<bool> body_is_over_ = false;
     Response response_;
     std::int64_t changed_rows_ = 0;
     Phase phase_ = Phase::begin;

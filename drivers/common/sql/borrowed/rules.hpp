@@ -10,10 +10,16 @@
 /// leads to the database of the record.
 namespace nebis::driver::borrowed {
 
-/// PostgreSQL evaluates this cursor at a commit, which then fails with its text. So a body cannot commit.
+/// PostgreSQL evaluates this cursor at a commit, which then fails with its text. So a body cannot commit. A body may
+/// change the role and the search path, so these two statements also save and restore them.
 inline constexpr const char* forbid_commit =
-    "DECLARE nebis_guard CURSOR WITH HOLD FOR SELECT current_setting('nebis: an atomic body must not commit')";
-inline constexpr const char* allow_commit = "CLOSE nebis_guard";
+    "DO $$ BEGIN PERFORM set_config('nebis.role', current_setting('role'), true), "
+    "set_config('nebis.path', current_setting('search_path'), true); "
+    "EXECUTE 'DECLARE nebis_guard CURSOR WITH HOLD FOR SELECT current_setting(''an atomic body must not commit'')'; "
+    "END $$";
+inline constexpr const char* allow_commit =
+    "DO $$ BEGIN EXECUTE 'CLOSE nebis_guard'; PERFORM set_config('role', current_setting('nebis.role'), true), "
+    "set_config('search_path', current_setting('nebis.path'), true); END $$";
 
 bool supports(const Store& store) noexcept;
 bool is_postgres(const AtomicClaim& claim) noexcept;

@@ -5,6 +5,7 @@
 
 #include <drogon/HttpRequest.h>
 #include <drogon/HttpResponse.h>
+#include <trantor/utils/MsgBuffer.h>
 
 #include <map>
 
@@ -32,9 +33,19 @@ bool is_streamed(const Out& out) {
     return !out.sendfileName().empty() || out.streamCallback();
 }
 
+/// `statusCode()` ignores `setCustomStatusCode`, so an error would be committed as a 200. Only the rendered head shows
+/// it. Drogon exports this member of its response class, but installs no header for it.
+std::shared_ptr<trantor::MsgBuffer> render_head(::drogon::HttpResponse* response) asm(
+    "_ZN6drogon16HttpResponseImpl25renderHeaderForHeadMethodEv");
+
+inline int status_of(::drogon::HttpResponse& out) {
+    constexpr std::string_view version = "HTTP/1.1 ";
+    return std::stoi(std::string(render_head(&out)->peek() + version.size(), 3));
+}
+
 inline Response to_response(const ::drogon::HttpResponsePtr& out) {
     if (!out) throw std::logic_error("the handler returned no response");
-    Response response{out->statusCode(), {}, std::string(out->body()), is_streamed(*out)};
+    Response response{status_of(*out), {}, std::string(out->body()), is_streamed(*out)};
     for (const auto& [name, value] : out->headers()) response.headers.push_back({name, value});
     if (out->getHeader("content-type").empty() && !out->contentTypeString().empty())
         response.headers.push_back({"Content-Type", out->contentTypeString()});
