@@ -139,7 +139,6 @@ ALL_PARTS  = $(foreach part,KAFKA RABBITMQ ROCKETMQ GRPC COAP MONGODB ELASTICSEA
 
 package:  ## Build Debian packages, a tarball and the Spring jars into build/packages/ (ARGS='jar macos-aarch64': only that)
 	@tools/deps package
-	@$(if $(PACKS_DEBS),tools/deps debs)
 	tools/package build/install $(ARGS) --check
 	cmake --fresh --preset install -DCMAKE_INSTALL_PREFIX=/usr $(if $(PACKS_DEBS),$(ALL_PARTS)) >/dev/null
 	cmake --build build/install -j$(JOBS) $(if $(filter debs tarball image,$(ARGS)),,$(if $(filter jar,$(ARGS)),--target nebis_jni))
