@@ -40,6 +40,13 @@ void write_key_locks(Script& script, const std::string& table, std::span<const B
     script.sql(" INTO @free").close();
 }
 
+/// An expression that clears @free if the request is late or its key has a row.
+void write_is_free(Script& script, const std::string& quoted, const BeginRequest& request) {
+    script.sql("@free:=(@free");
+    if (request.not_after != 0) script.sql(" AND @ms<=").number(request.not_after);
+    script.sql(" AND NOT EXISTS (SELECT 1 FROM ").sql(quoted).sql(" WHERE trace_id=").bytes(request.trace_id).sql("))");
+}
+
 /// A statement that inserts the row only if @free is true.
 void write_insert_if_free(Script& script, const std::string& quoted, const BeginRequest& request) {
     // On MariaDB, INSERT … SELECT takes the table's AUTO_INCREMENT lock, so a wait for one key would block all inserts.
@@ -101,6 +108,10 @@ void Session::retry_without_bodies(std::span<const BeginRequest> in, Begun out, 
 }
 
 void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
+    if (in.size() == 1) {
+        if (const auto begun = begin_one(in, out, deadline); !begun) insert_each(in, out, begun.error(), deadline);
+        return;
+    }
     if (looks_first_ == 0) {
         const auto inserted = insert_all(in, out, deadline);
         if (inserted) return;
@@ -111,6 +122,32 @@ void Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline 
         if (const auto inserted = insert_all(fresh, outcomes, deadline); !inserted)
             insert_each(fresh, outcomes, inserted.error(), deadline);
     });
+}
+
+Result<void> Session::begin_one(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
+    const BeginRequest& one = in.front();
+    const std::size_t which[] = {0};
+    Script script;
+    open_look(script, in, which);
+    const auto found = script.sql(quoted_).sql(" WHERE trace_id=").bytes(one.trace_id).close();
+    write_open(script);
+    write_clock(script);
+    write_key_locks(script, table_, in);
+    write_new_version(script.open("SELECT @ms,@v:="), table_);
+    write_is_free(script.sql(","), quoted_, one);
+    const auto facts = script.close();
+    write_insert_if_free(script, quoted_, one);
+    CommitLocks().add(in).write_commit(script);
+    const auto answers = run(script, deadline);
+    if (!answers) return answers.error();
+    const Answer &rows = (*answers)[found], &clock = (*answers)[facts];
+    if (clock.number(0, 2) == 1)
+        settle_new(in, clock, out);
+    else if (rows.size() == 0)
+        look_at(in, which, out, deadline);  // another session has inserted the key, or is inserting it
+    else
+        settle_seen(in, which, rows, clock.number(0, 0), out, deadline);
+    return {};
 }
 
 void Session::look_then_insert(std::span<const BeginRequest> in, Begun out, Deadline deadline, const Insert& insert) {
@@ -176,10 +213,8 @@ Result<void> Session::begin_free_ones(std::span<const BeginRequest> in, Begun ou
     std::vector<std::size_t> free;
     for (const auto& one : in) {
         write_key_locks(script, table_, std::span(&one, 1));
-        script.open("SELECT @free:=(@free");
-        if (one.not_after != 0) script.sql(" AND @ms<=").number(one.not_after);
-        script.sql(" AND NOT EXISTS (SELECT 1 FROM ").sql(quoted_).sql(" WHERE trace_id=").bytes(one.trace_id);
-        free.push_back(script.sql("))").close());
+        write_is_free(script.open("SELECT "), quoted_, one);
+        free.push_back(script.close());
         write_insert_if_free(script, quoted_, one);
     }
     const auto clock = script.statement("SELECT @ms,@v");
@@ -234,8 +269,11 @@ std::vector<std::size_t> Session::look_at(std::span<const BeginRequest> in, Inde
         for (const auto i : which) out[i] = answers.error();
         return {};
     }
-    const StoreMillis now = (*answers)[clock].number(0, 0);
-    const Answer& rows = (*answers)[found];
+    return settle_seen(in, which, (*answers)[found], (*answers)[clock].number(0, 0), out, deadline);
+}
+
+std::vector<std::size_t> Session::settle_seen(std::span<const BeginRequest> in, Indexes which, const Answer& rows,
+                                              StoreMillis now, Begun out, Deadline deadline) {
     // A key without a row is being inserted by another session, unless the request was late.
     for (const auto i : which) out[i] = protocol::late(in[i], now) ? late_at(now) : in_progress_at(now);
     std::vector<std::size_t> existing, missing(which.begin(), which.end());

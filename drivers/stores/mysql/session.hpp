@@ -60,6 +60,8 @@ private:
     /// Inserts all rows if every key is free. Otherwise the script fails with an `is_guard` error.
     void write_new(Script& script, std::span<const BeginRequest> in) const;
     void begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
+    /// Reads or inserts a single key in one round trip.
+    Result<void> begin_one(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     void retry_without_bodies(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     Result<void> insert_all(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     /// Continues after `insert_all` has failed.
@@ -71,6 +73,9 @@ private:
     Result<void> begin_free_ones(std::span<const BeginRequest> in, Begun out, Deadline deadline);
     /// Returns the requests that have no row and are not late.
     std::vector<std::size_t> look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
+    /// The part of `look_at` that follows the read.
+    std::vector<std::size_t> settle_seen(std::span<const BeginRequest> in, Indexes which, const Answer& rows,
+                                         StoreMillis now, Begun out, Deadline deadline);
     Result<void> take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) override;
     Result<void> write_batch(std::span<const FinishRequest> finishes, Finished finished,
                              std::span<const BeginRequest> begins, Begun begun, Deadline deadline) override;

@@ -25,6 +25,10 @@ std::string advisory_lock(const std::string& subject) {
 
 bool has_key_locks(const Dialect& dialect) noexcept { return dialect.innodb() || dialect.is(Product::postgres); }
 
+std::string try_key_lock(const Transaction& transaction, const std::string& column) {
+    return advisory_lock("'" + transaction.database().table + "/' || encode(" + column + ", 'hex')");
+}
+
 std::string try_key_locks(Transaction& transaction, const Keys& keys) {
     if (!has_key_locks(transaction.dialect())) return "'" + std::string(keys.size(), '1') + "'";
     const std::string prefix = transaction.database().table + "/";
@@ -37,8 +41,8 @@ std::string try_key_locks(Transaction& transaction, const Keys& keys) {
     }
     Row values;
     for (const std::string_view key : keys) values.push_back(bytes_value(key));
-    return "array_to_string(ARRAY(SELECT " + advisory_lock("'" + prefix + "' || encode(new_key, 'hex')") +
-           " FROM unnest(" + transaction.parameters().array(values) + ") AS new_key), '')";
+    return "array_to_string(ARRAY(SELECT " + try_key_lock(transaction, "new_key") + " FROM unnest(" +
+           transaction.parameters().array(values) + ") AS new_key), '')";
 }
 
 bool try_maintenance_lock(Transaction& transaction) {
@@ -66,7 +70,7 @@ void CommitLocks::add(const protocol::RowHead& written, std::string_view trace_i
 }
 
 void CommitLocks::lock_and_commit() {
-    if (!locks_.empty()) transaction_.prepare("DO " + locks_);
+    if (!locks_.empty()) transaction_.prepare(statement());
     transaction_.commit();
 }
 

@@ -12,6 +12,8 @@ using Keys = std::vector<std::string_view>;
 /// Tries the locks under which new keys are inserted. Call it before the first statement. Returns a text expression
 /// with '1' for each key that this transaction may insert, and '0' for the others.
 std::string try_key_locks(Transaction& transaction, const Keys& keys);
+/// For PostgreSQL: an expression that is 1 if it gets that lock for the key in `column`.
+std::string try_key_lock(const Transaction& transaction, const std::string& column);
 bool has_key_locks(const Dialect& dialect) noexcept;
 
 /// TiDB and H2 have no lock that can be tried without waiting. There, row locks keep concurrent passes apart.
@@ -24,6 +26,8 @@ class CommitLocks {
 public:
     explicit CommitLocks(Transaction& transaction) : transaction_(transaction) {}
     void add(const protocol::RowHead& written, std::string_view trace_id);
+    /// The statement that takes the locks, for a caller that commits by itself.
+    std::string statement() const { return "DO " + locks_; }
     void lock_and_commit();
 
 private:

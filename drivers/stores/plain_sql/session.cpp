@@ -2,6 +2,7 @@
 #include "session.hpp"
 
 #include "payload/record_details.hpp"
+#include "quick_claim.hpp"
 #include "table.hpp"
 #include "toolkit/batch_fallback.hpp"
 #include "toolkit/begin_outcomes.hpp"
@@ -73,26 +74,41 @@ void Session::write(std::span<const FinishRequest> finishes, std::span<Result<Fi
         if (finished[i] && !finished[i]->applied) finished[i] = settle(finishes[i], patience, deadline);
 }
 
-void Session::write_or_split(const Batch& batch, Deadline deadline) {
+void Session::write_or_split(const Batch& batch, Deadline deadline, bool quickly) {
     const std::size_t size = batch.finishes.size() + batch.begins.size();
+    std::vector<std::size_t> open;
+    const auto work = [&](Transaction& transaction) {
+        if (quickly && batch.finishes.empty() && transaction.joins())
+            open = quick_claim(transaction, batch.begins, batch.begun);
+        else
+            write_batch(transaction, batch);
+    };
     const auto attempt = [&] {
-        return transact(*database_, batch.finishes.empty() ? Purpose::request : Purpose::finish, deadline,
-                        [&](Transaction& transaction) { write_batch(transaction, batch); });
+        return transact(*database_, batch.finishes.empty() ? Purpose::request : Purpose::finish, deadline, work);
     };
     const Result<void> written = size == 1 ? repeat_lost_races(attempt) : attempt();
-    if (written) return;
+    if (written) return begin_rest(batch, open, deadline);
     const Error& error = written.error();
     driver::fill(batch.finished, error);
     driver::fill(batch.begun, error);
     if (!perhaps_one_row(error)) return;
     if (size > 1) {
-        write_or_split(part_of(batch, 0, size / 2), deadline);
-        write_or_split(part_of(batch, size / 2, size), deadline);
+        write_or_split(part_of(batch, 0, size / 2), deadline, quickly);
+        write_or_split(part_of(batch, size / 2, size), deadline, quickly);
     } else if (is_too_big(error)) {
         write_without_body(batch, deadline);
     } else if (is_locked(error) && !batch.begun.empty()) {
         batch.begun[0] = driver::in_progress_at(0);
     }
+}
+
+void Session::begin_rest(const Batch& batch, std::span<const std::size_t> open, Deadline deadline) {
+    if (open.empty()) return;
+    std::vector<BeginRequest> begins;
+    for (const std::size_t i : open) begins.push_back(batch.begins[i]);
+    std::vector<Result<BeginOutcome>> begun(open.size(), BeginOutcome{});
+    write_or_split({{}, {}, begins, begun}, deadline, open.size() < batch.begins.size());
+    for (std::size_t n = 0; n < open.size(); ++n) batch.begun[open[n]] = std::move(begun[n]);
 }
 
 void Session::write_without_body(Batch batch, Deadline deadline) {

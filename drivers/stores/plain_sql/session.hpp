@@ -43,8 +43,11 @@ public:
     Result<Backlog> backlog(Deadline deadline) override;
 
 private:
-    /// Sets every outcome. A batch that one row may have failed is split in halves.
-    void write_or_split(const Batch& batch, Deadline deadline);
+    /// Sets every outcome. A batch that one row may have failed is split in halves. With `quickly`, a batch without
+    /// finishes tries `quick_claim` first.
+    void write_or_split(const Batch& batch, Deadline deadline, bool quickly = true);
+    /// Completes the begins that `quick_claim` left open.
+    void begin_rest(const Batch& batch, std::span<const std::size_t> open, Deadline deadline);
     /// For a batch of one: writes it without the body that was too large, if it has one.
     void write_without_body(Batch batch, Deadline deadline);
     /// Completes a finish that its batch did not apply. A locked row is tried again until `patience`.

@@ -38,6 +38,12 @@ std::string Table::durable_columns(const std::string& with_bodies) const {
            with_bodies + " THEN request_body END, CASE WHEN " + with_bodies + " THEN response_body END";
 }
 
+std::string Table::columns_for(std::span<const BeginRequest> begins) {
+    std::vector<std::string> hashes;
+    for (const BeginRequest& request : begins) hashes.push_back(driver::stored(request.request_hash));
+    return durable_columns(is_one_of("request_hash", Keys(hashes.begin(), hashes.end())));
+}
+
 std::string Table::is_one_of(const std::string& column, const Keys& values) {
     if (dialect_.is(Product::postgres)) {
         Row array;
@@ -84,6 +90,13 @@ std::string Table::relation(const Changes& changes) {
     return "(SELECT " + arrays + ") AS changed (" + column_list(changes) + ")";
 }
 
+std::string Table::probe(const Keys& keys) {
+    const std::string query = select("version", keys) + " FOR UPDATE";
+    // MariaDB does not allow NOWAIT inside a block.
+    return dialect_.is(Product::mariadb) ? "SET STATEMENT innodb_lock_wait_timeout = 0 FOR " + query
+                                         : query + " NOWAIT";
+}
+
 void Table::insert(const Changes& changes) {
     if (changes.rows.empty()) return;
     const std::string into = "INSERT INTO " + quoted_ + " (" + column_list(changes) + ") ";
@@ -94,12 +107,7 @@ void Table::insert(const Changes& changes) {
         return transaction_.write(into + "SELECT " + list + " FROM " + relation(changes));
     }
     // The INSERT would wait a second for an uncommitted claim that holds no named lock.
-    if (dialect_.mysql_family()) {
-        const std::string probe = select("version", keys_of(changes.rows)) + " FOR UPDATE";
-        // MariaDB does not allow NOWAIT inside a block.
-        transaction_.prepare(dialect_.is(Product::mariadb) ? "SET STATEMENT innodb_lock_wait_timeout = 0 FOR " + probe
-                                                           : probe + " NOWAIT");
-    }
+    if (dialect_.mysql_family()) transaction_.prepare(probe(keys_of(changes.rows)));
     for (const Row& row : changes.rows) {
         std::string values;
         for (std::size_t column = 0; column < row.size(); ++column) {

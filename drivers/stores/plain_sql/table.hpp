@@ -23,6 +23,8 @@ public:
     const std::string& quoted() const noexcept { return quoted_; }
     /// `record_columns` for a reader that acts on the result. The bodies are NULL unless `with_bodies` is true.
     std::string durable_columns(const std::string& with_bodies = "1 = 1") const;
+    /// A request with another hash never sees the stored bodies, so they are not fetched for it.
+    std::string columns_for(std::span<const BeginRequest> begins);
     std::string is_one_of(const std::string& column, const Keys& values);
     std::string select(const std::string& columns, const Keys& keys);
     /// An expression for the greatest version of any deleted record.
@@ -39,9 +41,12 @@ public:
     /// Also raises the version floor.
     void remove(const Keys& keys, std::int64_t greatest_version);
 
-private:
     /// For PostgreSQL: the rows as a relation named `changed`.
     std::string relation(const Changes& changes);
+    /// For the MySQL family: a query that fails at once if another transaction is inserting one of these keys.
+    std::string probe(const Keys& keys);
+
+private:
     /// An expression that has each row's own new value.
     std::string value_by_key(const Changes& changes, std::size_t column);
 

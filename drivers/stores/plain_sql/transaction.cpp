@@ -97,6 +97,11 @@ Rows Transaction::query_and_commit(std::string sql) {
     return send(true).rows;
 }
 
+Rows Transaction::write_returning(std::string sql) {
+    write(std::move(sql));
+    return send(true).rows;
+}
+
 std::size_t Transaction::write_and_commit(const std::string& sql) {
     const bool postgres = dialect_.is(Product::postgres);
     write(postgres ? "WITH written AS (" + sql + " RETURNING 1) SELECT count(*) FROM written" : sql);

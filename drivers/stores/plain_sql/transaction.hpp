@@ -21,6 +21,8 @@ public:
     const Database& database() const noexcept { return database_; }
     const Dialect& dialect() const noexcept { return dialect_; }
     Parameters& parameters() noexcept { return parameters_; }
+    /// True if several statements travel as one.
+    bool joins() const noexcept;
 
     /// Queues a statement that changes no data.
     void prepare(std::string sql) { queue_.push_back(std::move(sql)); }
@@ -33,6 +35,8 @@ public:
 
     void commit();
     Rows query_and_commit(std::string sql);
+    /// `query_and_commit` for a statement that writes.
+    Rows write_returning(std::string sql);
     /// Returns the number of rows that the statement changed.
     std::size_t write_and_commit(const std::string& sql);
 
@@ -47,8 +51,6 @@ public:
 private:
     enum class State : std::uint8_t { unopened, open, closed, broken };
 
-    /// True if several statements travel as one.
-    bool joins() const noexcept;
     std::vector<SqlStatement> encode(Statements statements) const;
     Replies run(std::span<const SqlStatement> statements, bool ends, Deadline deadline);
     /// Sends the queue, and returns the reply to its last statement.

@@ -114,17 +114,12 @@ private:
         table_.insert(inserts.changes);
     }
 
-    /// A request with another hash never sees the stored bodies, so they are not fetched for it.
-    std::string columns_for_begins() {
-        std::vector<std::string> hashes;
-        for (const BeginRequest& request : batch_.begins) hashes.push_back(driver::stored(request.request_hash));
-        return table_.durable_columns(table_.is_one_of("request_hash", Keys(hashes.begin(), hashes.end())));
+    Rows read_existing() {
+        return transaction_.query(table_.select(table_.columns_for(batch_.begins), keys_of(batch_.begins)));
     }
 
-    Rows read_existing() { return transaction_.query(table_.select(columns_for_begins(), keys_of(batch_.begins))); }
-
     void take_over(const Keys& keys) {
-        const Rows locked = table_.lock(columns_for_begins(), keys);
+        const Rows locked = table_.lock(table_.columns_for(batch_.begins), keys);
         Claims claims;
         Changes lapses{{"trace_id", "status", "update_time"}};
         for (std::size_t i = 0; i < batch_.begins.size(); ++i) {

@@ -35,6 +35,18 @@ Params renewed_rows(std::span<const RenewRequest> in) {
     return params;
 }
 
+Params claimed_rows(std::span<const BeginRequest> in) {
+    Array keys(bytea_type), hashes(bytea_type), owners(bytea_type);
+    for (const auto& one : in) {
+        keys.add(one.trace_id);
+        hashes.add(stored(one.request_hash));
+        owners.add(bytes_of(one.owner));
+    }
+    Params params;
+    for (Array* column : {&keys, &hashes, &owners}) params.add(std::move(*column));
+    return params;
+}
+
 /// Handles an error that occurred before COMMIT was sent.
 Error before_commit(Error error, Connection* connection) {
     // Nothing was committed, but the transaction may still be open, so discard the connection.
@@ -85,14 +97,15 @@ void Session::begin(std::span<const BeginRequest> in, Begun out, Deadline deadli
 }
 
 Result<void> Session::begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline) {
-    const Params fresh = new_rows(in);
-    auto rows = run({{Sql::insert_new, &fresh}}, deadline);
+    const Params fresh = new_rows(in), claimed = claimed_rows(in);
+    auto rows = run({{Sql::insert_new, &fresh}, {Sql::look_at_others, &claimed}}, deadline);
     if (!rows) return std::move(rows).error();
-    settle_begun(in, rows->at(0), out, deadline);
+    settle_begun(in, rows->at(0), rows->at(1), out, deadline);
     return {};
 }
 
-void Session::settle_begun(std::span<const BeginRequest> in, const Rows& inserted, Begun out, Deadline deadline) {
+void Session::settle_begun(std::span<const BeginRequest> in, const Rows& inserted, const Rows& others, Begun out,
+                           Deadline deadline) {
     std::vector<bool> done(in.size(), false);
     for (int row = 0; row < inserted.size(); ++row) {
         const auto at = std::lower_bound(in.begin(), in.end(), inserted.bytes(row, 0),
@@ -101,7 +114,17 @@ void Session::settle_begun(std::span<const BeginRequest> in, const Rows& inserte
         out[i] = acquired(static_cast<std::uint64_t>(inserted.number(row, 1)), 1, in[i].owner, inserted.number(row, 2));
         done[i] = true;
     }
-    std::vector<std::size_t> left;
+    std::vector<std::size_t> to_take_over, left;
+    for (int row = 0; row < others.size(); ++row) {
+        const auto i = place(others, row);
+        const auto now = others.number(row, now_column);
+        if (protocol::late(in[i], now))
+            out[i] = late_at(now);
+        else if (driver::judge_unlocked(RecordRow{others, row, record_column}, in[i], now, escaped_mark, out[i]))
+            to_take_over.push_back(i);
+        done[i] = true;
+    }
+    take_over_each(in, to_take_over, out, deadline);
     for (std::size_t i = 0; i < in.size(); ++i)
         if (!done[i]) left.push_back(i);
     if (!left.empty()) look_at(in, left, out, deadline);
@@ -202,11 +225,11 @@ Result<std::optional<StoreMillis>> Session::finish_waiting(const FinishRequest& 
 
 Result<void> Session::write_batch(std::span<const FinishRequest> finishes, Finished finished,
                                   std::span<const BeginRequest> begins, Begun begun, Deadline deadline) {
-    const Params done = finished_rows(finishes), fresh = new_rows(begins);
-    auto rows = run({{Sql::finish, &done}, {Sql::insert_new, &fresh}}, deadline);
+    const Params done = finished_rows(finishes), fresh = new_rows(begins), claimed = claimed_rows(begins);
+    auto rows = run({{Sql::finish, &done}, {Sql::insert_new, &fresh}, {Sql::look_at_others, &claimed}}, deadline);
     if (!rows) return std::move(rows).error();
     settle_finished(finishes, rows->at(0), finished, deadline);
-    settle_begun(begins, rows->at(1), begun, deadline);
+    settle_begun(begins, rows->at(1), rows->at(2), begun, deadline);
     return {};
 }
 

@@ -48,8 +48,9 @@ private:
     Result<std::vector<Rows>> read(std::initializer_list<Step> steps, Deadline deadline);
 
     Result<void> begin_batch(std::span<const BeginRequest> in, Begun out, Deadline deadline);
-    /// After the commit, sets each outcome from the rows that `insert_new` returned.
-    void settle_begun(std::span<const BeginRequest> in, const Rows& inserted, Begun out, Deadline deadline);
+    /// After the commit, sets each outcome from the rows that `insert_new` and `look_at_others` returned.
+    void settle_begun(std::span<const BeginRequest> in, const Rows& inserted, const Rows& others, Begun out,
+                      Deadline deadline);
     /// Reads the rows of the begins that inserted nothing, and decides their outcomes.
     void look_at(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline);
     Result<void> take_over(std::span<const BeginRequest> in, Indexes which, Begun out, Deadline deadline) override;

@@ -129,6 +129,10 @@ constexpr std::array texts{
     Text{"look",
          "SELECT g.n, $millis, $told FROM unnest($1::bytea[], $2::bytea[]) WITH ORDINALITY AS g(trace_id, "
          "request_hash, n) LEFT JOIN @ r ON r.trace_id = g.trace_id"},
+    // Follows `insert_new` in its round trip, and leaves out the rows that it has inserted.
+    Text{"look_at_others",
+         "SELECT g.n, $millis, $told FROM unnest($1::bytea[], $2::bytea[], $3::bytea[]) WITH ORDINALITY AS g(trace_id, "
+         "request_hash, owner, n) JOIN @ r ON r.trace_id = g.trace_id AND r.owner <> g.owner"},
     // A lease of 0 means "until the retention ends". The clock is read in a subquery, or no index could be used.
     Text{"recover",
          "WITH clock AS MATERIALIZED (SELECT $millis AS now), due AS MATERIALIZED (SELECT r.trace_id FROM @ r WHERE "

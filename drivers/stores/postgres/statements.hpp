@@ -29,6 +29,7 @@ enum class Sql : std::uint8_t {
     still_mine,
     find,
     look,
+    look_at_others,
     recover,
     leases,
     backlog,
