@@ -106,7 +106,8 @@ void World::check_step(const Config& config, const Move& move, const Before& bef
             blame(is_terminal(was.status) ? "I6: a terminal state was changed" : "I6: a final state was changed");
     }
     if (config.budget.gate > 0 &&
-        (before.gate.owner != gate_.owner || before.gate.cached.exists != gate_.cached.exists))
+        (before.gate.owner != gate_.owner || before.gate.cached.exists != gate_.cached.exists ||
+         before.gate.cached.ticket != gate_.cached.ticket))
         snapshot_ = before.gate;
 }
 
@@ -170,7 +171,8 @@ Digest World::digest(const Config& config) const {
                              request.late_effect << 4 | request.told_nothing << 3 | request.answered << 2 |
                              request.ran << 1 | request.hit,
                          request.given_up << 4 | static_cast<int>(request.coordinated), row.owner == who,
-                         (gate_.owner == who) << 1 | (snapshot_.owner == who),
+                         (gate_.cached.ticket == who) << 3 | (snapshot_.cached.ticket == who) << 2 |
+                             (gate_.owner == who) << 1 | (snapshot_.owner == who),
                          (store_.locked_by == who) << 2 | request.unprotected << 1 | request.wakes));
         // Its version outlives a request whose effect may still land, or whose claim the coordinator decides.
         digest.take(pack(gone ? static_cast<std::uint8_t>(request.machine.version()) : 0, request.tx_version,

@@ -36,6 +36,11 @@ Config retrying(Config config) {
 
 void flooded(Config& config) { config.flood = true; }
 
+Config cache_only(Config config) {
+    config.rules.cache_only = true;
+    return config;
+}
+
 Config inside(Config config) {
     config.rules.claim_inside = true;
     return config;
@@ -106,6 +111,15 @@ std::vector<Task> sound_tasks(bool share) {
     small(base("atomic: 2 broken commits or lost messages", atomic, 2, {.lost = 2}));
     large(base("atomic: 3 requests, body fails, refuses", atomic, 3, {.lost = 1, .fail = 1, .reject = 1}));
     large(with(base("atomic: retention ends", atomic, 2, {.ticks = 4, .clean = 1}), short_retention));
+    small(base("atomic: purge after a broken commit", atomic, 2, {.lost = 1, .purge = 1}));
+    small(cache_only(base("cache only: purge", atomic, 3, {.purge = 1})));
+    small(cache_only(base("cache only: purge after a lost reply", atomic, 2, {.lost = 1, .purge = 1})));
+    large(cache_only(base("cache only: purge, gate", atomic, 3, {.gate = 1, .purge = 1})));
+    large(cache_only(base("cache only: purge, lost messages", atomic, 3, {.lost = 1, .purge = 1})));
+    large(cache_only(base("cache only: purge, time, kill", atomic, 2, {.ticks = 3, .kill = 1, .purge = 1})));
+    large(cache_only(with(base("cache only: retention ends", atomic, 2, {.ticks = 4, .clean = 1}), short_retention)));
+    large(cache_only(with(base("cache only: duplicates wait", atomic, 3, {.fail = 1, .purge = 1}),
+                          [](Config& c) { c.rules.wait_for_answer = true; })));
     large(inside(base("inside: time, kill, broken commit", atomic, 2, {.ticks = 3, .lost = 1, .kill = 1})));
     small(inside(base("inside: 2 broken commits or lost messages", atomic, 2, {.lost = 2})));
     large(inside(base("inside: 3 requests, body fails, refuses", atomic, 3, {.lost = 1, .fail = 1, .reject = 1})));
@@ -214,6 +228,8 @@ std::vector<Task> broken_tasks() {
     add(Flaw::leave_forgets_owner, "broken: leave writes the cache without the lock", "Z34",
         base("", execute, 2, {.purge = 1}));
     add(Flaw::purges_without_lock, "broken: purge without taking the lock", "Z34", base("", execute, 3, {.purge = 1}));
+    add(Flaw::fills_without_ticket, "broken: the cache is written without a ticket", "Z34",
+        cache_only(base("", atomic, 2, {.purge = 1})));
     add(Flaw::keeps_the_claim, "broken: no give-back", "a claim stays behind", base("", execute, 2, {.abandon = 1}));
     add(Flaw::forgets_not_after, "broken: a late begin still counts", "a claim stays behind",
         base("", execute, 1, {.ticks = 3, .lost = 2}));

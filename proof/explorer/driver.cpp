@@ -135,8 +135,10 @@ void World::arrive(const Config& config, int who, const Asked& asked, Reply* rep
     switch (asked.call) {
         case Call::none: break;
         case Call::enter: {
-            const Entered entered = gate_.enter(static_cast<Who>(who), request.hash, now_,
-                                                static_cast<Tick>(config.rules.lease), config.flaw);
+            const auto lease = static_cast<Tick>(config.rules.lease);
+            const Entered entered = config.rules.cache_only
+                                        ? gate_.read(static_cast<Who>(who), request.hash, now_, lease)
+                                        : gate_.enter(static_cast<Who>(who), request.hash, now_, lease, config.flaw);
             out.kind = Event::Kind::entered;
             out.outcome = static_cast<std::uint8_t>(entered.kind);
             out.remaining = entered.remaining;
@@ -162,7 +164,8 @@ void World::arrive(const Config& config, int who, const Asked& asked, Reply* rep
                               .generation = asked.generation,
                               .hash = asked.hash,
                               .end = static_cast<Tick>(now_ + asked.ttl)};
-            if (gate_.leave(static_cast<Who>(who), asked.keep ? &keep : nullptr, now_, config.flaw) &&
+            const auto leave = config.rules.cache_only ? &ModelGate::fill : &ModelGate::leave;
+            if ((gate_.*leave)(static_cast<Who>(who), asked.keep ? &keep : nullptr, now_, config.flaw) &&
                 gate_.cached.exists && !is_terminal(gate_.cached.status))
                 blame("a result that is neither SUCCESS nor REJECTED is cached");
             break;
@@ -288,6 +291,9 @@ Event World::event_of(const Request& request) const {
                  .expired = reply.expired,
                  .fits = reply.row.hash == request.hash,
                  .remaining = reply.remaining};
+    // As in the runtime, a record that was claimed anew says nothing about an earlier transaction.
+    if (reply.kind == Event::Kind::finished && request.tx_version != 0 && reply.row.generation != request.tx_generation)
+        event.row = {};
     return event;
 }
 
@@ -316,7 +322,7 @@ void World::drop_dead_ghosts(const Config& config) {
                                                          (is_final(row.status) && row.status != RecordStatus::marked));
                     break;
                 case Call::leave:
-                    dead = gone && gate_.owner != who && snapshot_.owner != who &&
+                    dead = gone && !config.rules.cache_only && gate_.owner != who && snapshot_.owner != who &&
                            config.flaw != Flaw::leave_forgets_owner;
                     break;
                 case Call::find:

@@ -143,4 +143,16 @@ bool ModelGate::leave(Who who, const Cached* keep, Tick now, Flaw flaw) {
     return true;
 }
 
+Entered ModelGate::read(Who who, std::uint8_t hash, Tick now, Tick lease) {
+    if (now >= cached.end) cached = {.end = static_cast<Tick>(now + lease), .ticket = who};
+    if (cached.exists && cached.hash == hash) return {.kind = EnterOutcome::Kind::finished, .result = cached};
+    return {.kind = cached.ticket == who && !locked(now) ? EnterOutcome::Kind::granted : EnterOutcome::Kind::held};
+}
+
+bool ModelGate::fill(Who who, const Cached* keep, Tick now, Flaw flaw) {
+    if (flaw != Flaw::fills_without_ticket && (cached.ticket != who || now >= cached.end)) return false;
+    cached = keep && now < keep->end && !locked(now) ? *keep : Cached{};
+    return true;
+}
+
 }  // namespace nebis::explore

@@ -42,6 +42,7 @@ enum class Flaw : std::uint8_t {
     settles_without_version,
     calls_doubt_a_failure,
     hook_forgets_reference,
+    fills_without_ticket,
 };
 
 struct Row {
@@ -121,6 +122,7 @@ struct Cached {
     std::uint8_t generation = 0;
     std::uint8_t hash = 0;
     Tick end = 0;
+    Who ticket = nobody;  ///< in the place of a result, until `end`
 };
 
 struct Entered {
@@ -137,6 +139,9 @@ public:
 
     Entered enter(Who who, std::uint8_t hash, Tick now, Tick lease, Flaw flaw = Flaw::none);
     bool leave(Who who, const Cached* keep, Tick now, Flaw flaw = Flaw::none);
+    /// `enter` and `leave` of a gate that is only a cache.
+    Entered read(Who who, std::uint8_t hash, Tick now, Tick lease);
+    bool fill(Who who, const Cached* keep, Tick now, Flaw flaw);
     bool locked(Tick now) const { return owner != nobody && now < lock_end; }
 };
 

@@ -174,8 +174,9 @@ void World::world_moves(const Config& config, std::vector<Move>& out) const {
     }
     if (left_.gate > 0 && config.rules.gate) {
         if (gate_.owner != nobody) out.push_back({Kind::lock_vanishes});
-        if (gate_.cached.exists) out.push_back({Kind::cache_vanishes});
-        if (snapshot_.owner != nobody || snapshot_.cached.exists) out.push_back({Kind::snapshot_returns});
+        if (gate_.cached.exists || gate_.cached.ticket != nobody) out.push_back({Kind::cache_vanishes});
+        if (snapshot_.owner != nobody || snapshot_.cached.exists || snapshot_.cached.ticket != nobody)
+            out.push_back({Kind::snapshot_returns});
     }
     if (left_.settle > 0 && operator_step_ == 0 && row.exists && row.status == RecordStatus::unknown)
         out.push_back({Kind::operator_looks});

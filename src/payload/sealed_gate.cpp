@@ -2,6 +2,7 @@
 #include "payload/sealed_gate.hpp"
 
 #include "base/coverage_point.hpp"
+#include "payload/cache_only.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -11,9 +12,9 @@
 namespace nebis::payload {
 namespace {
 
-class SealedGateSession final : public GateSession {
+class SealedGateSession final : public GateSession, public CacheOnlySession {
 public:
-    SealedGateSession(std::unique_ptr<GateSession> inner, std::shared_ptr<const Sealer> sealing)
+    SealedGateSession(std::shared_ptr<GateSession> inner, std::shared_ptr<const Sealer> sealing)
         : inner_(std::move(inner)), sealing_(std::move(sealing)) {}
 
     void enter(std::span<const EnterRequest> in, std::span<Result<EnterOutcome>> out, Deadline deadline) override {
@@ -45,6 +46,13 @@ public:
         return inner_->evict(trace_id, take, lease_millis, deadline);
     }
 
+    GateSession& without_locks() override {
+        if (!cache_)
+            cache_ = std::make_unique<SealedGateSession>(
+                std::shared_ptr<GateSession>(inner_, &payload::without_locks(*inner_)), sealing_);
+        return *cache_;
+    }
+
 private:
     bool opens(Result<EnterOutcome>& outcome) const {
         if (!outcome || !outcome->result) return true;
@@ -69,17 +77,19 @@ private:
             out[0]->unreadable_result = true;
     }
 
-    const std::unique_ptr<GateSession> inner_;
+    const std::shared_ptr<GateSession> inner_;
     const std::shared_ptr<const Sealer> sealing_;
+    std::unique_ptr<GateSession> cache_;
 };
 
-class SealedGate final : public Gate {
+class SealedGate final : public Gate, public CacheOnlyGate {
 public:
     SealedGate(std::shared_ptr<Gate> inner, std::shared_ptr<const Sealer> sealing)
         : inner_(std::move(inner)), sealing_(std::move(sealing)) {}
 
     std::string_view name() const noexcept override { return inner_->name(); }
     GateTraits traits() const noexcept override { return inner_->traits(); }
+    bool offers_cache_only() const noexcept override { return payload::offers_cache_only(*inner_); }
     Result<std::unique_ptr<GateSession>> open(Deadline deadline) override {
         auto session = inner_->open(deadline);
         if (!session) return session;

@@ -36,10 +36,14 @@ Action RequestMachine::entered(const Event& event) {
     switch (event.enter) {
         case EnterOutcome::Kind::finished:
             return answer(rules_->refuse_finished ? Verdict::duplicate : Verdict::cached);
-        case EnterOutcome::Kind::held: remaining_ = event.remaining; return find(State::held_finding, event.now);
+        case EnterOutcome::Kind::held:
+            if (rules_->cache_only) break;
+            remaining_ = event.remaining;
+            return find(State::held_finding, event.now);
         case EnterOutcome::Kind::granted: break;
     }
-    lock_ = lock_sure_ = true;
+    lock_ = true;
+    lock_sure_ = event.enter == EnterOutcome::Kind::granted;
     return begin(event.now);
 }
 

@@ -24,6 +24,7 @@ struct Rules {
     Mode mode = Mode::execute;
     bool claim_inside = false;
     bool gate = true;                ///< a gate is configured
+    bool cache_only = false;         ///< the gate grants only the right to cache the result, and excludes nobody
     bool fail_open = true;           ///< a failing gate lets the request pass on to the store
     bool allow_unprotected = false;  ///< `on-store-failure: allow`
     bool wait_for_answer = false;    ///< `duplicate-handler: wait`

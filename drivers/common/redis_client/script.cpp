@@ -27,10 +27,14 @@ std::string_view tag_of(std::string_view name) noexcept {
 }
 
 void append(Commands& out, const Call& call, bool with_text) {
-    out.begin(3 + call.keys.size() + call.arguments.size());
-    out.word(with_text ? "EVAL" : "EVALSHA");
-    out.word(with_text ? call.script->text : call.script->sha1);
-    out.word(std::to_string(call.keys.size()));
+    out.begin((call.script ? 3 : 1) + call.keys.size() + call.arguments.size());
+    if (call.script) {
+        out.word(with_text ? "EVAL" : "EVALSHA");
+        out.word(with_text ? call.script->text : call.script->sha1);
+        out.word(std::to_string(call.keys.size()));
+    } else {
+        out.word(call.command);
+    }
     for (const auto& key : call.keys) out.word(key);
     for (const auto& argument : call.arguments) out.word(argument);
 }

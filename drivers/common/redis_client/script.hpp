@@ -16,11 +16,12 @@ struct Script {
     explicit Script(std::string text);
 };
 
-/// One call of a script. All its keys have the same hash tag, so they are in one Cluster slot.
+/// One call of a script or command. In a Cluster, all its keys must have the same hash tag.
 struct Call {
     const Script* script = nullptr;
     std::vector<std::string> keys;  ///< KEYS; at least one
     std::vector<std::string> arguments;
+    std::string_view command = {};  ///< without a script: the command, which the keys and arguments follow
 };
 
 /// Returns the part of a key that selects its slot: the text between the first braces, if any, or else the whole key.

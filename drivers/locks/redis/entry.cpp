@@ -16,6 +16,8 @@ namespace nebis::redis {
 namespace {
 
 constexpr std::string_view magic = "\xE8\x01";
+/// To enter.lua, a ticket looks like the result of another request, because no hash scheme is 0xFF.
+constexpr std::string_view ticket_magic = "\xE8\x01\xFF";
 constexpr std::size_t digest_bytes = 32;
 constexpr std::size_t beginning_bytes = 2 + 1 + digest_bytes;
 constexpr std::size_t head_bytes = beginning_bytes + digest_bytes + 1 + 8 + 4;
@@ -60,6 +62,10 @@ std::string beginning_of(const RequestHash& hash) {
     out.append(base::as_text(hash.digest));
     return out;
 }
+
+std::string ticket_of(const Owner& owner) { return std::string(ticket_magic).append(base::as_text(owner.bytes)); }
+
+bool is_ticket(std::string_view bytes) noexcept { return bytes.starts_with(ticket_magic); }
 
 std::string encode(const CachedResult& result) {
     std::string out = beginning_of(result.request_hash);

@@ -27,4 +27,8 @@ std::string encode(const CachedResult& result);
 /// Returns nothing if the entry is damaged, has another format version, or was not written for `trace_id`.
 std::optional<CachedResult> decode(std::string_view bytes, std::string_view trace_id);
 
+/// What an owner leaves in the place of a missing result; see payload/cache_only.hpp.
+std::string ticket_of(const Owner& owner);
+bool is_ticket(std::string_view bytes) noexcept;
+
 }  // namespace nebis::redis

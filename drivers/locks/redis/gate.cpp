@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "entry.hpp"
 #include "nebis/redis.hpp"
+#include "payload/cache_only.hpp"
 #include "redis_client/errors.hpp"
 #include "scripts.hpp"
 #include "session.hpp"
@@ -43,7 +44,7 @@ private:
     const std::unique_ptr<Connection> connection_;
 };
 
-class RedisGate final : public Gate {
+class RedisGate final : public Gate, public payload::CacheOnlyGate {
 public:
     RedisGate(std::shared_ptr<ServerTopology> servers, Usage usage)
         : servers_(std::move(servers)), usage_(std::move(usage)) {}
@@ -58,6 +59,7 @@ public:
         traits.keeps_others_out = usage_.v1_compat;
         return traits;
     }
+    bool offers_cache_only() const noexcept override { return usage_.cache_only; }
 
     Result<std::unique_ptr<GateSession>> open(Deadline deadline) override {
         try {
@@ -226,6 +228,8 @@ Result<std::shared_ptr<Gate>> gate(Options options) {
     auto servers = ServerTopology::make(options);
     if (!servers) return std::move(servers).error();
     Usage usage{std::move(options.key_prefix), options.results, options.wake, options.v1_compat};
+    usage.cache_only = options.cache_only && options.results && !options.v1_compat;
+    usage.cluster = options.topology == Topology::cluster;
     return std::shared_ptr<Gate>(std::make_shared<RedisGate>(*std::move(servers), std::move(usage)));
 }
 

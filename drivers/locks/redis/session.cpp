@@ -2,7 +2,9 @@
 #include "session.hpp"
 
 #include "base/digest.hpp"
+#include "cache_reader.hpp"
 #include "entry.hpp"
+#include "payload/cache_only.hpp"
 #include "scripts.hpp"
 
 #include <algorithm>
@@ -33,13 +35,14 @@ std::vector<std::string> list_of(Words... words) {
     return all;
 }
 
-class Session final : public GateSession {
+class Session final : public GateSession, public payload::CacheOnlySession {
 public:
-    Session(std::unique_ptr<Router> line, Usage usage)
+    Session(std::shared_ptr<Router> line, Usage usage)
         : line_(std::move(line)), usage_(std::move(usage)), channel_(usage_.wake ? channel_of(usage_.prefix) : "") {}
 
     void enter(std::span<const EnterRequest> in, std::span<Result<EnterOutcome>> out, Deadline deadline) override {
         guarded(out, [&] {
+            if (reader_) return reader_->enter(in, out, deadline);
             std::vector<std::size_t> all(in.size());
             for (std::size_t i = 0; i < all.size(); ++i) all[i] = i;
             const auto unreadable = enter_rows(in, all, out, deadline, usage_.results);
@@ -53,7 +56,8 @@ public:
 
     void leave(std::span<const LeaveRequest> in, std::span<Result<bool>> out, Deadline deadline) override {
         yes_or_no(out, deadline, [&](std::size_t i) {
-            Call call = call_of(Scripts::all().leave, in[i].trace_id, {bytes_of(in[i].owner), channel_});
+            Call call = reader_ ? call_of(Scripts::all().fill, in[i].trace_id, {ticket_of(in[i].owner), channel_})
+                                : call_of(Scripts::all().leave, in[i].trace_id, {bytes_of(in[i].owner), channel_});
             if (usage_.results && in[i].result && in[i].result_ttl_millis > 0 && is_terminal(in[i].result->status)) {
                 call.arguments.push_back(std::to_string(in[i].result_ttl_millis));
                 call.arguments.push_back(encode(*in[i].result));
@@ -83,6 +87,15 @@ public:
         return out ? Result<void>() : Result<void>(std::move(out).error());
     }
 
+    GateSession& without_locks() override {
+        if (!cache_) {
+            auto cache = std::make_unique<Session>(line_, usage_);
+            cache->reader_.emplace(*line_, usage_);
+            cache_ = std::move(cache);
+        }
+        return *cache_;
+    }
+
 private:
     template <class T, class Step>
     static void guarded(std::span<Result<T>> out, Step step) noexcept {
@@ -99,12 +112,6 @@ private:
         return {&script, list_of(std::move(names.lock), std::move(names.result)), std::move(arguments)};
     }
 
-    std::vector<Result<Reply>> run(const std::vector<Call>& calls, Deadline deadline) {
-        std::vector<Result<Reply>> replies(calls.size(), Error(ErrorKind::internal, "not set"));
-        line_->run(calls, replies, deadline);
-        return replies;
-    }
-
     /// Returns the rows whose cached result matched the request hash but could not be decoded.
     std::vector<std::size_t> enter_rows(std::span<const EnterRequest> in, const std::vector<std::size_t>& rows,
                                         std::span<Result<EnterOutcome>> out, Deadline deadline, bool results) {
@@ -114,7 +121,7 @@ private:
             calls.push_back(call_of(Scripts::all().enter, in[row].trace_id,
                                     list_of(bytes_of(in[row].owner), lease_of(in[row].lease_millis),
                                             results ? beginning_of(in[row].request_hash) : std::string())));
-        auto replies = run(calls, deadline);
+        auto replies = run_all(*line_, calls, deadline);
         std::vector<std::size_t> unreadable;
         for (std::size_t i = 0; i < rows.size(); ++i) {
             const std::size_t row = rows[i];
@@ -157,7 +164,7 @@ private:
             std::vector<Call> calls;
             calls.reserve(out.size());
             for (std::size_t i = 0; i < out.size(); ++i) calls.push_back(make(i));
-            auto replies = run(calls, deadline);
+            auto replies = run_all(*line_, calls, deadline);
             for (std::size_t i = 0; i < out.size(); ++i) {
                 if (!replies[i])
                     out[i] = std::move(replies[i]).error();
@@ -169,12 +176,20 @@ private:
         });
     }
 
-    const std::unique_ptr<Router> line_;
+    const std::shared_ptr<Router> line_;
     const Usage usage_;
     const std::string channel_;
+    std::unique_ptr<Session> cache_;
+    std::optional<CacheReader> reader_;  ///< set in the session that takes no locks
 };
 
 }  // namespace
+
+std::vector<Result<Reply>> run_all(Router& line, std::span<const Call> calls, Deadline deadline) {
+    std::vector<Result<Reply>> replies(calls.size(), Error(ErrorKind::internal, "not set"));
+    line.run(calls, replies, deadline);
+    return replies;
+}
 
 std::unique_ptr<GateSession> make_session(std::unique_ptr<Router> line, Usage usage) {
     return std::make_unique<Session>(std::move(line), std::move(usage));

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace nebis::redis {
 
@@ -14,8 +15,12 @@ struct Usage {
     std::string prefix;
     bool results = true;
     bool wake = true;
-    bool v1_compat = false;  ///< see v1_compat.hpp
+    bool v1_compat = false;   ///< see v1_compat.hpp
+    bool cache_only = false;  ///< see payload/cache_only.hpp
+    bool cluster = false;
 };
+
+std::vector<Result<Reply>> run_all(Router& line, std::span<const Call> calls, Deadline deadline);
 
 std::unique_ptr<GateSession> make_session(std::unique_ptr<Router> line, Usage usage);
 

@@ -13,6 +13,7 @@ Result<Options> options_of(const DriverSettings& settings) {
     driver::SettingsReader read(settings, "redis-setting", "lock.");
     read_servers(read, options);
     read.flag("results", options.results);
+    read.flag("cache-only", options.cache_only);
     read.flag("wake", options.wake);
     read.flag("v1-compat", options.v1_compat);
     if (read.fault()) return *read.fault();
@@ -27,6 +28,10 @@ std::vector<DriverKey> keys() {
         "results", DriverKey::Kind::flag, "true",
         "Cache finished results for a few minutes, so that most duplicates do not reach the store. `false` uses Redis "
         "for locks only, which saves memory but costs a read from the store for each duplicate."));
+    all.push_back(driver::driver_key(
+        "cache-only", DriverKey::Kind::flag, "false",
+        "`atomic` operations use only the result cache and take no lock, except with `claim: inside`, `fail-open: "
+        "false` or `profile: article`. The Spring starter turns it on if it finds Redis by itself."));
     all.push_back(driver::driver_key(
         "wake", DriverKey::Kind::flag, "true",
         "Notify waiting duplicates in other processes when an attempt ends. With `false` they poll the store."));

@@ -2,6 +2,7 @@
 #include "runtime/backend/gate_client.hpp"
 
 #include "base/resource_errors.hpp"
+#include "payload/cache_only.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -32,6 +33,18 @@ std::size_t send_kind(std::span<Job* const> jobs, Call call) {
         static_cast<GateJob*>(jobs[i])->out = std::move(out[i]);
     }
     return failed;
+}
+
+/// Like `send_kind`, but the jobs that use only the cache are sent apart from those that lock.
+template <class Request, class Outcome, class Method>
+std::size_t send_by_use(std::span<Job* const> jobs, GateSession& session, Method method, Deadline deadline) {
+    std::vector<Job*> locking, caching;
+    for (Job* job : jobs) (static_cast<GateJob*>(job)->cache_only ? caching : locking).push_back(job);
+    const auto send = [&](std::span<Job* const> some, GateSession& to) {
+        return send_kind<Request, Outcome>(some, [&](auto in, auto out) { (to.*method)(in, out, deadline); });
+    };
+    const std::size_t failed = locking.empty() ? 0 : send(locking, session);
+    return failed + (caching.empty() ? 0 : send(caching, payload::without_locks(session)));
 }
 
 }  // namespace
@@ -206,13 +219,11 @@ void GateClient::send(std::span<Job* const> batch) {
     std::size_t failed = 0;
     switch (batch.front()->kind()) {
         case GateJob::enters:
-            failed = send_kind<EnterRequest, EnterOutcome>(
-                batch, [&](auto in, auto out) { (*session)->enter(in, out, deadline); });
+            failed = send_by_use<EnterRequest, EnterOutcome>(batch, **session, &GateSession::enter, deadline);
             break;
         case GateJob::leaves:
             op = telemetry::StoreOp::leave;
-            failed =
-                send_kind<LeaveRequest, bool>(batch, [&](auto in, auto out) { (*session)->leave(in, out, deadline); });
+            failed = send_by_use<LeaveRequest, bool>(batch, **session, &GateSession::leave, deadline);
             break;
         case GateJob::renews:
             op = telemetry::StoreOp::renew;

@@ -33,7 +33,8 @@ public:
     /// True until its result is set.
     bool unanswered() const noexcept { return !answered && (out.index() == 0 || out.valueless_by_exception()); }
 
-    bool answered = false;  ///< for `others`, which set no `out`
+    bool cache_only = false;  ///< see payload/cache_only.hpp
+    bool answered = false;    ///< for `others`, which set no `out`
     std::variant<EnterRequest, LeaveRequest, LockRenewRequest, Other> in;
     std::variant<std::monostate, Result<EnterOutcome>, Result<bool>> out;  ///< set once the job has run
 };

@@ -19,6 +19,12 @@ constexpr std::chrono::milliseconds max_leave_time{5'000};
 /// With this many calls in progress, a release soon gets company.
 constexpr std::int64_t busy_calls = 16;
 
+/// True if the record of the attempt with this version was deleted, and its key was then claimed anew. A take-over
+/// keeps the creation time, and a version is at least the microsecond of its claim.
+bool was_created_after(const Record& record, std::uint64_t version) {
+    return record.version > version && (record.attempts == 1 || std::cmp_greater(record.create_time, version / 1000));
+}
+
 }  // namespace
 
 // ---- the gate
@@ -29,6 +35,7 @@ Call::Next Call::enter(const Action& action) {
     GateClient& gate = *ctx_.operation->gate;
     if (gate.direct()) return entered(gate.enter(request, to_deadline(action.until)));
     auto job = std::make_shared<GateJob>(request, to_deadline(action.until), shared_from_this());
+    job->cache_only = ctx_.rules().cache_only;
     if (blocking()) return enter_blocking(job);
     job->sink = shared_from_this();
     gate.submit(job);
@@ -44,7 +51,8 @@ protocol::Event Call::entered(Result<EnterOutcome> outcome) {
     Event event = make_event(Event::Kind::entered, !ctx_.operation->gate->direct());
     event.enter = outcome->kind;
     event.remaining = outcome->remaining_millis;
-    if (outcome->kind != EnterOutcome::Kind::granted) quota_.release();
+    const bool kept_out = outcome->kind == EnterOutcome::Kind::held && !ctx_.rules().cache_only;
+    if (kept_out || outcome->kind == EnterOutcome::Kind::finished) quota_.release();
     if (outcome->kind != EnterOutcome::Kind::finished) {
         counters[outcome->unreadable_result ? telemetry::CacheResult::unreadable : telemetry::CacheResult::miss].add();
         return event;
@@ -80,6 +88,7 @@ Call::Next Call::leave(const Action& action) {
     std::shared_ptr<const void> keeps = shared_from_this();
     if (action.keep) answers_.attach_result(request);
     auto job = std::make_shared<GateJob>(request, deadline, std::move(keeps));
+    job->cache_only = ctx_.rules().cache_only;
     // A duplicate that meets the lock of a finished request reads its record, so that release can wait.
     if (request.result && ctx_.engine->drain.calls() >= busy_calls)
         gate.submit_soon(std::move(job));
@@ -440,6 +449,10 @@ protocol::Event Call::finished(Result<FinishOutcome> outcome) {
             ctx_.metrics().stored_bytes[telemetry::Part::response].add(result_.stored_bytes());
     } else {
         event.row = view(outcome->current, outcome->now);
+        // Such a record does not show whether our transaction committed.
+        if (ctx_.rules().mode == Mode::atomic && outcome->current &&
+            was_created_after(*outcome->current, action_.version))
+            event.row = {};
         count_ambiguous_write(!event.row.exists ? telemetry::Resolved::unresolved
                               : event.row.ours  ? telemetry::Resolved::applied
                                                 : telemetry::Resolved::not_applied);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "runtime/context/operation_state.hpp"
 
+#include "payload/cache_only.hpp"
+#include "runtime/backend/gate_client.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -8,17 +11,25 @@ namespace nebis::runtime {
 namespace {
 
 constexpr protocol::Millis longest_margin = 500;
+constexpr protocol::Millis max_wait_for_optional_lock = 250;
 
 /// The process treats a lease as expired this much earlier than the store: a tenth of it, at most half a second.
 protocol::Millis margin_of(protocol::Millis lease) {
     return std::max<protocol::Millis>(1, std::min(longest_margin, lease / 10));
 }
 
-protocol::Rules rules_of(const config::OperationSettings& settings, bool gate) {
+/// A committed claim keeps duplicates away from a transaction as well as a lock does.
+bool needs_lock(const config::OperationSettings& settings) {
+    const bool commits_claim = settings.mode == Mode::atomic && settings.claim != Claim::inside;
+    return !commits_claim || !settings.fail_open || settings.profile == Profile::article;
+}
+
+protocol::Rules rules_of(const config::OperationSettings& settings, const GateClient* gate) {
     protocol::Rules rules;
     rules.mode = settings.mode;
     rules.claim_inside = settings.mode == Mode::atomic && settings.claim == Claim::inside;
-    rules.gate = gate;
+    rules.gate = gate != nullptr;
+    rules.cache_only = gate && payload::offers_cache_only(*gate->gate()) && !needs_lock(settings);
     rules.fail_open = settings.fail_open;
     rules.allow_unprotected = settings.on_store_failure == OnStoreFailure::allow;
     rules.wait_for_answer = settings.on_duplicate == OnDuplicate::wait;
@@ -31,7 +42,9 @@ protocol::Rules rules_of(const config::OperationSettings& settings, bool gate) {
     rules.margin = margin_of(rules.lease);
     rules.wait = settings.wait.count();
     rules.begin_budget = settings.budget.count();
-    rules.enter_budget = std::min<protocol::Millis>(250, std::max<protocol::Millis>(1, settings.budget.count() / 4));
+    rules.enter_budget = std::max<protocol::Millis>(1, settings.budget.count() / 4);
+    // Giving up early helps only a request that can go on without the lock.
+    if (settings.fail_open) rules.enter_budget = std::min(rules.enter_budget, max_wait_for_optional_lock);
     rules.finish_budget = settings.budget.count();
     rules.retention = settings.retention.count();
     return rules;
@@ -69,7 +82,7 @@ OperationState::OperationState(config::OperationSettings resolved, identify::Ide
       redact(std::move(redaction)),
       shards(std::move(tables), split),
       gate(std::move(gate_client)),
-      rules(rules_of(settings, gate != nullptr)),
+      rules(rules_of(settings, gate.get())),
       terms(terms_of(settings)),
       key_header(settings.key_generator ? std::string() : header_of(settings.key)),
       warnings(identifier.warnings()),

@@ -56,6 +56,8 @@ struct Options {
     std::chrono::milliseconds connect_timeout{500};
     /// Set by the C API if the program opens the connections (host_redis.h). Null: Nebis opens its own sockets.
     std::shared_ptr<const Transport> transport = {};
+    /// Gate: `atomic` operations take no lock and use only the result cache; see docs/guide/locks.md.
+    bool cache_only = false;
 };
 
 }  // namespace nebis::redis

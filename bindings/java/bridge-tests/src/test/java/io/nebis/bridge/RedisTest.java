@@ -145,7 +145,9 @@ class RedisTest {
         try (Shop shop = start(application(client, REDIS), LOCK, "nebis.connections=" + connections,
                 "nebis.idempotent.fail-open=false", "spring.data.redis.username=" + prefix,
                 "spring.data.redis.password=old")) {
-            String receipt = shop.orders().ship("a");
+            // The lock is required here, so a request is refused if a further connection opens slowly.
+            String receipt = await().ignoreExceptionsInstanceOf(IdempotentException.class)
+                    .until(() -> shop.orders().ship("a"), Objects::nonNull);
             observer.aclSetUser(prefix, "<old", ">new");
             Object factory = shop.context().getBeanProvider(RedisConnectionFactory.class).getIfAvailable();
             if (factory instanceof LettuceConnectionFactory lettuce) {

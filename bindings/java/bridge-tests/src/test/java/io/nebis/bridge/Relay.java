@@ -6,8 +6,10 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 
@@ -19,6 +21,8 @@ final class Relay implements AutoCloseable {
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Set<Socket> marked = ConcurrentHashMap.newKeySet();
     private final AtomicReference<Loss> loss = new AtomicReference<>();
+    private final Set<Socket> awaitingReply = ConcurrentHashMap.newKeySet();
+    private volatile List<String> trips;
     private volatile State state = State.UP;
 
     private record Loss(String text, BooleanSupplier applied) { }
@@ -61,6 +65,12 @@ final class Relay implements AutoCloseable {
         loss.set(new Loss(text, applied));
     }
 
+    /** Returns a list that from now on gets the first bytes of each round trip. */
+    List<String> recordTrips() {
+        trips = new CopyOnWriteArrayList<>();
+        return trips;
+    }
+
     boolean hasLostReply() {
         return loss.get() == null;
     }
@@ -71,6 +81,11 @@ final class Relay implements AutoCloseable {
             to.setTcpNoDelay(true);
             byte[] buffer = new byte[65536];
             for (int size; (size = from.getInputStream().read(buffer)) > 0 && state != State.DOWN;) {
+                if (!toServer) {
+                    awaitingReply.remove(from);
+                } else if (awaitingReply.add(to) && trips != null) {
+                    trips.add(new String(buffer, 0, size, StandardCharsets.ISO_8859_1));
+                }
                 Loss next = loss.get();
                 if (next != null && toServer
                         && new String(buffer, 0, size, StandardCharsets.ISO_8859_1).contains(next.text())) {

@@ -65,7 +65,9 @@ final class SpringConnections {
         // A lock service saves no work in front of a store in the same Redis, or in memory.
         String lock = settings.get("lock.driver");
         if (!hasAddress("lock") && ("redis".equals(lock) || lock == null && !recordsInRedis && !recordsInMemory)) {
-            redis.borrow("lock");
+            if (redis.borrow("lock") && lock == null) {
+                settings.offer("lock.cache-only", "true", "the default");
+            }
         }
         redis.connectRemaining();
     }

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.bridge;
+
+import static io.nebis.bridge.Shop.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.nebis.spring.Idempotent;
+import java.util.List;
+import java.util.Set;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.Banner;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Transactional;
+import redis.clients.jedis.Jedis;
+
+/** The round trips and commits of a transactional method, counted on the wire and by the server. */
+class TripsTest {
+    private static final String REDIS = System.getenv("NEBIS_TEST_REDIS");
+    /** Background work can only add to a count, so the lowest of several requests is the request's own. */
+    private static final int REQUESTS = 30;
+
+    private final String name = Shop.unique();
+    private final Jedis cache = new Jedis("127.0.0.1", RedisHosts.port(REDIS), 60_000);
+    private Relay database;
+    private Relay redis;
+    private ConfigurableApplicationContext context;
+
+    @ImportAutoConfiguration(DataSourceAutoConfiguration.class)
+    static class Ledger {
+        private final JdbcTemplate jdbc;
+
+        Ledger(DataSource source) {
+            jdbc = new JdbcTemplate(source);
+        }
+
+        @Transactional
+        public void unprotected(String entry) {
+            jdbc.update("INSERT INTO counted_entries VALUES (?)", entry);
+        }
+
+        @Transactional
+        @Idempotent(bizType = "book", effects = "database", keyExpression = "#p0", scope = "public")
+        public void book(String entry) {
+            unprotected(entry);
+        }
+    }
+
+    private Ledger start(String server, String... properties) throws Exception {
+        Databases.observer(Databases.url(server))
+                .execute("CREATE TABLE IF NOT EXISTS counted_entries (entry VARCHAR(20) PRIMARY KEY)");
+        database = new Relay(Databases.address(server));
+        redis = new Relay(REDIS);
+        context = new SpringApplicationBuilder(Shop.Starter.class, Ledger.class, RedisTest.Bundles.class,
+                RedisTest.Clients.class).bannerMode(Banner.Mode.OFF).registerShutdownHook(false)
+                .properties("spring.datasource.url=" + Databases.url(server, database.address()),
+                        "spring.datasource.username=app", "spring.datasource.password=app-secret",
+                        "spring.datasource.hikari.maximum-pool-size=4",
+                        "spring.data.redis.url=redis://" + redis.address(), "nebis.idempotent.defaults=0.5",
+                        "nebis.idempotent.datasources.primary.create-schema=true",
+                        "nebis.idempotent.table-name=" + name, "nebis.idempotent.service=" + name,
+                        "nebis.idempotent.key-prefix=" + name, "nebis.idempotent.local-cache-millis=0",
+                        "nebis.idempotent.limits.start-timeout-millis=60s", "nebis.idempotent.budget-millis=20s",
+                        "nebis.idempotent.lock-expire-millis=60s")
+                .properties(properties).run();
+        return context.getBean(Ledger.class);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        context.close();
+        database.close();
+        redis.close();
+        cache.close();
+    }
+
+    /** The caller waits for every trip but the script that caches the response. */
+    private long trips(Runnable request) {
+        List<String> statements = database.recordTrips();
+        List<String> commands = redis.recordTrips();
+        request.run();
+        return statements.size() + commands.stream().filter(command -> !command.contains("EVAL")).count();
+    }
+
+    private Set<String> cachedKeys() {
+        return cache.keys(name + "idempotent:record:*");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"postgres,native,lettuce", "postgres,application,lettuce", "mariadb,native,lettuce",
+        "mariadb,application,jedis"})
+    void aFreshRequestAddsThreeTripsAndADuplicateTakesOneOrTwo(String server, String connections, String client)
+            throws Exception {
+        Ledger ledger = start(server, "nebis.connections=" + connections, "spring.data.redis.client-type=" + client);
+        long own = Long.MAX_VALUE;
+        for (int i = 0; i < REQUESTS; i++) {
+            own = Math.min(own, trips(() -> ledger.unprotected(Shop.unique())));
+        }
+        long expected = own + 3;
+        // MySQL takes the statements of a claim one by one from JDBC.
+        boolean joinsStatements = connections.equals("native") || !Databases.url(server).startsWith("jdbc:mysql");
+        String known = Shop.unique();
+        ledger.book(known);
+        await().untilAsserted(() -> {
+            assertThat(trips(() -> ledger.book(known))).as("a duplicate").isOne();
+            assertThat(cachedKeys()).isNotEmpty();
+        });
+        await().untilAsserted(() -> {
+            cachedKeys().forEach(cache::del);
+            long forgotten = trips(() -> ledger.book(known));
+            long fresh = trips(() -> ledger.book(Shop.unique()));
+            assertThat(cachedKeys()).as("both requests have reached Redis").hasSize(2);
+            if (joinsStatements) {
+                assertThat(List.of(forgotten, fresh)).containsExactly(2L, expected);
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"native", "application"})
+    void aFreshRequestCommitsTwiceAndADuplicateNever(String connections) throws Exception {
+        Ledger ledger = start("postgres", "nebis.connections=" + connections, "nebis.idempotent.lock.driver=none");
+        JdbcTemplate observer = Databases.observer(Databases.url("postgres"));
+        String writers = "SELECT txid_snapshot_xmax(txid_current_snapshot())";
+        await().untilAsserted(() -> {
+            String entry = Shop.unique();
+            long before = observer.queryForObject(writers, Long.class);
+            ledger.book(entry);
+            assertThat(observer.queryForObject(writers, Long.class)).isEqualTo(before + 2);
+            ledger.book(entry);
+            assertThat(observer.queryForObject(writers, Long.class)).isEqualTo(before + 2);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"enabled=true,MGET", "lock.driver=redis,EVAL", "lock.cache-only=false,EVAL", "claim=inside,EVAL",
+        "profile=article,EVAL"})
+    void theLockIsKeptWhereItWasAskedFor(String setting, String command) throws Exception {
+        Ledger ledger = start("postgres", "nebis.idempotent." + setting);
+        List<String> commands = redis.recordTrips();
+        await().untilAsserted(() -> {
+            ledger.book(Shop.unique());
+            assertThat(cachedKeys()).isNotEmpty();
+        });
+        assertThat(commands.stream().anyMatch(one -> one.contains("MGET")) ? "MGET" : "EVAL").isEqualTo(command);
+    }
+}
