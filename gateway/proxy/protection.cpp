@@ -410,7 +410,8 @@ Task<bool> Protection::ask_engine() {
 
 void report_unrouted_key(const Client& client) {
     const Head& request = client.request;
-    if ((request.method == "POST" || request.method == "PATCH") && find_key_like_header(request))
+    const auto writes = {"POST", "PATCH", "PUT", "DELETE"};
+    if (std::find(writes.begin(), writes.end(), request.method) != writes.end() && find_key_like_header(request))
         warn_once(client, client.setup->reported_unrouted_key, "a request with an idempotency key matched no route",
                   "its retries run again; add a route for it, with `protect: false` if that is intended");
 }

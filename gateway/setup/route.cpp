@@ -106,6 +106,12 @@ bool asks_stripe_client_to_retry(const http::Reply& reply) {
     return header != nullptr && base::equal_ignoring_case(header->value, "true");
 }
 
+/// A handler may crash or redirect after it has acted. Any other failure is a refusal.
+bool may_follow_effect(const http::Reply& reply) {
+    if (reply.status == 302 || reply.status == 303) return true;
+    return reply.status >= 500 && http::certainty_of(reply) != Certainty::not_executed;
+}
+
 /// The service's own statement comes first. Single statuses override classes, whichever list they are in.
 std::function<Certainty(const http::Reply&)> read_statuses(const Section& section, const Route& route) {
     std::map<int, Certainty> listed;  // a class is listed as its digit
@@ -124,21 +130,22 @@ std::function<Certainty(const http::Reply&)> read_statuses(const Section& sectio
     // For dtm, 409 is a final failure whatever its headers are.
     const auto by_status = route.behaviours.releases_key_on_retry_after && !route.dtm ? http::certainty_with_retry_after
                                                                                       : http::certainty_of;
-    return
-        [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook, by_status](const http::Reply& reply) {
-            if (http::find_header(reply.headers, http::unfinished_header) != nullptr) return Certainty::not_executed;
-            if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
-            auto found = listed.find(reply.status);
-            if (found == listed.end()) found = listed.find(reply.status / 100);
-            if (found != listed.end()) return found->second;
-            if (webhook) return webhook_certainty(*webhook, reply);
-            if (stripe && asks_stripe_client_to_retry(reply))
-                return by_status({reply.status, {}, {{"Retry-After", "1"}}});
-            const Certainty certainty = by_status(reply);
-            if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
-            // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
-            return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
-        };
+    return [listed, dtm = route.dtm, stripe = route.stripe, webhook = route.webhook,
+            holds = route.behaviours.holds_failed_deliveries, by_status](const http::Reply& reply) {
+        if (const auto stated = http::stated_outcome(reply.headers)) return *stated;
+        if (reply.status >= 400 && http::find_header(reply.headers, http::unfinished_header) != nullptr)
+            return Certainty::not_executed;
+        auto found = listed.find(reply.status);
+        if (found == listed.end()) found = listed.find(reply.status / 100);
+        if (found != listed.end()) return found->second;
+        if (holds && (webhook || dtm) && may_follow_effect(reply)) return Certainty::unknown;
+        if (webhook) return webhook_certainty(*webhook, reply);
+        if (stripe && asks_stripe_client_to_retry(reply)) return by_status({reply.status, {}, {{"Retry-After", "1"}}});
+        const Certainty certainty = by_status(reply);
+        if (!dtm || certainty != Certainty::done || reply.status == 200 || reply.status == 409) return certainty;
+        // dtm repeats a call until it gets 200 or 409, so it must not get a replay of another status.
+        return reply.status >= 300 && reply.status < 500 ? Certainty::not_executed : Certainty::unknown;
+    };
 }
 
 std::shared_ptr<const http::Presentation> route_presentation(const Section& section, const Route& route) {

@@ -352,6 +352,18 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
      .before = "If `--confirm-free` has the number of all unmentioned records, they are freed with a warning.",
      .after = "The file must [list the successful payments](records.md#when-a-file-frees-a-record) too.",
      .to_override = "`--explained`"},
+    {.flag = NEBIS_FLAG(holds_failed_deliveries),
+     .subject = "Gateway: a webhook that gets 302, 303 or 5xx, and a dtm branch that gets 302 or 303",
+     .level = DefaultChange::Level::operation,
+     .before = "It runs again, except after 502 and 504.",
+     .after = "The outcome is unknown, except after 503 with `Retry-After`.",
+     .to_override = "`release-statuses`"},
+    {.flag = NEBIS_FLAG(holds_effects_outside_transaction),
+     .subject = "An effect that a rollback may not have undone",
+     .level = DefaultChange::Level::operation,
+     .before = "A retry can repeat it.",
+     .after = "[The key stays taken](#effects-outside-a-transaction).",
+     .to_override = "depends on the case"},
 });
 static_assert(changes_of_0_5.size() <= 8, "each row is a behaviour that must be tested both ways for good");
 

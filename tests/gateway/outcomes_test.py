@@ -30,6 +30,12 @@ class Outcomes(GatewayTest):
         for status in (409, 503):
             self.assertEqual(self.retry_after(status, {"Idempotency-Unfinished": "true"}), "ran", status)
 
+    def test_a_relayed_unfinished_header_does_not_free_a_final_response(self) -> None:
+        self.start()
+        relayed = {"Idempotency-Unfinished": "true"}
+        self.assertEqual(self.retry_after(200, relayed), "replayed")
+        self.assertEqual(self.retry_after(503, relayed | {"Idempotency-Outcome": "final"}), "replayed")
+
     def test_refusal_with_retry_after(self) -> None:
         for top, refusal in ((OLDEST, "replayed"), (NEW, "ran")):
             self.start(top=top)

@@ -25,6 +25,11 @@ class RouteChecks(GatewayTest):
         eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
         self.assertIn("no route is protected", self.gateway.log())
 
+    def test_an_unprotected_put_with_a_key_is_logged(self) -> None:
+        self.start(routes=UPLOADS, top=NEW)
+        self.post(method="PUT")
+        eventually(lambda: "with an idempotency key matched no route" in self.gateway.log(), "the warning")
+
     def test_a_first_route_says_that_other_paths_are_not_protected(self) -> None:
         events = {"events": {"paths": "/hooks", "webhook": {"provider": "stripe", "secret": "s"}}}
         for routes, text in (events, "only webhooks are protected"), ({"pay": route()}, "match no route are not"):

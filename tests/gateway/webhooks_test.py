@@ -28,6 +28,18 @@ class Webhooks(WebhookTest):
                 self.assert_fresh(self.deliver(f"{name}/second", self.signed(name, "e1")), 200)
         self.assertEqual(self.records(), dict.fromkeys(PROVIDERS, 8) | {"stripe": 31})
 
+    def test_failure_that_may_follow_an_effect_is_held(self) -> None:
+        self.start_providers(top={"defaults": "0.5"})
+        for status in (302, 303, 500, 503, 524):
+            self.answer(status)
+            delivery = self.signed("stripe", f"e{status}")
+            self.assert_fresh(self.deliver("stripe", delivery), status)
+            self.assert_problem(self.deliver("stripe", delivery), 409, "outcome-unknown")
+        for status, headers in ((404, {}), (503, {"Retry-After": "1"}), (500, {"Idempotency-Outcome": "not-executed"}),
+                                (200, {})):
+            self.answer(status, b"", headers)
+            self.assert_fresh(self.deliver("stripe", self.signed("stripe", "refused")), status)
+
     def test_wrong_signature_makes_no_record(self) -> None:
         self.start_providers(store="sqlite", top={"key_required": False})
         for name in PROVIDERS:

@@ -68,6 +68,8 @@ struct Behaviours {
     bool holds_doubtful_failures = false;
     bool refuses_calls_outside_steps = false;
     bool requires_known_payments = false;
+    bool holds_failed_deliveries = false;
+    bool holds_effects_outside_transaction = false;
 };
 
 using BehaviourFlag = bool Behaviours::*;

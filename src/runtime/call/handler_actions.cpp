@@ -4,6 +4,7 @@
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"
 #include "nebis/split.hpp"
+#include "payload/sealed_store.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/call/completion_state.hpp"
 
@@ -247,6 +248,8 @@ protocol::Event Call::atomic_ended(AtomicReport report) {
                 event.result = result_.set_exception(std::move(report.failure), runner_.started());
                 // Nothing was committed, even if a classifier reports success.
                 if (event.result == RecordStatus::success) event.result = RecordStatus::fail;
+                if (report.hold_mark.empty() && ctx_.settings().behaviours().holds_effects_outside_transaction)
+                    report.hold_mark = payload::without_seals(*ctx_.store().store()).hold_mark();
                 if ((left_transaction || ctx_.settings().behaviours().holds_unknown_after_rollback) &&
                     ctx_.rules().on_unknown != OnUnknown::retry)
                     hold_mark_ = report.hold_mark;

@@ -6,6 +6,7 @@
 #include "base/platform/program_name.hpp"
 #include "identify/upgrade.hpp"
 #include "runtime/engine/fleet_checks.hpp"
+#include "runtime/reporting/operation_note.hpp"
 
 #include <algorithm>
 #include <set>
@@ -35,6 +36,18 @@ Result<bool> can_answer(AdminClient& admin, const std::string& name, StoreMillis
         if (std::ranges::any_of(*records,
                                 [](const Record& one) { return !is_final(one.status) || one.expire_time > one.now; }))
             return true;
+    }
+    return false;
+}
+
+Result<bool> has_unknown_outcome(AdminClient& admin, const std::string& name) {
+    for (const RecordStatus status : {RecordStatus::unknown, RecordStatus::processing}) {
+        const RecordQuery oldest{.operation = name, .statuses = {status}, .oldest_first = true, .limit = 100};
+        const auto records =
+            admin.run([&](AdminSession& session, Deadline deadline) { return session.list(oldest, deadline); });
+        if (!records) return records.error();
+        for (const Record& record : *records)
+            if (status == RecordStatus::unknown || record.lease_expire_time <= record.now) return true;
     }
     return false;
 }
@@ -95,6 +108,7 @@ Result<void> EarlierRecords::check() {
     if (auto followed = follow_moves(); !followed) return followed;
     // Without notes, nothing tells a first start from a later one, and no change could be accepted.
     if (!has_notes_) return {};
+    if (auto checked = check_mode(); !checked) return checked;
 
     std::vector<Location> locations;
     add_other_places(locations);
@@ -356,6 +370,31 @@ Result<void> EarlierRecords::refuse_unless_accepted(const Location& location) {
                               "the records of '" + config::stored_name(location.operation, location.service) + "' in " +
                                   location.table.data_source + "/" + location.table.table +
                                   (location.unprefixed ? " without a key prefix" : "") + " no longer answer"};
+    return refuse_unless_accepted(change, location.remedy, refuses_hiding(settings, in_.reload));
+}
+
+/// `atomic` and `hooked` take an unfinished record for a rollback, which is wrong for one that `execute` has left.
+Result<void> EarlierRecords::check_mode() {
+    const config::OperationSettings& settings = in_.settings;
+    if (settings.mode != Mode::atomic && settings.mode != Mode::hooked) return {};
+    const std::string name = config::stored_name(settings);
+    const auto text = notes_.text(operation_topic, name);
+    if (!text) return check_unreadable_notes(text.error(), settings, in_.reload, warnings_);
+    const auto earlier = OperationNote::read({{}, name, *text}).info;
+    if (earlier.mode != "execute" || earlier.on_unknown == "retry") return {};
+    const auto held = has_unknown_outcome(*in_.first_table.admin, name);
+    if (!held) return held.error();
+    if (!*held) return {};
+    const HidingChange change{
+        base::to_hex(base::sha256("mode of " + name)),
+        "the unknown outcomes that '" + name + "' has left in mode `execute` count as rolled back"};
+    return refuse_unless_accepted(change, "settle them first with `nebis records settle`, or set `mode: execute`",
+                                  settings.behaviours().holds_effects_outside_transaction);
+}
+
+Result<void> EarlierRecords::refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep,
+                                                    bool refuses) {
+    const config::OperationSettings& settings = in_.settings;
     if (!settings.accept_key_rule.empty() && change.digest.starts_with(settings.accept_key_rule)) {
         (void)change.accept(notes_);
         return {};
@@ -367,8 +406,8 @@ Result<void> EarlierRecords::refuse_unless_accepted(const Location& location) {
     }
 
     const std::string problem = "with this configuration, " + change.description + ", so their retries would run again";
-    const std::string remedy = "to keep them, " + location.remedy;
-    if (!refuses_hiding(settings, in_.reload)) {
+    const std::string remedy = "to keep them, " + how_to_keep;
+    if (!refuses) {
         warnings_.push_back(problem + "; " + remedy);
         return {};
     }

@@ -64,6 +64,9 @@ private:
     bool is_own_table(const Location& location) const;
     Result<bool> has_live_records(const Location& location) const;
     Result<void> refuse_unless_accepted(const Location& location);
+    Result<void> check_mode();
+    /// Only warns unless `refuses` is set.
+    Result<void> refuse_unless_accepted(const HidingChange& change, const std::string& how_to_keep, bool refuses);
 
     const EngineContext& context_;
     const Backends& backends_;

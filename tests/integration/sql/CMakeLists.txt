@@ -5,7 +5,7 @@ nebis_test(sql_test
     LINK nebis_test_sql nebis_test_postgres nebis_test_mariadb nebis_faultproxy nebis_checker
     LABELS integration kill TIMEOUT 300)
 nebis_test_suites(sql_test SUITES SqlAltered LABELS integration TIMEOUT 300)
-nebis_test(sql_atomic_test SOURCES atomic_sql_test.cpp atomic_inside_sql_test.cpp
+nebis_test(sql_atomic_test SOURCES atomic_sql_test.cpp held_outcomes_sql_test.cpp atomic_inside_sql_test.cpp
            LINK nebis_test_sql nebis_store_mysql nebis_store_postgres nebis_faultproxy
            LABELS integration kill TIMEOUT 300 TOGETHER)
 nebis_test(sql_sealed_test SOURCES sealed_sql_test.cpp LINK nebis_test_sql Nebis::local

@@ -28,7 +28,8 @@ public enum Behaviour {
     ENFORCES_STEP_RULES(Defaults.V0_5),
     REQUIRES_FAILURE_EXPRESSION(Defaults.V0_5),
     HOLDS_DOUBTFUL_FAILURES(Defaults.V0_5),
-    REFUSES_CALLS_OUTSIDE_STEPS(Defaults.V0_5);
+    REFUSES_CALLS_OUTSIDE_STEPS(Defaults.V0_5),
+    HOLDS_EFFECTS_OUTSIDE_TRANSACTION(Defaults.V0_5);
 
     private final Defaults since;
 

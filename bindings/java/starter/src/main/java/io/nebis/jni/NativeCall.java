@@ -103,6 +103,17 @@ public final class NativeCall implements AutoCloseable {
         return statementFrom(() -> Native.prepare(handle(), result.pack()));
     }
 
+    /** {@link #prepare} in atomic mode, where it waits for no server. */
+    public Statement prepareAtomic(Result result) {
+        byte[] packed = locked(() -> Native.prepare(handle(), result.pack()));
+        return packed == null ? null : Statement.unpack(packed);
+    }
+
+    /** Ends an atomic call whose transaction has committed its record. That waits for no server. */
+    public void committedAtomic() {
+        runLocked(() -> Native.endTransaction(handle(), Ending.COMMITTED.ordinal(), null));
+    }
+
     /** Says that the effects of an atomic call commit without its record. Then end the call with {@link #finish}. */
     public void leaveTransaction() {
         runBlocking(() -> Native.leaveTransaction(handle()));

@@ -58,8 +58,11 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
 
     private static EffectsContract guessed(IdempotentMethod method, OperationPolicy policy, Collaborators shared,
             DoubtResolver resolver) {
+        // Nobody has said that its effects are rows, so a failure without a write proves nothing.
+        boolean needsDeclaration = policy.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)
+                && "execute".equals(method.mode());
         // These settings say that the method has effects which Nebis cannot see.
-        boolean onlyRows = policy.has(Behaviour.RETRIES_UNCOMMITTED_FAILURES)
+        boolean onlyRows = policy.has(Behaviour.RETRIES_UNCOMMITTED_FAILURES) && !needsDeclaration
                 && !"execute".equalsIgnoreCase(policy.requested("mode")) && policy.requested("unlisted") == null
                 && !"ask".equals(method.operation().setting("on-unknown"));
         return new EffectsContract(DeclaredEffects.UNDECLARED, new GuessedRules(method.operation(), onlyRows),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.effects.DeclaredEffects;
@@ -44,6 +45,11 @@ public interface IdempotentMethod {
 
     /** Returns the effective mode, such as "atomic"; null during {@link TransactionStrategy#plan}. */
     String mode();
+
+    /** Returns whether the method's {@code defaults} switch this on. */
+    default boolean has(Behaviour behaviour) {
+        return false;
+    }
 
     /** Returns whether the method is a step, whose value is stored even if it wrote nothing. */
     default boolean isStep() {

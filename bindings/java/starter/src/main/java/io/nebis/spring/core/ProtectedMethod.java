@@ -257,7 +257,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         return advice;
     }
 
-    boolean has(Behaviour behaviour) {
+    @Override
+    public boolean has(Behaviour behaviour) {
         return policy.has(behaviour);
     }
 

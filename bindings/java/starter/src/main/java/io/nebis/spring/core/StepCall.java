@@ -87,7 +87,8 @@ final class StepCall {
         matchesRecord = recorded == null || replaysAs(recorded, failure);
         if (failure != null) {
             caller.calledSteps().failed(failure, id, answer.rejected());
-        } else if (writes == Writes.NONE && method.effects() == DeclaredEffects.DATABASE) {
+        } else if (writes == Writes.NONE && method.effects() == DeclaredEffects.DATABASE
+                && !method.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
             report(StepReport.WROTE_NOTHING);
         }
     }

@@ -22,6 +22,7 @@ public final class Effects implements WriteWatch {
     private volatile Object exemption;
     private volatile Effects outer;
     private volatile boolean ignoring;
+    private volatile Runnable commitListener;
     private int openWrites;
     private boolean openWritesRollBack;
     private boolean inCallersTransaction;
@@ -65,9 +66,23 @@ public final class Effects implements WriteWatch {
             }
         }
 
+        /** Tells the attempts for which these statements are an effect that they commit. */
+        void announceCommit() {
+            for (int i = 0; certain && i < (isExempt() ? firstExempt : attempts.size()); i++) {
+                Runnable listener = attempts.get(i).commitListener;
+                if (listener != null) {
+                    listener.run();
+                }
+            }
+        }
+
+        private boolean isExempt() {
+            return exemption != null && attempts.get(firstExempt).exemption == exemption;
+        }
+
         /** Call it once. {@link Writes#NONE} stands for a rollback. */
         void end(Writes how) {
-            endedExempt = exemption != null && attempts.get(firstExempt).exemption == exemption;
+            endedExempt = isExempt();
             ending = how;
             for (int i = 0; certain && i < attempts.size(); i++) {
                 attempts.get(i).ended(endingFor(i));
@@ -96,6 +111,14 @@ public final class Effects implements WriteWatch {
         outer = CURRENT.get();
         openWritesRollBack = false;
         CURRENT.set(this);
+    }
+
+    /**
+     * Calls the listener before a JDBC transaction commits a write of this attempt, and after a write in auto-commit.
+     * Its exception prevents the commit of a transaction. Null removes it.
+     */
+    public void onCommit(Runnable listener) {
+        commitListener = listener;
     }
 
     /** Open writes still report how they end. */

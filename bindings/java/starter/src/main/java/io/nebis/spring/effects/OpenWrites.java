@@ -43,6 +43,10 @@ final class OpenWrites {
         endFrom(Math.min(savepoints.getOrDefault(savepoint, writes.size()), writes.size()), Writes.NONE);
     }
 
+    void announceCommit() {
+        writes.forEach(Effects.Write::announceCommit);
+    }
+
     void end(Writes ending) {
         savepoints.clear();
         endFrom(0, ending);

@@ -107,6 +107,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
 
     /** A commit that fails may have been applied, unless the server has refused it. */
     private Object commit(Method method, Object[] arguments) throws Throwable {
+        open.announceCommit();
         Writes ending = Writes.IN_DOUBT;
         try {
             Object result = AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
@@ -194,6 +195,9 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         Effects.Write write = autoCommit ? effects.wrote(doubt == null) : open.add(effects, doubt == null);
         if (autoCommit) {
             write.end(ending);
+            if (ending != Writes.NONE) {
+                write.announceCommit();
+            }
         }
         if (doubt != null) {
             write.add(doubt);

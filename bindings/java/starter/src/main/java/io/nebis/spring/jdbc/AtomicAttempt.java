@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
 import io.nebis.jni.NativeCall;
@@ -36,6 +37,8 @@ final class AtomicAttempt {
     private final boolean declared;
     /** Set once the effects are known to commit without the record, as in another database of a routing source. */
     private ExecuteAttempt separate;
+    /** Another transaction of the method has committed a write, so the record has left the method's own. */
+    private boolean committedElsewhere;
     private boolean prepared;
     /** Set once the finish statement has changed the record. */
     private TransactionWatch watch;
@@ -148,7 +151,7 @@ final class AtomicAttempt {
     private Object runAndFinish(MethodInvocation invocation, TransactionStatus status) throws Throwable {
         Object value;
         try {
-            value = invocation.proceed();
+            value = proceed(invocation);
         } catch (Throwable failure) {
             if (attribute.rollbackOn(failure)) {
                 // A transaction manager can be set to ignore the failure of a method that joined a transaction.
@@ -163,6 +166,28 @@ final class AtomicAttempt {
             return result.certainty() == Certainty.UNKNOWN ? execution.success(value) : result;
         });
         return value;
+    }
+
+    /** A retry after a rollback or a crash must not repeat what another transaction of the method has committed. */
+    private Object proceed(MethodInvocation invocation) throws Throwable {
+        if (!declared || claim != null || !execution.method().has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
+            return invocation.proceed();
+        }
+        Effects effects = execution.effects().orElseThrow();
+        effects.onCommit(() -> {
+            if (!committedElsewhere && !"retry".equals(execution.method().requestedSetting("on-unknown"))) {
+                execution.call().leaveTransaction();
+                committedElsewhere = true;
+            }
+        });
+        try {
+            return invocation.proceed();
+        } finally {
+            effects.onCommit(null);
+            if (committedElsewhere) {
+                finishSeparately();
+            }
+        }
     }
 
     private TransactionStatus checkTransaction() {
@@ -224,6 +249,9 @@ final class AtomicAttempt {
     /** It asks for the connection only after the method, because a lazy one is routed by its first statement. */
     private boolean keepsRecordInTransaction(BooleanSupplier maySucceed) {
         DeferredWrites.flush();
+        if (separate != null) {
+            return false;
+        }
         if (!execution.method().isStep() && !maySucceed.getAsBoolean() && resolvedWrites() == Writes.NONE) {
             return false;
         }
@@ -271,7 +299,7 @@ final class AtomicAttempt {
     private void writeRecord(Result result) {
         prepared = true;
         try {
-            Statement statement = execution.call().prepare(result);
+            Statement statement = execution.call().prepareAtomic(result);
             fencedOff = statement != null && !runFinish(statement);
         } catch (NativeException refused) {
             finishFailure = new NotExecutedException(describe("was rolled back: " + refused.getMessage()), refused);
@@ -342,7 +370,11 @@ final class AtomicAttempt {
     }
 
     private void endAfterStatement(Ending ending) {
-        execution.call().endTransaction(ending, ending == Ending.COMMITTED ? null : rolledBack());
+        if (ending == Ending.COMMITTED) {
+            execution.call().committedAtomic();
+        } else {
+            execution.call().endTransaction(ending, rolledBack());
+        }
     }
 
     private static Result rolledBack() {

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "atomic_bench.hpp"
+#include "nebis/nebis.hpp"
+
+// `atomic` takes an unfinished record for a rollback. These are the records for which that would be wrong.
+namespace nebis::test {
+namespace {
+
+class HeldOutcomes : public testing::TestWithParam<std::string> {
+protected:
+    Engine engine(const std::string& defaults) const {
+        Engine::Parts parts;
+        parts.store = std::shared_ptr<Store>(bench_, &bench_->table().store());
+        parts.options.sets = {"defaults=" + defaults, "budget-millis=20s", "lock-expire-millis=60s",
+                              "service=" + bench_->table().name()};
+        parts.options.use_environment = false;
+        return Engine::make(std::move(parts)).value();
+    }
+
+    static Policy policy(Mode mode) {
+        Policy made{.operation = "pay", .key = header("Key")};
+        made.mode = mode;
+        return made;
+    }
+
+    static Request request(const std::string& key) {
+        Request made;
+        made.headers = {{"Key", key}};
+        return made;
+    }
+
+    const SqlBench& bench() const { return *bench_; }
+
+private:
+    std::shared_ptr<SqlBench> bench_ = std::make_shared<SqlBench>(SqlServer::shared(GetParam()));
+};
+
+TEST_P(HeldOutcomes, a_handler_that_reports_an_unknown_outcome_does_not_run_again) {
+    for (const std::string defaults : {"0.4", "0.5"}) {
+        const Engine instance = engine(defaults);
+        const Operation pay = instance.operation(policy(Mode::atomic)).value();
+        int runs = 0;
+        const Handler times_out =
+            Handler::atomic(bench().database().runner, [&](const Request&, void*, Execution&) -> Response {
+                ++runs;
+                throw OutcomeUnknown("the bank did not answer");
+            });
+        for (int i = 0; i < 2; ++i) instance.run(pay, request(defaults), times_out);
+        EXPECT_EQ(runs, defaults == "0.5" ? 1 : 2);
+    }
+}
+
+TEST_P(HeldOutcomes, an_operation_becomes_atomic_only_after_its_unknown_outcomes_are_settled) {
+    const Engine earlier = engine("0.5");
+    const Operation pay = earlier.operation(policy(Mode::execute)).value();
+    earlier.run(pay, request("k"),
+                Handler([](const Request&, Execution&) -> Response { throw OutcomeUnknown("lost"); }));
+    ASSERT_TRUE(eventually([&] {
+        return SqlServer::shared(GetParam())
+                   .session()
+                   ->run("SELECT count(*) FROM idempotent_note WHERE topic = 'operation' AND name LIKE '%pay@" +
+                         bench().table().name() + "'") == "1";
+    }));
+    const auto refused = engine("0.5").operation(policy(Mode::atomic));
+    ASSERT_FALSE(refused);
+    EXPECT_EQ(refused.error().code(), "records-hidden");
+    ASSERT_TRUE(earlier.purge(pay, request("k"), "the bank has no such payment").value());
+    EXPECT_TRUE(engine("0.5").operation(policy(Mode::atomic)));
+}
+
+/// Commits, and reports a lost reply after `meanwhile`.
+class LosesReply final : public TransactionRunner {
+public:
+    LosesReply(TransactionRunner& real, std::function<void()> meanwhile)
+        : real_(real), meanwhile_(std::move(meanwhile)) {}
+
+    AtomicReport run(const AtomicClaim& claim, Execution& execution, const Body& body, Deadline deadline) override {
+        AtomicReport report = real_.run(claim, execution, body, deadline);
+        meanwhile_();
+        report.kind = AtomicReport::Kind::ambiguous;
+        return report;
+    }
+    bool serves(const Store& store) const noexcept override { return real_.serves(store); }
+
+private:
+    TransactionRunner& real_;
+    std::function<void()> meanwhile_;
+};
+
+TEST_P(HeldOutcomes, a_commit_without_a_reply_stays_in_doubt_if_its_key_was_purged_and_used_again) {
+    const Engine first = engine("0.5"), second = engine("0.5");
+    const auto body = [](const Request&, void*, Execution&) { return Response{201, {}, "paid", false}; };
+    const auto runner = std::make_shared<LosesReply>(bench().runner(), [&] {
+        const Operation pay = second.operation(policy(Mode::atomic)).value();
+        EXPECT_TRUE(second.purge(pay, request("k"), "a test").value());
+        EXPECT_EQ(second.run(pay, request("k"), Handler::atomic(bench().database().runner, body)).outcome,
+                  Outcome::fresh);
+    });
+    const Answer answer =
+        first.run(first.operation(policy(Mode::atomic)).value(), request("k"), Handler::atomic(runner, body));
+    EXPECT_EQ(answer.outcome, Outcome::unavailable);
+    EXPECT_EQ(answer.error.value().kind(), ErrorKind::maybe_applied);
+}
+
+INSTANTIATE_TEST_SUITE_P(On, HeldOutcomes, testing::Values("postgres", "mariadb"));
+
+}  // namespace
+}  // namespace nebis::test
