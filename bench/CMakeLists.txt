@@ -25,9 +25,10 @@ nebis_program(nebis-bench-engines
             engines/interceptor.cpp engines/links.cpp engines/mariadb_by_hand.cpp engines/mariadb_floor.cpp
             engines/postgres_by_hand.cpp engines/postgres_floor.cpp engines/redis_dies.cpp engines/redis_duplicates.cpp
             engines/redis_floor.cpp engines/redis_store.cpp engines/redis_store_floor.cpp engines/rival.cpp
-            engines/opensearch_store.cpp engines/repeats.cpp engines/steps.cpp ../tests/support/servers.cpp
+            engines/opensearch_store.cpp engines/repeats.cpp engines/request_cost.cpp engines/steps.cpp
+            ../tests/support/servers.cpp
     LINK nebis_bench_harness Nebis::core Nebis::mysql Nebis::postgres Nebis::redis Nebis::redis_store PostgreSQL::PostgreSQL
-         Nebis::elasticsearch mariadb hiredis OpenSSL::Crypto)
+         Nebis::elasticsearch Nebis::sqlite mariadb hiredis OpenSSL::Crypto)
 nebis_compile_alone(engines/mariadb_floor.cpp engines/postgres_floor.cpp engines/redis_duplicates.cpp engines/redis_floor.cpp
                     engines/redis_store_floor.cpp engines/opensearch_store.cpp)
 target_include_directories(nebis-bench-engines PRIVATE "${Nebis_SOURCE_DIR}/drivers/stores" "${Nebis_SOURCE_DIR}/drivers/common"

@@ -122,12 +122,12 @@ void claims(Context& context) {
             {"claim: before", "req/s", [&] { return before.rate(total); }},
         },
         rounds);
-    context.at_least("claim-inside-to-before", ratio(figures[2], figures[3]), {.bound = 1.52, .aim = 1.6});
+    context.at_least("claim-inside-to-before", ratio(figures[2], figures[3]), {.guarded = true, .aim = 1.6});
     // Adding the record's row makes SQLite flush five pages instead of one, in any design. So the bound compares with
     // the transaction that has that row.
     context.figure({"claim: inside, to the business alone", "x", ratios(figures[2], figures[0])});
     context.figure({"  of which bare SQLite could reach", "x", ratios(figures[1], figures[0])});
-    context.at_least("claim-inside-to-bare-record", ratio(figures[2], figures[1]), {.bound = 0.66, .aim = 0.80});
+    context.at_least("claim-inside-to-bare-record", ratio(figures[2], figures[1]), {.guarded = true, .aim = 0.80});
 }
 
 }  // namespace nebis::bench

@@ -59,7 +59,7 @@ void compile_time(Context& context) {
         },
         15);
     context.report_median("compile-seconds", figures[1]);
-    context.at_most("compile-to-standard-headers", ratio(figures[1], figures[0]), {.bound = 1.50, .aim = 1.10});
+    context.at_most("compile-to-standard-headers", ratio(figures[1], figures[0]), {.guarded = true, .aim = 1.10});
 }
 
 }  // namespace nebis::bench

@@ -45,19 +45,11 @@ constexpr std::uint64_t distance(std::size_t rows) { return (std::uint64_t{1} <<
 /// A table with so many rows, whose retention has ended if `over`.
 using Fill = std::function<std::unique_ptr<Filled>(std::size_t rows, bool over)>;
 
-/// How much longer begins may take in the largest table than in the smallest.
-struct GrowthBounds {
-    double one = 0;
-    double batch = 0;
-};
-
 /// Times begins, alone and in batches, in tables of these sizes.
-void begins_that_grow(Context& context, const std::string& bound, const std::vector<std::size_t>& sizes,
-                      const Fill& fill, GrowthBounds bounds);
+void begins_that_grow(Context& context, const std::string& name, const std::vector<std::size_t>& sizes,
+                      const Fill& fill, Limits limits = {.guarded = true, .aim = 1.5});
 
-/// Times begins while clean-up deletes expired records, in the steps and with the pauses of the schedule. Their p99 may
-/// be at most `limit` times the p99 without clean-up.
-void begins_beside_clean_up(Context& context, const std::string& bound, std::size_t rows, const Fill& fill,
-                            double limit);
+/// Times begins while clean-up deletes expired records, in the steps and with the pauses of the schedule.
+void begins_beside_clean_up(Context& context, const std::string& name, std::size_t rows, const Fill& fill);
 
 }  // namespace nebis::bench

@@ -37,8 +37,8 @@ std::unique_ptr<Filled> filled(const Context& context, const Fill& fill, std::si
 
 }  // namespace
 
-void begins_that_grow(Context& context, const std::string& bound, const std::vector<std::size_t>& sizes,
-                      const Fill& fill, GrowthBounds bounds) {
+void begins_that_grow(Context& context, const std::string& name, const std::vector<std::size_t>& sizes,
+                      const Fill& fill, Limits limits) {
     std::vector<std::unique_ptr<Filled>> tables;
     for (const std::size_t rows : sizes) tables.push_back(filled(context, fill, rows, false));
     std::vector<Contestant> contestants;
@@ -50,12 +50,11 @@ void begins_that_grow(Context& context, const std::string& bound, const std::vec
     }
     const auto figures = context.interleave(contestants);
     const std::size_t last = 2 * (sizes.size() - 1);
-    context.at_most(bound, ratio(figures[last], figures[0]), {.bound = bounds.one, .aim = 1.5});
-    context.at_most(bound + "-batches", ratio(figures[last + 1], figures[1]), {.bound = bounds.batch, .aim = 1.5});
+    context.at_most(name, ratio(figures[last], figures[0]), limits);
+    context.at_most(name + "-batches", ratio(figures[last + 1], figures[1]), limits);
 }
 
-void begins_beside_clean_up(Context& context, const std::string& bound, std::size_t rows, const Fill& fill,
-                            double limit) {
+void begins_beside_clean_up(Context& context, const std::string& name, std::size_t rows, const Fill& fill) {
     const auto table = filled(context, fill, rows, true);
     const std::size_t times = context.count(5'000);
     const auto p99 = [&] { return quantile_of(*table, 0.99, 1, times); };
@@ -94,8 +93,8 @@ void begins_beside_clean_up(Context& context, const std::string& bound, std::siz
     });
     const Figure deleted{"cleaned meanwhile", "rows/s", cleaned};
     context.figure(deleted);
-    context.report_median(bound + "-deleted", deleted);
-    context.at_most(bound, ratio(figures[1], figures[0]), {.bound = limit, .aim = 2});
+    context.report_median(name + "-deleted", deleted);
+    context.at_most(name, ratio(figures[1], figures[0]), {.guarded = true, .aim = 2});
 }
 
 }  // namespace nebis::bench

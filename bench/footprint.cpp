@@ -176,8 +176,8 @@ void footprint(Context& context) {
         {"a waiting duplicate, beyond its payload", "bytes", [&] { return waiting_duplicates(context); }},
         {"an attempt in flight, beyond its payload", "bytes", [&] { return attempts_in_flight(context); }},
     });
-    context.at_most("bytes-per-waiting-duplicate", figures[0].median(), {.bound = 3810, .aim = 4096});
-    context.at_most("bytes-per-attempt", figures[1].median(), {.bound = 4670, .aim = 4096});
+    context.at_most("bytes-per-waiting-duplicate", figures[0].median(), {.count = 3810, .aim = 4096});
+    context.at_most("bytes-per-attempt", figures[1].median(), {.count = 4670, .aim = 4096});
 }
 
 }  // namespace nebis::bench

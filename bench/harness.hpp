@@ -45,7 +45,8 @@ struct Figure {
 };
 
 struct Limits {
-    std::optional<double> bound = {};  ///< guards against regressions: missing it fails the run
+    std::optional<double> count = {};  ///< a fixed bound, only for counts such as commits or bytes
+    bool guarded = false;              ///< bench/run fails if the figure is worse than in the previous release
     double aim = 0;                    ///< the target: it is printed and never fails the run
 };
 
@@ -56,7 +57,7 @@ struct Bound {
     Limits limits;
     Sense sense = Sense::at_least;
     bool reaches(double limit) const { return sense == Sense::at_least ? value >= limit : value <= limit; }
-    bool ok() const { return !limits.bound || reaches(*limits.bound); }
+    bool ok() const { return !limits.count || reaches(*limits.count); }
 };
 
 /// An absolute rate or time. It depends on the machine, so it has no bound.

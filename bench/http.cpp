@@ -103,7 +103,7 @@ void http_replay(Context& context) {
         {"order service, replaying 1000 orders", "req/s", [&] { return load.rate(port); }},
     });
     service.child.stop(std::chrono::seconds(10));
-    context.at_least("http-replay", ratio(figures[1], figures[0]), {.bound = 0.72, .aim = 0.80});
+    context.at_least("http-replay", ratio(figures[1], figures[0]), {.guarded = true, .aim = 0.80});
 }
 
 }  // namespace nebis::bench

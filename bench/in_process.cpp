@@ -215,7 +215,7 @@ void memory_fresh(Context& context) {
         rounds);
     context.figure({"ours to that by hand", "x", ratios(figures[4], figures[2])});
     context.report_median("memory-fresh", figures[4]);
-    context.at_least("memory-fresh-to-by-hand", ratio(figures[4], figures[2]), {.bound = 0.48, .aim = 0.50});
+    context.at_least("memory-fresh-to-by-hand", ratio(figures[4], figures[2]), {.guarded = true, .aim = 0.50});
 }
 
 void duplicates(Context& context) {

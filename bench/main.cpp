@@ -37,8 +37,8 @@ void print(const Case& what, const Context& found) {
 
 void print(const Bound& bound) {
     const char* name = bound.name.c_str();
-    if (bound.limits.bound)
-        std::printf("bound %s %.4g %.4g %s\n", name, bound.value, *bound.limits.bound, bound.ok() ? "ok" : "miss");
+    if (bound.limits.count)
+        std::printf("bound %s %.4g %.4g %s\n", name, bound.value, *bound.limits.count, bound.ok() ? "ok" : "miss");
     std::printf("aim %s %.4g %.4g %s\n", name, bound.value, bound.limits.aim,
                 bound.reaches(bound.limits.aim) ? "met" : "open");
 }
@@ -63,7 +63,8 @@ json::object as_json(const Case& what, const Context& found, double seconds) {
     for (const auto& bound : found.bounds())
         bounds.push_back(json::object{{"name", bound.name},
                                       {"value", bound.value},
-                                      {"limit", bound.limits.bound ? json::value(*bound.limits.bound) : json::value()},
+                                      {"limit", bound.limits.count ? json::value(*bound.limits.count) : json::value()},
+                                      {"guarded", bound.limits.guarded},
                                       {"aim", bound.limits.aim},
                                       {"sense", bound.sense == Bound::Sense::at_least ? "at least" : "at most"},
                                       {"ok", bound.ok()}});

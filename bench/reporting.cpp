@@ -71,7 +71,7 @@ void reporting(Context& context) {
         context.interleave({{"duplicates with analysis", "req/s", [&] { return counted.per_second(total); }},
                             {"duplicates without", "req/s", [&] { return uncounted.per_second(total); }}},
                            61);
-    context.at_least("analysis-duplicates", ratio(memory[0], memory[1]), {.bound = 0.9, .aim = 0.95});
+    context.at_least("analysis-duplicates", ratio(memory[0], memory[1]), {.guarded = true, .aim = 0.95});
 
     const auto disk = context.interleave(
         {{"SQLite with analysis and search", "req/s", [&] { return sqlite_per_second(context, ""); }},
@@ -79,9 +79,9 @@ void reporting(Context& context) {
          {"without search", "req/s", [&] { return sqlite_per_second(context, without_search); }},
          {"with business fields", "req/s", [&] { return sqlite_per_second(context, with_fields); }}},
         9);
-    context.at_least("analysis-sqlite", ratio(disk[0], disk[1]), {.bound = 0.85, .aim = 0.95});
-    context.at_least("search-sqlite", ratio(disk[0], disk[2]), {.bound = 0.8, .aim = 0.95});
-    context.at_least("fields-sqlite", ratio(disk[3], disk[0]), {.bound = 0.9, .aim = 0.95});
+    context.at_least("analysis-sqlite", ratio(disk[0], disk[1]), {.guarded = true, .aim = 0.95});
+    context.at_least("search-sqlite", ratio(disk[0], disk[2]), {.guarded = true, .aim = 0.95});
+    context.at_least("fields-sqlite", ratio(disk[3], disk[0]), {.guarded = true, .aim = 0.95});
 }
 
 }  // namespace nebis::bench

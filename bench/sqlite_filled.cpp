@@ -60,11 +60,11 @@ Fill in_files(const Context& context) {
 void growth(Context& context) {
     const std::vector<std::size_t> sizes = context.quick() ? std::vector<std::size_t>{10'000, 100'000, 1'000'000}
                                                            : std::vector<std::size_t>{10'000, 1'000'000, 10'000'000};
-    begins_that_grow(context, "begin-growth", sizes, in_files(context), {.one = 1.22, .batch = 1.34});
+    begins_that_grow(context, "begin-growth", sizes, in_files(context));
 }
 
 void clean_up(Context& context) {
-    begins_beside_clean_up(context, "begin-during-clean-up", context.count(1'000'000), in_files(context), 2.16);
+    begins_beside_clean_up(context, "begin-during-clean-up", context.count(1'000'000), in_files(context));
 }
 
 }  // namespace nebis::bench

@@ -142,13 +142,13 @@ void sqlite_fresh(Context& context) {
         context.figure({"ours to that by hand", "x", ratios(figures[1], figures[2])});
     };
     against_floor(
-        "sqlite-fresh-callbacks", {.bound = 0.62, .aim = 0.85}, "64 in flight from callbacks",
+        "sqlite-fresh-callbacks", {.guarded = true, .aim = 0.85}, "64 in flight from callbacks",
         [&](const SqliteOurs& ours, std::vector<Keys>& keys) {
             return callback_rate(ours.engine, ours.operation, keys, total);
         },
         [&](SqliteFloor& floor, std::vector<Keys>& keys) { return bare_callback_rate(floor, keys, total); });
     against_floor(
-        "sqlite-fresh-threads", {.bound = 0.52, .aim = 0.65}, "64 in flight from 64 threads",
+        "sqlite-fresh-threads", {.guarded = true, .aim = 0.65}, "64 in flight from 64 threads",
         [&](const SqliteOurs& ours, std::vector<Keys>& keys) {
             return thread_rate(ours.engine, ours.operation, keys, total);
         },
@@ -186,7 +186,7 @@ void sqlite_lone(Context& context) {
              });
          }},
     });
-    context.at_most("sqlite-lone-p50", ratio(figures[1], figures[0]), {.bound = 1.25, .aim = 1.15});
+    context.at_most("sqlite-lone-p50", ratio(figures[1], figures[0]), {.guarded = true, .aim = 1.15});
 }
 
 }  // namespace nebis::bench

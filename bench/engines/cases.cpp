@@ -5,6 +5,8 @@ namespace nebis::bench {
 
 std::span<const Case> cases() {
     static constexpr Case all[] = {
+        {"request-cost", "time, rate, commits and bytes of a request, on Redis and PostgreSQL and on SQLite",
+         request_cost},
         {"redis-postgres-fresh", "fresh requests, Redis and PostgreSQL with durable commits, 64 in flight",
          redis_postgres_fresh},
         {"redis-mariadb-fresh", "the same with MariaDB", redis_mariadb_fresh},
@@ -24,6 +26,7 @@ std::span<const Case> cases() {
         {"postgres-steps", "three steps beside three separate protected calls, one caller", postgres_steps},
         {"postgres-clean-up", "begins while 5 million expired rows are cleaned from PostgreSQL", postgres_clean_up},
         {"mariadb-clean-up", "the same with MariaDB", mariadb_clean_up},
+        {"postgres-growth-small", "begins with 10,000 and 5 million rows in PostgreSQL", postgres_growth_small},
         {"postgres-growth", "begins with 1 million and 20 million rows in PostgreSQL", postgres_growth},
         {"mariadb-growth", "the same with MariaDB", mariadb_growth},
     };

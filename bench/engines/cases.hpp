@@ -6,6 +6,7 @@
 /// One function a case; `cases.cpp` lists them.
 namespace nebis::bench {
 
+void request_cost(Context& context);
 void redis_postgres_fresh(Context& context);
 void redis_mariadb_fresh(Context& context);
 void redis_postgres_lone(Context& context);
@@ -22,6 +23,7 @@ void postgres_steps(Context& context);
 void postgres_clean_up(Context& context);
 void mariadb_clean_up(Context& context);
 void postgres_growth(Context& context);
+void postgres_growth_small(Context& context);
 void mariadb_growth(Context& context);
 
 }  // namespace nebis::bench

@@ -154,13 +154,7 @@ private:
     std::vector<Keys> keys_;
 };
 
-/// The least throughput of `claim: inside`, as a share of two floors.
-struct InsideBounds {
-    double to_statements = 0;
-    double to_business = 0;
-};
-
-void claims_on(Context& context, InsideBounds bounds, const Database& database) {
+void claims_on(Context& context, const Database& database) {
     const std::size_t total = context.count(6'400);
     database.link()->run(database.table);
     Business business(database, Beside::nothing), recorded(database, Beside::row), least(database, Beside::protocol);
@@ -173,11 +167,11 @@ void claims_on(Context& context, InsideBounds bounds, const Database& database) 
         {database.name + ": the protocol's bare statements", "tx/s", [&] { return least.rate(total); }},
     });
     context.at_least(database.name + "-claim-inside-to-before", ratio(figures[2], figures[3]),
-                     {.bound = 1.05, .aim = 1.5});
+                     {.guarded = true, .aim = 1.5});
     context.at_least(database.name + "-claim-inside-to-business", ratio(figures[2], figures[0]),
-                     {.bound = bounds.to_business, .aim = 0.60});
+                     {.guarded = true, .aim = 0.60});
     context.at_least(database.name + "-claim-inside-to-statements", ratio(figures[2], figures[4]),
-                     {.bound = bounds.to_statements, .aim = 0.70});
+                     {.guarded = true, .aim = 0.70});
     context.figure(
         {database.name + ": the bare record row, to the business alone", "x", ratios(figures[1], figures[0])});
     context.figure(
@@ -191,7 +185,7 @@ void postgres_claims(Context& context) {
     auto options = postgres_options();
     options.create_schema = true;
     claims_on(
-        context, {.to_statements = 0.50, .to_business = 0.26},
+        context,
         {"postgres", "CREATE TABLE orders (id bigserial PRIMARY KEY, customer bigint, amount text, note text)", "'\\x",
          [](const std::string& name, std::string sql) {
              return "PREPARE " + name + " AS " + sql.replace(sql.find('?'), 1, "$1");
@@ -206,7 +200,7 @@ void mariadb_claims(Context& context) {
     auto options = mariadb_options();
     options.create_schema = true;
     claims_on(
-        context, {.to_statements = 0.35, .to_business = 0.16},
+        context,
         {"mariadb",
          "CREATE TABLE orders (id BIGINT AUTO_INCREMENT PRIMARY KEY, customer BIGINT, amount TEXT, note "
          "TEXT)",

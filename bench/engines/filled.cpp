@@ -86,19 +86,22 @@ std::unique_ptr<Filled> in_mariadb(std::size_t rows, bool over) {
     return std::make_unique<Filled>(std::move(store), rows);
 }
 
-void growth_of(Context& context, const std::string& name, const Fill& fill, GrowthBounds bounds) {
-    begins_that_grow(context, name + "-begin-growth", {context.count(1'000'000), context.count(20'000'000)}, fill,
-                     bounds);
+void growth_of(Context& context, const std::string& name, const Fill& fill) {
+    begins_that_grow(context, name + "-begin-growth", {context.count(1'000'000), context.count(20'000'000)}, fill);
 }
-void clean_up_of(Context& context, const std::string& name, const Fill& fill, double bound) {
-    begins_beside_clean_up(context, name + "-begin-during-clean-up", context.count(5'000'000), fill, bound);
+void clean_up_of(Context& context, const std::string& name, const Fill& fill) {
+    begins_beside_clean_up(context, name + "-begin-during-clean-up", context.count(5'000'000), fill);
 }
 
 }  // namespace
 
-void postgres_growth(Context& context) { growth_of(context, "postgres", in_postgres, {.one = 1.35, .batch = 3.2}); }
-void mariadb_growth(Context& context) { growth_of(context, "mariadb", in_mariadb, {.one = 1.31, .batch = 3.2}); }
-void postgres_clean_up(Context& context) { clean_up_of(context, "postgres", in_postgres, 1.2); }
-void mariadb_clean_up(Context& context) { clean_up_of(context, "mariadb", in_mariadb, 1.77); }
+void postgres_growth(Context& context) { growth_of(context, "postgres", in_postgres); }
+void postgres_growth_small(Context& context) {
+    begins_that_grow(context, "postgres-begin-growth-small", {context.count(10'000), context.count(5'000'000)},
+                     in_postgres, {.aim = 1.5});
+}
+void mariadb_growth(Context& context) { growth_of(context, "mariadb", in_mariadb); }
+void postgres_clean_up(Context& context) { clean_up_of(context, "postgres", in_postgres); }
+void mariadb_clean_up(Context& context) { clean_up_of(context, "mariadb", in_mariadb); }
 
 }  // namespace nebis::bench

@@ -127,11 +127,11 @@ void fresh(Context& context, const Behind& behind, const Wanted& wanted) {
 
 void redis_postgres_fresh(Context& context) {
     fresh(context, on_postgres,
-          {.callbacks = {.bound = 0.73, .aim = 0.85}, .threads = {.bound = 0.59, .aim = 0.70}, .to_by_hand = 1.7});
+          {.callbacks = {.guarded = true, .aim = 0.85}, .threads = {.guarded = true, .aim = 0.70}, .to_by_hand = 1.7});
 }
 void redis_mariadb_fresh(Context& context) {
     fresh(context, on_mariadb,
-          {.callbacks = {.bound = 0.70, .aim = 0.80}, .threads = {.bound = 0.59, .aim = 0.65}, .to_by_hand = 1.4});
+          {.callbacks = {.guarded = true, .aim = 0.80}, .threads = {.guarded = true, .aim = 0.65}, .to_by_hand = 1.4});
 }
 
 void redis_postgres_lone(Context& context) {
@@ -160,7 +160,7 @@ void redis_postgres_lone(Context& context) {
              });
          }},
     });
-    context.at_most("redis-postgres-lone-p50", ratio(figures[1], figures[0]), {.bound = 1.21, .aim = 1.15});
+    context.at_most("redis-postgres-lone-p50", ratio(figures[1], figures[0]), {.guarded = true, .aim = 1.15});
 }
 
 }  // namespace nebis::bench

@@ -90,9 +90,10 @@ void redis_duplicates(Context& context) {
         {"Powertools for TypeScript", "req/s", [&] { return powertools.finished(total / 4, callers); }},
         {"idemkit", "req/s", [&] { return idemkit.finished(total / 32, callers); }},
     });
-    context.at_least("redis-duplicates", ratio(figures[1], figures[0]), {.bound = 0.66, .aim = 0.80});
+    context.at_least("redis-duplicates", ratio(figures[1], figures[0]), {.guarded = true, .aim = 0.80});
     context.at_least("redis-duplicates-to-rivals",
-                     std::min(ratio(figures[1], figures[2]), ratio(figures[1], figures[3])), {.bound = 5.5, .aim = 3});
+                     std::min(ratio(figures[1], figures[2]), ratio(figures[1], figures[3])),
+                     {.guarded = true, .aim = 3});
 }
 
 }  // namespace nebis::bench

@@ -44,9 +44,9 @@ void redis_store_fresh(Context& context) {
         {"idemkit", "req/s", [&] { return idemkit.fresh(total / 16, in_flight); }},
     });
     context.figure({"the floor, to Powertools", "x", ratios(figures[0], figures[2])});
-    context.at_least("redis-store", ratio(figures[1], figures[0]), {.bound = 0.60, .aim = 0.85});
+    context.at_least("redis-store", ratio(figures[1], figures[0]), {.guarded = true, .aim = 0.85});
     context.at_least("redis-store-to-rivals", std::min(ratio(figures[1], figures[2]), ratio(figures[1], figures[3])),
-                     {.bound = 1.15, .aim = 2});
+                     {.guarded = true, .aim = 2});
 }
 
 /// One caller, and no flushes, which would hide the scripts' cost. The time includes the writes to the search index.

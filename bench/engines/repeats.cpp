@@ -69,9 +69,9 @@ void repeats(Context& context) {
         {"MariaDB, 10 % duplicates", "req/s", [&] { return mariadb.rate(total, 10); }},
         {"MariaDB, only duplicates", "req/s", [&] { return mariadb.rate(2 * total, 100); }},
     });
-    context.at_least("postgres-mixed-to-fresh", ratio(figures[1], figures[0]), {.bound = 0.7, .aim = 1});
-    context.at_least("mariadb-mixed-to-fresh", ratio(figures[4], figures[3]), {.bound = 0.7, .aim = 1});
-    context.at_least("mariadb-duplicates-to-postgres", ratio(figures[5], figures[2]), {.bound = 0.5, .aim = 0.7});
+    context.at_least("postgres-mixed-to-fresh", ratio(figures[1], figures[0]), {.guarded = true, .aim = 1});
+    context.at_least("mariadb-mixed-to-fresh", ratio(figures[4], figures[3]), {.guarded = true, .aim = 1});
+    context.at_least("mariadb-duplicates-to-postgres", ratio(figures[5], figures[2]), {.guarded = true, .aim = 0.7});
 }
 
 }  // namespace nebis::bench

@@ -53,11 +53,11 @@ void postgres_steps(Context& context) {
         {"a request with three steps", "req/s", [&] { return rate_of(checkout, all_steps, 1); }},
         {"three separate protected calls", "req/s", [&] { return rate_of(single, effect, 3); }},
     });
-    context.at_least("steps-to-separate-calls", ratio(figures[0], figures[1]), {.bound = 0.6, .aim = 1});
+    context.at_least("steps-to-separate-calls", ratio(figures[0], figures[1]), {.guarded = true, .aim = 1});
     const double before = commits_of(engine);
     (void)rate_of(checkout, all_steps, 1);
     context.at_most("steps-commits", (commits_of(engine) - before) / static_cast<double>(total),
-                    {.bound = 11, .aim = 8});
+                    {.count = 11, .aim = 8});
 }
 
 }  // namespace nebis::bench

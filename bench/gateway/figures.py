@@ -1,6 +1,18 @@
 # SPDX-License-Identifier: Apache-2.0
 """The figures of the benchmark, with their bounds and aims."""
 from dataclasses import dataclass
+from enum import Enum
+
+
+class Quantity(Enum):
+    """What a figure measures. The value is its unit."""
+
+    CPU_TIME = "µs"
+    IDLE_MEMORY = "KiB"
+    ADDED_TIME = "ms"
+    RATE = "req/s"
+    COMMITS = "commits"
+    STORED = "bytes"
 
 
 @dataclass(frozen=True)
@@ -10,23 +22,30 @@ class Figure:
     name: str
     contestant: str
     baseline: str | None = None
-    bound: float | None = None
+    quantity: Quantity = Quantity.CPU_TIME
+    count: float | None = None  # a fixed upper bound, only for counts such as bytes
+    guarded: bool = False  # bench/run fails if the figure is worse than in the previous release
     aim: float | None = None
-    memory: bool = False  # the value is KiB for each idle connection instead of CPU time for each request
 
 
 FIGURES = [
-    Figure("gateway-pass-to-nginx", "gateway-pass", "nginx", bound=1.02, aim=0.95),
-    Figure("gateway-tls-to-nginx", "gateway-tls", "nginx-tls", bound=1.0, aim=0.95),
-    Figure("gateway-replay-to-nginx", "gateway-replay", "nginx", bound=0.88, aim=0.60),
-    Figure("gateway-replay-to-fiber", "gateway-replay", "fiber-replay", bound=1.28, aim=0.80),
-    Figure("gateway-memory-to-nginx", "gateway-memory", "nginx", bound=2.2, aim=1.55),
-    Figure("gateway-memory-to-fiber", "gateway-memory", "fiber-memory", bound=1.18, aim=0.85),
-    Figure("gateway-sqlite-to-nginx", "gateway-sqlite", "nginx", bound=4.2, aim=3.5),
-    Figure("gateway-redis-postgres-to-nginx", "gateway-redis-postgres", "nginx", bound=5.4, aim=4.4),
-    Figure("gateway-idle-connection", "gateway-pass", bound=4.4, aim=8, memory=True),
+    Figure("gateway-pass-to-nginx", "gateway-pass", "nginx", guarded=True, aim=0.95),
+    Figure("gateway-tls-to-nginx", "gateway-tls", "nginx-tls", guarded=True, aim=0.95),
+    Figure("gateway-replay-to-nginx", "gateway-replay", "nginx", guarded=True, aim=0.60),
+    Figure("gateway-replay-to-fiber", "gateway-replay", "fiber-replay"),
+    Figure("gateway-memory-to-nginx", "gateway-memory", "nginx", guarded=True, aim=1.55),
+    Figure("gateway-memory-to-fiber", "gateway-memory", "fiber-memory"),
+    Figure("gateway-sqlite-to-nginx", "gateway-sqlite", "nginx", guarded=True, aim=3.5),
+    Figure("gateway-redis-postgres-to-nginx", "gateway-redis-postgres", "nginx", guarded=True, aim=4.4),
+    Figure("gateway-idle-connection", "gateway-pass", quantity=Quantity.IDLE_MEMORY, count=4.4, aim=8),
+    Figure("gateway-sqlite-added", "gateway-sqlite", quantity=Quantity.ADDED_TIME),
+    Figure("gateway-sqlite-rate", "gateway-sqlite", quantity=Quantity.RATE),
+    Figure("gateway-postgres-added", "gateway-redis-postgres", quantity=Quantity.ADDED_TIME),
+    Figure("gateway-postgres-rate", "gateway-redis-postgres", quantity=Quantity.RATE),
+    Figure("gateway-postgres-commits", "gateway-redis-postgres", quantity=Quantity.COMMITS),
+    Figure("gateway-postgres-bytes", "gateway-redis-postgres", quantity=Quantity.STORED),
     Figure("haproxy-to-nginx", "haproxy", "nginx"),
     Figure("haproxy-tls-to-nginx", "haproxy-tls", "nginx-tls"),
     Figure("nginx-cpu", "nginx"),
-    Figure("nginx-idle-connection", "nginx", memory=True),
+    Figure("nginx-idle-connection", "nginx", quantity=Quantity.IDLE_MEMORY),
 ]

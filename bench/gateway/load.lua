@@ -1,28 +1,28 @@
 -- SPDX-License-Identifier: Apache-2.0
--- For wrk. Arguments: a file with one request, in which `############` stands for the key's number; how many
--- different keys to send; and a file of eight bytes, in which the script counts its requests.
+-- For wrk. Arguments: a file with one request, in which `############` stands for the key's number; the number of
+-- requests in a turn; and how many turns in a row send the same keys. wrk stops itself after each turn.
 local ffi = require("ffi")
-ffi.cdef [[
-int open(const char* path, int flags, ...);
-double* mmap(void* address, size_t length, int protection, int flags, int descriptor, long offset);
-]]
-local O_RDWR, PROT_READ_WRITE, MAP_SHARED = 2, 3, 1
+ffi.cdef "int raise(int signal);"
+local SIGSTOP = 19
 
-local before, after, keys, sent
+local before, after, turn_requests, repeats
+-- wrk builds request 0 only to check it, so the benchmark sends that one itself.
+local index = -1
 
 function init(arguments)
   local file = assert(io.open(arguments[1], "rb"))
   before, after = file:read("*a"):match("^(.-)############(.*)$")
   file:close()
-  keys = tonumber(arguments[2])
-  -- Shared memory lets the benchmark read the count while wrk is stopped, and costs no system call for a request.
-  sent = ffi.C.mmap(nil, 8, PROT_READ_WRITE, MAP_SHARED, ffi.C.open(arguments[3], O_RDWR), 0)
-  assert(ffi.cast("intptr_t", sent) ~= -1, "cannot map " .. arguments[3])
+  turn_requests, repeats = tonumber(arguments[2]), tonumber(arguments[3])
 end
 
 function request()
-  sent[0] = sent[0] + 1
-  return before .. string.format("%012d", sent[0] % keys) .. after
+  index = index + 1
+  if index > 0 and index % turn_requests == 0 then
+    ffi.C.raise(SIGSTOP)
+  end
+  local first_key = math.floor(index / (turn_requests * repeats)) * turn_requests
+  return before .. string.format("%012d", first_key + index % turn_requests) .. after
 end
 
 function done(summary)

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """One round of each measurement: CPU time for each request, and memory for each idle connection."""
 import contextlib
+import dataclasses
 import json
+import os
 import random
 import signal
-import struct
 import subprocess
 import time
 from collections.abc import Callable
@@ -12,64 +13,65 @@ from pathlib import Path
 
 from contestants import CONTESTANTS, KEY_LOG, Setup, proxy, service
 from processes import HOST, PATIENCE_SECONDS, BenchError, die_with_parent, program
-from traffic import CONNECTIONS, HOT_KEYS, Series, check_arrivals
+from traffic import CONNECTIONS, TURN_REQUESTS, Series, check_arrivals
 
-TURN_SECONDS = 0.1
-WARM_UP_REQUESTS = 2000
+WARM_UP_TURNS = 2
 IDLE_CONNECTIONS = 2000
 LOAD_SCRIPT = Path(__file__).resolve().parent / "load.lua"
 
 
 class Load:
-    """One wrk process, which is stopped between its turns."""
+    """One wrk process, which begins its first turn at once and is stopped between turns."""
 
-    def __init__(self, series: Series) -> None:
+    def __init__(self, series: Series, turn_requests: int = TURN_REQUESTS) -> None:
         self.series = series
-        self.cpu_seconds = 0.0  # of the proxy, during the turns
         contestant, server = series.contestant, series.server
         request = server.log.with_name("request.txt")
         request.write_bytes(series.template().encode())
-        self.counter = server.log.with_name("requests-sent")
-        self.counter.write_bytes(struct.pack("d", 0))
         url = f"{'https' if contestant.tls else 'http'}://{HOST}:{server.port}"
-        keys = HOT_KEYS if contestant.replay else 10**12
         command = [program("wrk"), "--threads", "1", "--connections", str(CONNECTIONS), "--duration", "1h",
-                   "--timeout", "2m", "--script", str(LOAD_SCRIPT), url, "--", str(request), str(keys),
-                   str(self.counter)]
+                   "--timeout", "2m", "--script", str(LOAD_SCRIPT), url, "--", str(request), str(turn_requests),
+                   "2" if contestant.replay else "1"]
         self.wrk = subprocess.Popen(command, stdout=subprocess.PIPE, text=True, preexec_fn=die_with_parent)
 
-    def requests(self) -> int:
-        return int(struct.unpack("d", self.counter.read_bytes())[0])
+    def wait_for_turn_end(self) -> None:
+        deadline = time.monotonic() + PATIENCE_SECONDS
+        while self.wrk.poll() is None and time.monotonic() < deadline:
+            if os.waitid(os.P_PID, self.wrk.pid, os.WSTOPPED | os.WNOHANG):
+                return
+            time.sleep(0.005)
+        raise self.series.server.error("did not get all requests of a turn from wrk")
 
-    def take_turn(self) -> None:
-        """Runs wrk for one turn, and then waits until the proxy is idle."""
-        server = self.series.server
-        before = server.cpu_seconds()
+    def send_turn(self) -> None:
         self.wrk.send_signal(signal.SIGCONT)
-        time.sleep(TURN_SECONDS)
-        self.wrk.send_signal(signal.SIGSTOP)
-        now = server.cpu_seconds()
+        self.wait_for_turn_end()
+
+    def cpu_seconds_when_idle(self) -> float:
+        now = self.series.server.cpu_seconds()
         for _ in range(50):
             time.sleep(0.01)
-            previous, now = now, server.cpu_seconds()
+            previous, now = now, self.series.server.cpu_seconds()
             if now - previous < 0.0001:
                 break
-        self.cpu_seconds += now - before
+        return now
 
-    def take_turns_until(self, requests: int) -> None:
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while self.requests() < requests:
-            if self.wrk.poll() is not None or time.monotonic() > deadline:
-                raise self.series.server.error(f"got only {self.requests()} requests from wrk")
-            self.take_turn()
+    def measure_turn(self) -> float:
+        """Returns the proxy's CPU seconds. After a turn of replays, it sends the keys that the next one repeats."""
+        before = self.cpu_seconds_when_idle()
+        self.send_turn()
+        seconds = self.cpu_seconds_when_idle() - before
+        if self.series.contestant.replay:
+            self.send_turn()
+            self.cpu_seconds_when_idle()
+        return seconds
 
     def finish(self) -> None:
         """Ends wrk, and raises if a request failed."""
         deadline = time.monotonic() + PATIENCE_SECONDS
-        self.wrk.send_signal(signal.SIGCONT)
         while self.wrk.poll() is None:  # it ends only when its main thread is the one that gets the signal
             if time.monotonic() > deadline:
                 raise BenchError("wrk did not end after SIGINT")
+            self.wrk.send_signal(signal.SIGCONT)
             self.wrk.send_signal(signal.SIGINT)
             time.sleep(0.005)
         output = self.wrk.communicate()[0]
@@ -85,13 +87,12 @@ class Load:
         self.wrk.wait()
 
 
-def send_first_requests(series: Series, certificate: Path) -> None:
-    """Checks the responses byte for byte, which wrk does not. For replays it stores every key, one at a time."""
+def send_first_request(series: Series, certificate: Path) -> None:
+    """Checks a response and its replay byte for byte, which wrk does not."""
     with series.connect(certificate) as connection:
-        for number in range(HOT_KEYS if series.contestant.replay else 1):
-            series.send(connection, number)
+        series.send(connection, 0)
         if series.contestant.replay:
-            series.send(connection, 0)
+            dataclasses.replace(series).send(connection, 0)  # a copy, because this replay belongs to no turn
 
 
 def cpu_round(names: list[str], setup: Setup, folder: Path, turns: int,
@@ -102,23 +103,20 @@ def cpu_round(names: list[str], setup: Setup, folder: Path, turns: int,
         upstream = stack.enter_context(service(folder / "service"))
         for name in names:
             series = Series(CONTESTANTS[name], stack.enter_context(proxy(name, setup, upstream, folder)))
-            send_first_requests(series, setup.certificate)
+            send_first_request(series, setup.certificate)
             load = loads[name] = stack.enter_context(contextlib.closing(Load(series)))
-            load.take_turn()
-            load.take_turns_until(WARM_UP_REQUESTS)
-            load.cpu_seconds = 0
-        warm_up = {name: load.requests() for name, load in loads.items()}
+            load.wait_for_turn_end()
+            for _ in range(WARM_UP_TURNS):
+                load.measure_turn()
+        seconds = dict.fromkeys(names, 0.0)
         for _ in range(turns):
             for name in random.sample(names, len(names)):
-                loads[name].take_turn()
+                seconds[name] += loads[name].measure_turn()
             progress()
-        micros = {}
-        for name, load in loads.items():
-            load.take_turns_until(warm_up[name] + CONNECTIONS)
-            micros[name] = load.cpu_seconds / (load.requests() - warm_up[name]) * 1e6
+        for load in loads.values():
             load.finish()
     check_arrivals([load.series for load in loads.values()], folder / "service" / KEY_LOG)
-    return micros
+    return {name: total / (turns * TURN_REQUESTS) * 1e6 for name, total in seconds.items()}
 
 
 def idle_connection_kib(name: str, setup: Setup, folder: Path) -> float:

@@ -13,7 +13,7 @@ from contestants import RESPONSE_BODY, Contestant
 from processes import HOST, PATIENCE_SECONDS, Server
 
 CONNECTIONS = 64
-HOT_KEYS = 256
+TURN_REQUESTS = 1000
 NUMBER = "#" * 12  # load.lua puts each key's number here
 
 REQUEST_BODY = json.dumps({
@@ -63,6 +63,12 @@ class Series:
         self.responses += 1
 
 
+def new_keys_among(requests: int) -> int:
+    """In a series of replays, each turn of new keys is followed by a turn that repeats them."""
+    pairs, rest = divmod(requests, 2 * TURN_REQUESTS)
+    return pairs * TURN_REQUESTS + min(rest, TURN_REQUESTS)
+
+
 def check_arrivals(all_series: list[Series], key_log: Path) -> None:
     """Raises unless the service got each fresh request once, and no replay."""
     keys = Counter(key_log.read_text().splitlines())
@@ -74,6 +80,6 @@ def check_arrivals(all_series: list[Series], key_log: Path) -> None:
         # When wrk ends, each of its connections may have one request without a response.
         least, most = series.responses, series.responses + CONNECTIONS
         if series.contestant.replay:
-            least = most = HOT_KEYS
+            least, most = new_keys_among(least) - CONNECTIONS, new_keys_among(most)
         if not least <= distinct[series.prefix] <= most:
             raise series.server.error(f"sent {distinct[series.prefix]} requests to the service instead of {least}")

@@ -13,7 +13,7 @@
 namespace nebis::bench {
 namespace {
 
-constexpr Limits bulk_seconds{30, 30};
+constexpr Limits bulk_seconds{.guarded = true, .aim = 30};
 
 class PaidResolver final : public OutcomeResolver {
 public:
@@ -28,7 +28,7 @@ void time_actions(Context& context, const std::string& driver, const std::vector
     postgres::add_to(drivers);
     OpenOptions options;
     options.use_environment = false;
-    options.sets = {"defaults=0.4",
+    options.sets = {"defaults=0.5",
                     "lock.driver=none",
                     "scheduler-enabled=false",
                     "operations.pay.business-fields.order=#body.order",

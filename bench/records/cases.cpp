@@ -14,7 +14,7 @@ namespace nebis::bench {
 namespace {
 
 constexpr std::size_t query_rounds = 101;
-constexpr Limits time_limits{200, 200}, growth_limits{2, 2};
+constexpr Limits time_limits{.guarded = true, .aim = 200}, growth_limits{.guarded = true, .aim = 2};
 
 /// `number` is a record in the middle half of the table, another one in each round. Returns the number of records
 /// found.

@@ -3,6 +3,8 @@ nebis_script_test(tooling.configure COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/configu
 nebis_script_test(tooling.lint COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py" LABELS integration TIMEOUT 180)
 nebis_script_test(tooling.workflows COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/workflows_test.py" LABELS integration TIMEOUT 300)
 
+nebis_script_test(tooling.bench_guards COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/bench_guards_test.py" LABELS integration TIER 3)
+
 # The benchmark harness with made-up figures: a missed bound fails a run, a missed aim does not.
 if(NEBIS_BUILD_BENCH)
     nebis_program(bench_verdicts SOURCES bench_verdicts.cpp LINK nebis_bench_harness)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """bench_gateway_test.py NEBIS: the gateway benchmark reports its figures and rejects a gateway that is wrong."""
+import re
 import subprocess
 import sys
 import unittest
@@ -15,12 +16,19 @@ def bench(*arguments):
 
 
 class BenchGateway(unittest.TestCase):
-    def test_it_prints_bounds_and_aims_and_only_a_missed_bound_fails(self):
+    def test_it_prints_aims_and_only_a_count_has_a_fixed_bound(self):
         result = bench("--only", "gateway-tls", "replay-to-nginx", "gateway-idle")
         for name in ("gateway-tls-to-nginx", "gateway-replay-to-nginx", "gateway-idle-connection"):
-            self.assertRegex(result.stdout, rf"(?m)^bound {name} \S+ \S+ (ok|miss)$", result.stderr)
-            self.assertRegex(result.stdout, rf"(?m)^aim {name} \S+ \S+ (met|open)$")
+            self.assertRegex(result.stdout, rf"(?m)^aim {name} \S+ \S+ (met|open)$", result.stderr)
+        self.assertEqual(re.findall(r"(?m)^bound (\S+)", result.stdout), ["gateway-idle-connection"])
         self.assertEqual(result.returncode, 1 if " miss\n" in result.stdout else 0)
+
+    def test_it_counts_two_commits_and_the_stored_bytes_of_a_request(self):
+        result = bench("--only", "postgres-commits", "postgres-bytes")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        medians = {name: float(value) for name, value in re.findall(r"(?m)^median (\S+) (\S+)", result.stdout)}
+        self.assertEqual(round(medians["gateway-postgres-commits"]), 2)
+        self.assertGreater(medians["gateway-postgres-bytes"], 200)
 
     def test_a_replay_that_reaches_the_service_fails_the_run(self):
         result = bench("--only", "replay-to-nginx", "--set", "enforcement=off")

@@ -6,13 +6,14 @@ namespace nebis::bench {
 namespace {
 
 void within_bounds(Context& context) {
-    context.at_least("rate", 0.7, {.bound = 0.6, .aim = 0.8});
-    context.at_most("latency", 1.1, {.bound = 1.3, .aim = 1.2});
+    context.at_least("rate", 0.7, {.count = 0.6, .aim = 0.8});
+    context.at_most("latency", 1.1, {.count = 1.3, .aim = 1.2});
+    context.at_least("ratio", 0.5, {.guarded = true, .aim = 0.8});
     context.report_median("absolute", {"requests", "req/s", {10, 90, 20}});
 }
 
-void too_low(Context& context) { context.at_least("rate", 0.5, {.bound = 0.6, .aim = 0.4}); }
-void too_high(Context& context) { context.at_most("latency", 1.4, {.bound = 1.3, .aim = 1.2}); }
+void too_low(Context& context) { context.at_least("rate", 0.5, {.count = 0.6, .aim = 0.4}); }
+void too_high(Context& context) { context.at_most("latency", 1.4, {.count = 1.3, .aim = 1.2}); }
 
 }  // namespace
 

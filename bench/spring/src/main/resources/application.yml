@@ -18,7 +18,7 @@ logging:
 
 nebis:
   idempotent:
-    defaults: "0.4"
+    defaults: "0.5"
     effects: database
     datasources:
       primary:

@@ -20,6 +20,8 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @EnableAutoConfiguration
 @Import({Orders.class, OrderController.class, HandWrittenAspect.class})
 public class Benchmark {
+    private static final Duration ROUND_TRIP = Duration.ofMillis(1);
+
     public static void main(String[] arguments) {
         Options options;
         try {
@@ -30,14 +32,15 @@ public class Benchmark {
             return;
         }
         try {
-            System.exit(measure(options).missedBound() ? 1 : 0);
+            measure(options);
+            System.exit(0);
         } catch (IOException | InterruptedException | ExecutionException | RuntimeException failure) {
             failure.printStackTrace();
             System.exit(2);
         }
     }
 
-    private static Report measure(Options options) throws IOException, InterruptedException, ExecutionException {
+    private static void measure(Options options) throws IOException, InterruptedException, ExecutionException {
         Report report = new Report();
         for (Database database : options.databases()) {
             System.err.println(database.label());
@@ -47,20 +50,38 @@ public class Benchmark {
                             "spring.threads.virtual.enabled=true")) {
                 JdbcTemplate jdbc = context.getBean(JdbcTemplate.class);
                 database.schema().forEach(jdbc::execute);
-                Contest contest = new Contest(context.getBean(Orders.class), bridged.getBean(Orders.class),
-                        portOf(context), portOf(virtual), jdbc);
-                Duration turn = Duration.ofMillis(options.quick() ? 200 : 800);
-                // The second database finds most of the code compiled.
-                int warmUps = database == options.databases().get(0) ? 9 : 2;
-                report.add(database,
-                        contest.run(options.contestants(), options.quick() ? 1 : warmUps, options.rounds(), turn));
+                Orders orders = context.getBean(Orders.class);
+                Contest contest =
+                        new Contest(orders, bridged.getBean(Orders.class), portOf(context), portOf(virtual), jdbc);
+                SingleCaller caller = new SingleCaller(contest, jdbc, options);
+                // Bytes are counted first, while the tables have no free space. Times are taken last, on compiled code.
+                if (options.includes(SingleCaller.NAME) && database == Database.POSTGRES) {
+                    SingleCaller.Usage own = caller.usage(orders::unprotected);
+                    report.addUsage(database, caller.usage(orders::starter).minus(own),
+                            caller.usage(orders::byHand).minus(own));
+                }
+                report.add(database, contest.run(options));
+                if (options.includes(SingleCaller.NAME)) {
+                    report.addTimes(database, caller.addedMillis(orders), measureRemote(database, options, caller));
+                }
+                contest.audit();
             }
         }
         report.compareDatabases();
         if (options.json() != null) {
             report.save(new File(options.json()), options.quick());
         }
-        return report;
+    }
+
+    /** Starts the application once more, with a delay on the way to each server. */
+    private static SingleCaller.AddedMillis measureRemote(Database database, Options options, SingleCaller caller)
+            throws IOException, InterruptedException {
+        try (DelayProxy toDatabase = new DelayProxy(Database.address(database.name()), ROUND_TRIP);
+                DelayProxy toRedis = new DelayProxy(Database.address("REDIS"), ROUND_TRIP);
+                ConfigurableApplicationContext remote = start(database.url(toDatabase.address()), toRedis.address(),
+                        options, "nebis.connections=native", "spring.datasource.hikari.minimum-idle=2")) {
+            return caller.addedMillis(remote.getBean(Orders.class));
+        }
     }
 
     private static int portOf(ConfigurableApplicationContext context) {
@@ -68,8 +89,13 @@ public class Benchmark {
     }
 
     private static ConfigurableApplicationContext start(Database database, Options options, String... own) {
-        List<String> properties = new ArrayList<>(List.of("--spring.datasource.url=" + database.url(),
-                "--spring.data.redis.url=redis://" + Database.address("REDIS")));
+        return start(database.url(Database.address(database.name())), Database.address("REDIS"), options, own);
+    }
+
+    /** The starter finds both servers in Spring's own properties, as in a user's application. */
+    private static ConfigurableApplicationContext start(String url, String redis, Options options, String... own) {
+        List<String> properties = new ArrayList<>(List.of("--spring.datasource.url=" + url,
+                "--spring.data.redis.url=redis://" + redis));
         Stream.concat(Stream.of(own), options.settings().stream()).forEach(setting -> properties.add("--" + setting));
         return SpringApplication.run(Benchmark.class, properties.toArray(String[]::new));
     }

@@ -20,6 +20,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** Lets the contestants take turns on one database, and checks that each order was stored exactly once. */
 final class Contest {
     private static final int DUPLICATED_KEYS = 256;
+    private static final Duration MAX_WARM_UP_EACH = Duration.ofSeconds(18);
 
     private final Orders orders;
     /** The same methods, in an application whose engine uses the application's connections. */
@@ -38,9 +39,7 @@ final class Contest {
         this.jdbc = jdbc;
     }
 
-    /** Returns each contestant's turns, one for each round. The warm-up rounds give the JIT compiler its time. */
-    Map<String, List<Load.Turn>> run(List<String> chosen, int warmUps, int rounds, Duration turn)
-            throws InterruptedException, ExecutionException {
+    private Map<String, Runnable> contestants() {
         Map<String, Runnable> contestants = new LinkedHashMap<>();
         contestants.put("fresh-unprotected", fresh(orders::unprotected));
         contestants.put("fresh-by-hand", fresh(orders::byHand));
@@ -58,27 +57,36 @@ final class Contest {
         contestants.put("duplicates", duplicates(orders::starter));
         contestants.put("duplicates-uncached", duplicates(orders::starterUncached));
         contestants.put("duplicates-without-redis", duplicates(orders::starterWithoutRedis));
-        Map<String, List<Load.Turn>> turns = new LinkedHashMap<>();
-        if (!contestants.keySet().containsAll(chosen)) {
-            throw new IllegalArgumentException("--contestants takes some of " + contestants.keySet());
+        return contestants;
+    }
+
+    /** Returns each contestant's turns, one for each round. */
+    Map<String, List<Load.Turn>> run(Options options) throws InterruptedException, ExecutionException {
+        Map<String, Runnable> contestants = contestants();
+        List<String> known = Stream.concat(contestants.keySet().stream(), Stream.of(SingleCaller.NAME)).toList();
+        if (!known.containsAll(options.contestants())) {
+            throw new IllegalArgumentException("--contestants takes some of " + known);
         }
-        List<String> order = new ArrayList<>(chosen.isEmpty() ? contestants.keySet() : chosen);
+        List<String> order = new ArrayList<>(contestants.keySet().stream().filter(options::includes).toList());
+        Duration turn = Duration.ofMillis(options.quick() ? 200 : 800);
+        Map<String, List<Load.Turn>> turns = new LinkedHashMap<>();
         try (Load load = new Load()) {
-            for (int round = -warmUps; round < rounds; round++) {
-                System.err.print(round < 0 ? "  warm-up" : "  round " + (round + 1));
+            Jit.warmUp(load, order.stream().map(contestants::get).toList(), turn,
+                    options.quick() ? Duration.ZERO : MAX_WARM_UP_EACH.multipliedBy(order.size()));
+            for (int round = 1; round <= options.rounds(); round++) {
+                System.err.print("  round " + round);
+                Duration compiledBefore = Jit.compileTime();
                 for (String name : order) {
+                    Jit.awaitIdle();
                     Load.Turn result = load.run(contestants.get(name), turn);
                     System.err.printf(" %s=%.0f/s", name, result.perSecond());
-                    if (round >= 0) {
-                        turns.computeIfAbsent(name, key -> new ArrayList<>()).add(result);
-                    }
+                    turns.computeIfAbsent(name, key -> new ArrayList<>()).add(result);
                 }
-                System.err.println();
+                System.err.printf(" JIT=%dms%n", Jit.compileTime().minus(compiledBefore).toMillis());
                 // A turn leaves background work behind, which must not always slow down the same successor.
                 Collections.reverse(order);
             }
         }
-        audit();
         return turns;
     }
 
@@ -90,7 +98,7 @@ final class Contest {
         return order;
     }
 
-    private Runnable fresh(Function<Order, Receipt> method) {
+    Runnable fresh(Function<Order, Receipt> method) {
         return () -> create(method);
     }
 
@@ -113,7 +121,7 @@ final class Contest {
         }
     }
 
-    private void audit() {
+    void audit() {
         Long stored = jdbc.queryForObject("SELECT count(*) FROM bench_orders", Long.class);
         if (stored == null || stored != created.sum()) {
             throw new IllegalStateException(created.sum() + " orders were sent, but " + stored + " are stored");

@@ -29,8 +29,8 @@ enum Database {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    String url() {
-        return url.formatted(address(name()));
+    String url(String address) {
+        return url.formatted(address);
     }
 
     List<String> schema() {

@@ -10,7 +10,7 @@ import java.util.List;
 record Options(List<Database> databases, int rounds, boolean quick, List<String> settings, String json,
                List<String> contestants) {
     static final String USAGE = "options: [--only mariadb|postgres] [--contestants NAME,...] [--rounds 1..100] "
-            + "[--quick] [--set PROPERTY=VALUE]... [--json FILE]";
+            + "[--guarded] [--quick] [--set PROPERTY=VALUE]... [--json FILE]";
 
     static Options parse(List<String> arguments) {
         List<Database> databases = List.of(Database.values());
@@ -22,7 +22,7 @@ record Options(List<Database> databases, int rounds, boolean quick, List<String>
         for (Iterator<String> words = arguments.iterator(); words.hasNext();) {
             String option = words.next();
             switch (option) {
-                case "--quick" -> { }
+                case "--quick", "--guarded" -> { }
                 case "--only" -> databases = List.of(database(value(option, words)));
                 case "--contestants" -> contestants = List.of(value(option, words).split(","));
                 case "--rounds" -> rounds = rounds(value(option, words));
@@ -31,7 +31,15 @@ record Options(List<Database> databases, int rounds, boolean quick, List<String>
                 default -> throw new IllegalArgumentException("unknown option " + option);
             }
         }
+        if (arguments.contains("--guarded")) {
+            List<String> guarded = Report.guardedContestants();
+            contestants = contestants.isEmpty() ? guarded : contestants.stream().filter(guarded::contains).toList();
+        }
         return new Options(databases, rounds, quick, settings, json, contestants);
+    }
+
+    boolean includes(String contestant) {
+        return contestants.isEmpty() || contestants.contains(contestant);
     }
 
     private static String value(String option, Iterator<String> words) {

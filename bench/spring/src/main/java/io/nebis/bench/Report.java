@@ -6,46 +6,56 @@ import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Prints the lines that bench/README.md describes, and saves them for bench/update-figures. */
 final class Report {
-    /** A contestant's rate divided by that of its baseline in the same round. It may have no bound. */
-    private record Ratio(String name, String contestant, String baseline, Double bound, double aim) {
-        static Ratio toHand(String contestant, String workload, Double bound, double aim) {
-            return new Ratio(contestant + "-to-hand", contestant, workload + "-by-hand", bound, aim);
+    private enum Sense { AT_LEAST, AT_MOST }
+
+    /** A contestant's rate divided by that of its baseline in the same round. See bench/run for guards. */
+    private record Ratio(String name, String contestant, String baseline, boolean guarded, double aim) {
+        static Ratio toHand(String contestant, String workload, boolean guarded, double aim) {
+            return new Ratio(contestant + "-to-hand", contestant, workload + "-by-hand", guarded, aim);
         }
     }
 
-    private static final List<Ratio> RATIOS = List.of(
-            Ratio.toHand("fresh", "fresh", 0.93, 1.7),
-            Ratio.toHand("fresh-bridge", "fresh", null, 1),
-            new Ratio("fresh-one-commit-to-default", "fresh-one-commit", "fresh", null, 1.1),
-            Ratio.toHand("http", "http", null, 1.2),
-            Ratio.toHand("http-virtual", "http-virtual", null, 1.2),
-            Ratio.toHand("mixed", "mixed", 0.93, 1.7),
-            Ratio.toHand("duplicates", "duplicates", 2.5, 6),
-            Ratio.toHand("duplicates-uncached", "duplicates", 0.55, 1.5));
+    private static final double REMOTE_ADDED_AIM = 0.6;
     private static final Ratio OF_DATABASES =
-            new Ratio("duplicates-mariadb-to-postgres", "duplicates-without-redis", null, null, 0.7);
+            new Ratio("duplicates-mariadb-to-postgres", "duplicates-without-redis", null, false, 0.7);
 
     private final Map<Database, List<Load.Turn>> withoutRedis = new EnumMap<>(Database.class);
     private final List<Map<String, Object>> bounds = new ArrayList<>();
     private final List<Map<String, Object>> medians = new ArrayList<>();
-    private boolean missed;
+
+    private static List<Ratio> ratios(Database database) {
+        return List.of(
+                Ratio.toHand("fresh", "fresh", true, database == Database.MARIADB ? 1.4 : 1.5),
+                Ratio.toHand("fresh-bridge", "fresh", false, 1),
+                new Ratio("fresh-one-commit-to-default", "fresh-one-commit", "fresh", false, 1.1),
+                Ratio.toHand("http", "http", false, 1.2),
+                Ratio.toHand("http-virtual", "http-virtual", false, 1.1),
+                Ratio.toHand("mixed", "mixed", true, 1.7),
+                Ratio.toHand("duplicates", "duplicates", true, 6),
+                Ratio.toHand("duplicates-uncached", "duplicates", true, 1.2));
+    }
+
+    static List<String> guardedContestants() {
+        return Stream.of(Database.values()).flatMap(database -> ratios(database).stream()).filter(Ratio::guarded)
+                .flatMap(ratio -> Stream.of(ratio.baseline(), ratio.contestant())).distinct().toList();
+    }
 
     void add(Database database, Map<String, List<Load.Turn>> turns) {
-        String prefix = "spring-" + database.label() + "-";
-        for (Ratio ratio : RATIOS) {
+        String prefix = prefix(database);
+        for (Ratio ratio : ratios(database)) {
             addRatio(prefix, ratio, turns.get(ratio.contestant()), turns.get(ratio.baseline()));
         }
         withoutRedis.put(database, turns.get(OF_DATABASES.contestant()));
         turns.forEach((name, all) -> {
-            addMedian(prefix + name, "/s", all.stream().map(Load.Turn::perSecond).toList());
+            addMedian(prefix + name + "-rate", "/s", rates(all));
             printMedian(prefix + name + "-cpu", "µs", all.stream().map(Load.Turn::cpuMicrosPerRequest).toList());
         });
     }
@@ -55,8 +65,21 @@ final class Report {
         addRatio("spring-", OF_DATABASES, withoutRedis.get(Database.MARIADB), withoutRedis.get(Database.POSTGRES));
     }
 
-    boolean missedBound() {
-        return missed;
+    void addUsage(Database database, SingleCaller.Usage starter, SingleCaller.Usage byHand) {
+        addMedian(prefix(database) + "commits", "commits", List.of(starter.commits()));
+        addMedian(prefix(database) + "bytes", "bytes", List.of(starter.bytes()));
+        addMedian(prefix(database) + "by-hand-commits", "commits", List.of(byHand.commits()));
+        addMedian(prefix(database) + "by-hand-bytes", "bytes", List.of(byHand.bytes()));
+    }
+
+    void addTimes(Database database, SingleCaller.AddedMillis local, SingleCaller.AddedMillis remote) {
+        String prefix = prefix(database);
+        addMedian(prefix + "added", "ms", local.starter());
+        addMedian(prefix + "by-hand-added", "ms", local.byHand());
+        addMedian(prefix + "remote-added", "ms", remote.starter());
+        addMedian(prefix + "by-hand-remote-added", "ms", remote.byHand());
+        addAim(prefix + "remote-added-to-hand", divide(remote.starter(), remote.byHand()), Sense.AT_MOST,
+                REMOTE_ADDED_AIM, false);
     }
 
     void save(File file, boolean quick) throws IOException {
@@ -70,21 +93,27 @@ final class Report {
         if (ours == null || theirs == null) {
             return;
         }
-        String name = prefix + ratio.name();
-        List<Double> rounds = IntStream.range(0, ours.size())
-                .mapToObj(round -> ours.get(round).perSecond() / theirs.get(round).perSecond()).toList();
+        addAim(prefix + ratio.name(), divide(rates(ours), rates(theirs)), Sense.AT_LEAST, ratio.aim(), ratio.guarded());
+    }
+
+    private void addAim(String name, List<Double> rounds, Sense sense, double aim, boolean guarded) {
         double value = median(rounds);
-        Map<String, Object> saved = new HashMap<>(
-                Map.of("name", name, "value", value, "rounds", rounds, "sense", "at least", "aim", ratio.aim()));
-        saved.put("limit", ratio.bound());
-        bounds.add(saved);
-        if (ratio.bound() != null) {
-            missed |= value < ratio.bound();
-            System.out.printf(Locale.ROOT, "bound %s %.2f %s %s%n", name, value, ratio.bound(),
-                    value < ratio.bound() ? "miss" : "ok");
-        }
-        System.out.printf(Locale.ROOT, "aim %s %.2f %s %s%n", name, value, ratio.aim(),
-                value < ratio.aim() ? "open" : "met");
+        bounds.add(Map.of("name", name, "value", value, "rounds", rounds, "aim", aim, "guarded", guarded,
+                "sense", sense == Sense.AT_LEAST ? "at least" : "at most"));
+        boolean met = sense == Sense.AT_LEAST ? value >= aim : value <= aim;
+        System.out.printf(Locale.ROOT, "aim %s %.2f %s %s%n", name, value, aim, met ? "met" : "open");
+    }
+
+    private static String prefix(Database database) {
+        return "spring-" + database.label() + "-";
+    }
+
+    private static List<Double> rates(List<Load.Turn> turns) {
+        return turns.stream().map(Load.Turn::perSecond).toList();
+    }
+
+    private static List<Double> divide(List<Double> ours, List<Double> theirs) {
+        return IntStream.range(0, ours.size()).mapToObj(round -> ours.get(round) / theirs.get(round)).toList();
     }
 
     private void addMedian(String name, String unit, List<Double> rounds) {
@@ -93,10 +122,10 @@ final class Report {
     }
 
     private static void printMedian(String name, String unit, List<Double> rounds) {
-        System.out.printf(Locale.ROOT, "median %s %.1f %s%n", name, median(rounds), unit);
+        System.out.printf(Locale.ROOT, "median %s %.2f %s%n", name, median(rounds), unit);
     }
 
-    private static double median(List<Double> values) {
+    static double median(List<Double> values) {
         List<Double> sorted = values.stream().sorted().toList();
         return (sorted.get((sorted.size() - 1) / 2) + sorted.get(sorted.size() / 2)) / 2;
     }
