@@ -237,10 +237,10 @@ torture: deps  ## Kill and pause the order service under load, then audit it (ST
 	$(call BUILD,release) --target nebis-torture $(if $(filter --gateway,$(ARGS)),nebis)
 	build/release/bin/nebis-torture $(if $(STORE),--store $(STORE)) $(if $(GATE),--gate $(GATE)) $(ARGS)
 
-torture-upgrade:  ## Run the torture on PostgreSQL during an upgrade from release 0.3.0 and a rollback (FROM=eaf371a: from 0.2.0)
+torture-upgrade:  ## Run the torture on PostgreSQL during an upgrade from release 0.4.0 and a rollback (FROM=a9bfdc5e: from 0.3.0)
 	@tools/deps upgrade
 	$(call BUILD,release) --target nebis-torture nebis
-	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),a9bfdc5e) $(ARGS)
+	JOBS=$(JOBS) tests/compat/mixed-fleet build/release $(or $(FROM),6e9d0594) $(ARGS)
 
 torture-matrix: deps  ## Run the torture for every store, lock service and kind of fault (ARGS='--cycles 1 --store mysql')
 	$(call BUILD,release) --target nebis-torture
@@ -262,22 +262,22 @@ fuzz: deps  ## Fuzz each parser for T seconds (T=60)
 
 ##@ Benchmarks
 
-bench: deps  ## Run the SQLite, memory and HTTP benchmarks
+bench: deps  ## Run the SQLite, memory and HTTP benchmarks (ARGS=--no-compare: without the previous release)
 	$(call BUILD,release) --target nebis-bench
-	build/release/bin/nebis-bench --json build/bench.json $(ARGS)
+	bench/run nebis-bench --json build/bench.json $(ARGS)
 
 bench-engines: deps  ## Run the benchmarks on database servers
 	$(call BUILD,release) --target nebis-bench-engines
-	build/release/bin/nebis-bench-engines --json build/bench-engines.json $(ARGS)
+	bench/run nebis-bench-engines --json build/bench-engines.json $(ARGS)
 
 bench-records: deps  ## Measure lists and searches among 5 million records, in SQLite and PostgreSQL
 	$(call BUILD,release) --target nebis-bench-records
-	build/release/bin/nebis-bench-records --json build/bench-records.json $(ARGS)
+	bench/run nebis-bench-records --json build/bench-records.json $(ARGS)
 
 bench-gateway:  ## Compare the gateway's CPU time with nginx, haproxy and Fiber (ARGS='--only replay --rounds 3')
 	@tools/deps bench
 	$(call BUILD,release) --target nebis
-	bench/gateway/run --json build/bench-gateway.json $(ARGS)
+	bench/run gateway --json build/bench-gateway.json $(ARGS)
 
 bench-adapters: deps  ## Measure each adapter's throughput with and without Nebis (ARGS='kafka --rounds 3')
 	$(call BUILD,release) --target bench_adapters
@@ -285,4 +285,10 @@ bench-adapters: deps  ## Measure each adapter's throughput with and without Nebi
 
 bench-spring: deps  ## Compare the Spring Boot starter with a hand-written aspect (ARGS='--only mariadb --rounds 3')
 	$(call BUILD,release) --target nebis_jni
-	bench/spring/run build/release/lib/libnebis_jni.so --json build/bench-spring.json $(ARGS)
+	bench/run spring --json build/bench-spring.json $(ARGS)
+
+bench-figures:  ## Measure the figures of docs/performance.md and write them into it (ARGS=spring: only that part)
+	@tools/deps bench
+	$(call BUILD,release) --target nebis nebis_jni nebis-bench nebis-bench-engines
+	bench/measure-figures $(ARGS)
+	bench/update-figures

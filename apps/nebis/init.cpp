@@ -20,8 +20,7 @@
 namespace nebis::app {
 namespace {
 
-constexpr const char* init_defaults = "0.4";
-constexpr const char* spring_defaults = "0.5";
+constexpr const char* init_defaults = "0.5";
 constexpr const char* why_defaults = "Keeps this release's behaviour when you upgrade Nebis.";
 
 struct InitFlags {
@@ -78,7 +77,7 @@ std::string first_yaml(const InitFlags& flags) {
 }
 
 std::string first_properties(const InitFlags& flags) {
-    std::string text = std::string("# ") + why_defaults + "\nnebis.idempotent.defaults=" + spring_defaults + "\n";
+    std::string text = std::string("# ") + why_defaults + "\nnebis.idempotent.defaults=" + init_defaults + "\n";
     text +=
         "# Which returned values are failures, such as #result.code != 200. All others are replayed.\n"
         "nebis.idempotent.failure-expression=none\n";

@@ -16,7 +16,7 @@ data:
   nebis.yaml: |
     nebis:
       idempotent:
-        defaults: "0.4"
+        defaults: "0.5"
         service: shop  # each service that shares the database needs its own name
         gateway:
           listen: 0.0.0.0:8080
@@ -51,7 +51,7 @@ spec:
       initContainers:
         # Creates or upgrades the tables. With a wrong address or password it fails, so a roll-out keeps the old pods.
         - name: nebis-migrate
-          image: &image example.com/nebis:0.4.0
+          image: &image example.com/nebis:0.5.0
           args: [migrate, up, --config, /etc/nebis/nebis.yaml]
           resources: &resources
             requests: {cpu: 100m, memory: 256Mi}

@@ -1,4 +1,4 @@
 nebis:
   idempotent:
-    defaults: "0.4"
+    defaults: "0.5"
     record-expire-hours: 24   # how long a repeated call gets the kept result; records are in nebis.db

@@ -1,6 +1,6 @@
 nebis:
   idempotent:
-    defaults: "0.4"
+    defaults: "0.5"
     datasources:
       primary: {driver: sqlite, path: shop.db, create-schema: true}
     coordinators:

@@ -1,6 +1,6 @@
 nebis:
   idempotent:
-    defaults: "0.4"
+    defaults: "0.5"
     brokers:
       rabbitmq:
         servers: ["${BROKER}"]

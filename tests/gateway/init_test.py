@@ -4,7 +4,7 @@ import os
 import pty
 import subprocess
 
-from support import DEFAULTS, ENVIRONMENT, HERE, NEBIS, GatewayTest, main
+from support import ENVIRONMENT, HERE, NEBIS, GatewayTest, main
 from wire import PATIENCE
 
 PROPERTIES = "src/main/resources/application.properties"
@@ -54,12 +54,12 @@ class Init(GatewayTest):
             self.assertIn('header: "X-Token"' if named else unnamed, file.read_text())
 
     def test_each_file_is_valid_private_and_kept(self):
-        for kind, file, defaults in ("cpp", "nebis.yaml", DEFAULTS), ("spring", PROPERTIES, "0.5"):
+        for kind, file in ("cpp", "nebis.yaml"), ("spring", PROPERTIES):
             self.assertNotIn("hidden", self.init(kind, "--store", "mysql://shop:hidden@127.0.0.1:9/shop"))
             self.assertEqual((self.folder / file).stat().st_mode & 0o777, 0o600)
             self.assertIn("--print", self.init(kind, code=4))
             shown = self.run_program(NEBIS, "config", "show", "--config", file).stdout
-            self.assertRegex(shown, f'defaults: "?{defaults}')
+            self.assertRegex(shown, 'defaults: "?0.5')
             self.assertIn("127.0.0.1:9", shown)
 
     def test_a_wrong_url_writes_nothing(self):

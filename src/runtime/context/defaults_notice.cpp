@@ -53,7 +53,7 @@ void DefaultsNotice::write(telemetry::Log& log) noexcept {
     log.write({.level = telemetry::Level::info,
                .message = "`defaults` is not set, so Nebis behaves as release 0.2 did",
                .detail = detail,
-               .hint = "set nebis.idempotent.defaults to 0.4, or start the gateway with --defaults 0.4; "
+               .hint = "set nebis.idempotent.defaults to 0.5, or start the gateway with --defaults 0.5; "
                        "docs/operate/upgrade.md lists what that changes. Set it to 0.2 to keep this behaviour "
                        "without the notice"});
 }

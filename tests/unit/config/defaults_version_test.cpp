@@ -72,7 +72,7 @@ TEST(DefaultsVersion, refuses_an_unknown_version) {
     for (const std::string text : {"0.6", "0.1", "3", "0.30.0", "0.3.x", "0.3.", "0,3", "latest", "true"})
         EXPECT_THAT(refusal("defaults: " + text),
                     testing::AllOf(testing::HasSubstr("nebis.yaml:3:15: defaults: '" + text + "' is not a version"),
-                                   testing::HasSubstr("write \"0.4\"")));
+                                   testing::HasSubstr("write \"0.5\"")));
     EXPECT_THAT(refusal("operations: {pay: {defaults: 0.6}}"), testing::HasSubstr("operations.pay.defaults: '0.6'"));
 }
 

@@ -36,7 +36,7 @@ TEST_F(DefaultsNoticeTest, names_the_affected_operations_once) {
                                       {.operation = "refund", .defaults = DefaultsVersion::v0_3}});
     ASSERT_EQ(lines.size(), 1U);
     EXPECT_THAT(lines[0], testing::HasSubstr("the operations 'order', 'pay'\""));
-    EXPECT_THAT(lines[0], testing::HasSubstr("set nebis.idempotent.defaults to 0.4"));
+    EXPECT_THAT(lines[0], testing::HasSubstr("set nebis.idempotent.defaults to 0.5"));
 }
 
 TEST_F(DefaultsNoticeTest, is_not_logged_if_the_setting_is_made) {

@@ -19,9 +19,10 @@ spring:
 # The records are stored in spring.datasource, and the locks in spring.data.redis.
 nebis:
   idempotent:
-    defaults: "0.4"
+    defaults: "0.5"
     # The annotations are those of the original design, so their effects are declared here.
     effects: database
+    failure-expression: none
     datasources:
       primary:
         create-schema: true

@@ -22,7 +22,8 @@ seata:
 # The records are stored in spring.datasource, outside the global transaction.
 nebis:
   idempotent:
-    defaults: "0.4"
+    defaults: "0.5"
+    failure-expression: none
     datasources:
       primary:
         create-schema: true

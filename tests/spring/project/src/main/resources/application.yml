@@ -6,7 +6,8 @@ management:
   endpoint.health.show-details: always
 spring.sql.init.mode: always
 nebis.idempotent:
-  defaults: "0.4"
+  defaults: "0.5"
+  failure-expression: none
   datasources.primary.create-schema: true
 ---
 spring:
