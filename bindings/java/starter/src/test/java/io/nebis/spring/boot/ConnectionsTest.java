@@ -103,7 +103,8 @@ class ConnectionsTest {
         assertThat(resolved(Map.of(), database, redis, "spring.datasource.password=app",
                 "nebis.idempotent.datasources.primary.username=nebis", "nebis.idempotent.lock.database=4"))
                 .containsExactly("primary.ssl-mode=preferred", "primary.url=jdbc:mysql://db/shop",
-                        "primary.username=nebis", "lock.address=[::1]:6379", "lock.database=4", "lock.driver=redis");
+                        "primary.username=nebis", "lock.address=[::1]:6379", "lock.cache-only=true", "lock.database=4",
+                        "lock.driver=redis");
         assertThat(resolved(Map.of(), database, redis, Applications.MEMORY, "nebis.idempotent.lock.driver=local"))
                 .containsExactly("primary.driver=memory", "lock.driver=local");
     }
