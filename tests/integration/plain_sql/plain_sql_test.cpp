@@ -75,6 +75,19 @@ protected:
         return outcome;
     }
 
+    /// Returns a claim that shares its batch with a finish, and so takes several messages on every server.
+    std::function<Result<BeginOutcome>()> claim_beside_finish(const std::string& key) {
+        const std::string other = "beside " + key;
+        return [this, key, other, version = acquire(other)] {
+            const FinishRequest result = result_of(other, version);
+            const BeginRequest request = claim_of(key);
+            Result<FinishOutcome> finished = FinishOutcome{};
+            Result<BeginOutcome> begun = BeginOutcome{};
+            session_->write({&result, 1}, {&finished, 1}, {&request, 1}, {&begun, 1}, limit());
+            return begun;
+        };
+    }
+
     /// Runs `action` once, before the first statement that contains `part`.
     void before(const std::string& part, std::function<void()> action) {
         pool_->before = [part, action](const std::string& sql) mutable {
@@ -114,8 +127,9 @@ TEST_P(PlainMySql, a_claim_is_acquired_only_if_it_is_stored_wherever_the_session
     int moves = 0;
     for (int position = 1; moves == position - 1; ++position) {
         const std::string key = "moved at " + std::to_string(position);
+        const auto send = claim_beside_finish(key);
         pool_->moves_before = [&, seen = 0](const std::string&) mutable { return seen++ == position && ++moves > 0; };
-        const auto outcome = claim(*session_, claim_of(key));
+        const auto outcome = send();
         pool_->moves_before = nullptr;
         if (moves == position)
             EXPECT_EQ(code_of(outcome), "mysql-lost") << key;
@@ -225,10 +239,15 @@ TEST_P(PlainSql, a_locked_row_is_skipped) {
 
 TEST_P(PlainSql, the_native_driver_respects_its_locks) {
     const auto native = native_store(GetParam(), table_)->open(limit()).value();
-    Result<BeginOutcome> rival = BeginOutcome{};
-    before("INSERT INTO", [&] { rival = claim(*native, claim_of("k")); });
-    finish(result_of("k", acquire("k"))).value();
+    Result<BeginOutcome> rival = BeginOutcome{}, plain_rival = BeginOutcome{};
+    const auto send = claim_beside_finish("k");
+    before("INSERT INTO", [&] {
+        rival = claim(*native, claim_of("k"));
+        plain_rival = claim(*store_->open(limit()).value(), claim_of("k"));
+    });
+    EXPECT_EQ(send().value().kind, Begun::acquired);
     EXPECT_EQ(rival.value().kind, Begun::in_progress);
+    EXPECT_EQ(plain_rival.value().kind, Begun::in_progress);
     std::string cleaning;
     before("DELETE", [&] { cleaning = code_of(native->clean({}, limit())); });
     EXPECT_EQ(session_->clean({}, limit()).value(), 1U);
@@ -249,14 +268,24 @@ TEST_P(PlainSql, a_delayed_claim_changes_nothing) {
 TEST_P(PlainSql, only_a_lost_commit_is_maybe_applied) {
     for (const bool at_commit : {false, true}) {
         const char* const key = at_commit ? "late" : "early";
+        const auto send = claim_beside_finish(key);
         pool_->before = [&](const std::string& sql) { return at_commit && !commits(sql); };
-        const auto lost = claim(*session_, claim_of(key));
+        const auto lost = send();
         pool_->before = nullptr;
         ASSERT_FALSE(lost);
         EXPECT_EQ(lost.error().kind(), at_commit ? ErrorKind::maybe_applied : ErrorKind::unavailable);
-        EXPECT_EQ(other_->run("SELECT COUNT(*) FROM " + table_), at_commit ? "1" : "0");
+        EXPECT_EQ(look_up(*session_, key).value().record.has_value(), at_commit);
     }
     EXPECT_EQ(pool_->discarded, 2);
+}
+
+TEST_P(PlainSql, a_single_claim_whose_commit_is_lost_is_maybe_applied) {
+    pool_->before = [](const std::string& sql) { return !commits(sql); };
+    const auto lost = claim(*session_, claim_of("k"));
+    pool_->before = nullptr;
+    ASSERT_FALSE(lost);
+    EXPECT_EQ(lost.error().kind(), ErrorKind::maybe_applied);
+    EXPECT_TRUE(look_up(*session_, "k").value().record);
 }
 
 TEST_P(PlainSql, a_read_only_server_is_refused) {
