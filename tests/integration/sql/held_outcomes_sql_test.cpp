@@ -58,7 +58,7 @@ TEST_P(HeldOutcomes, an_operation_becomes_atomic_only_after_its_unknown_outcomes
     ASSERT_TRUE(eventually([&] {
         return SqlServer::shared(GetParam())
                    .session()
-                   ->run("SELECT count(*) FROM idempotent_note WHERE topic = 'operation' AND name LIKE '%pay@" +
+                   ->run("SELECT count(*) FROM idempotent_note WHERE topic LIKE 'operation.%' AND name LIKE '%pay@" +
                          bench().table().name() + "'") == "1";
     }));
     const auto refused = engine("0.5").operation(policy(Mode::atomic));
