@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "blocking_call.hpp"
 
+#include "base/futex.hpp"
 #include "own_transaction.hpp"
 
 #include <utility>
@@ -90,7 +91,7 @@ std::optional<Execution> BlockingCall::execution() const {
 
 BlockingCall::Stage BlockingCall::leave(Stage from, std::unique_lock<std::mutex>& lock) {
     for (;;) {
-        changed_.wait(lock, [&] { return stage_ != from || !tasks_.empty(); });
+        while (stage_ == from && tasks_.empty()) await_change(lock);
         if (tasks_.empty()) return stage_;
         auto tasks = std::exchange(tasks_, {});
         lock.unlock();
@@ -98,6 +99,15 @@ BlockingCall::Stage BlockingCall::leave(Stage from, std::unique_lock<std::mutex>
         tasks.clear();
         lock.lock();
     }
+}
+
+/// Every request waits here. A condition variable would cost one more system call, because glibc then treats the mutex
+/// as contended.
+void BlockingCall::await_change(std::unique_lock<std::mutex>& lock) {
+    program_sleeps_ = 1;
+    lock.unlock();
+    base::futex_wait(program_sleeps_, 1, std::chrono::steady_clock::now() + std::chrono::hours(1));
+    lock.lock();
 }
 
 // ---- the engine's side
@@ -141,7 +151,9 @@ void BlockingCall::post(std::function<void()> task) {
 
 void BlockingCall::enter(Stage stage, std::unique_lock<std::mutex>& lock) {
     stage_ = stage;
+    const bool slept = program_sleeps_.exchange(0) != 0;
     lock.unlock();
+    if (slept) base::futex_wake(program_sleeps_);
     changed_.notify_all();
 }
 

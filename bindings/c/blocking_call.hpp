@@ -5,6 +5,7 @@
 #include "nebis/nebis.h"
 #include "runtime/attempt/host_transaction.hpp"
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
 #include <optional>
@@ -75,10 +76,12 @@ private:
     void enter(Stage stage, std::unique_lock<std::mutex>& lock);
     /// Runs the engine's tasks until the stage is no longer `from`.
     Stage leave(Stage from, std::unique_lock<std::mutex>& lock);
+    void await_change(std::unique_lock<std::mutex>& lock);
 
     Executor* const pool_;
     mutable std::mutex mutex_;
     std::condition_variable changed_;
+    std::atomic<std::uint32_t> program_sleeps_{0};  ///< only one thread at a time takes the program's steps
     Stage stage_ = Stage::claiming;
     bool released_ = false;
     std::vector<std::function<void()>> tasks_;

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -42,6 +43,13 @@ final class ServletExchange implements ControllerExchange {
     /** A value that is rendered inside a transaction must not reach the client before the commit. */
     private static final int NO_LIMIT = Integer.MAX_VALUE;
     private static final int MAX_WRAPPERS = 3;
+    /** Spring would search the controller's supertypes and build a proxy for each request. */
+    private static final ClassValue<Map<Class<?>, Optional<Annotation>>> CLASS_ANNOTATIONS = new ClassValue<>() {
+        @Override
+        protected Map<Class<?>, Optional<Annotation>> computeValue(Class<?> controller) {
+            return new ConcurrentHashMap<>();
+        }
+    };
 
     private final HandlerMethod handler;
     private final HandlerAdapter adapter;
@@ -251,7 +259,9 @@ final class ServletExchange implements ControllerExchange {
 
     private <A extends Annotation> A annotation(Class<A> type) {
         A own = handler.getMethodAnnotation(type);
-        return own != null ? own : AnnotatedElementUtils.findMergedAnnotation(handler.getBeanType(), type);
+        return own != null ? own : CLASS_ANNOTATIONS.get(handler.getBeanType()).computeIfAbsent(type,
+                key -> Optional.ofNullable(AnnotatedElementUtils.findMergedAnnotation(handler.getBeanType(), type)))
+                .map(type::cast).orElse(null);
     }
 
     /** A server writes the session id into links for a client that has sent no cookie yet. */
