@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Answer;
 import io.nebis.jni.Attempt;
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
@@ -62,6 +63,9 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         this.inner = inner;
         effects = method.contract().watchesWrites()
                 ? new Effects(method.effects().isDeclared(), method.contract().resolver()) : null;
+        if (effects != null && method.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
+            effects.guardWrites();
+        }
         results = new AttemptResults(method, invocation, effects);
         exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
     }

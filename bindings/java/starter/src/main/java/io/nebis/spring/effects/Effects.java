@@ -23,6 +23,7 @@ public final class Effects implements WriteWatch {
     private volatile Effects outer;
     private volatile boolean ignoring;
     private volatile Runnable commitListener;
+    private volatile boolean guardsWrites;
     private int openWrites;
     private boolean openWritesRollBack;
     private boolean inCallersTransaction;
@@ -39,6 +40,8 @@ public final class Effects implements WriteWatch {
         private final int firstExempt;
         private final Object exemption;
         private volatile boolean endedExempt;
+        /** The text of an uncertain statement does not rule out a write, as with a call of a procedure. */
+        private volatile boolean possible;
         /** Null while the transaction is open. */
         private volatile Writes ending;
 
@@ -60,6 +63,7 @@ public final class Effects implements WriteWatch {
 
         /** Notes one of the statements, if they are not certain. */
         void add(Doubt doubt) {
+            possible = possible || doubt.remains(attempts.get(0).resolver.readOnly());
             for (int i = 0; i < attempts.size(); i++) {
                 int index = i;
                 attempts.get(i).doubts.add(new Doubts.Entry(doubt, isOpen() ? this : null, () -> endingFor(index)));
@@ -68,12 +72,20 @@ public final class Effects implements WriteWatch {
 
         /** Tells the attempts for which these statements are an effect that they commit. */
         void announceCommit() {
-            for (int i = 0; certain && i < (isExempt() ? firstExempt : attempts.size()); i++) {
-                Runnable listener = attempts.get(i).commitListener;
+            for (Effects attempt : affectedAttempts()) {
+                Runnable listener = attempt.commitListener;
                 if (listener != null) {
                     listener.run();
                 }
             }
+        }
+
+        boolean isGuarded() {
+            return affectedAttempts().stream().anyMatch(attempt -> attempt.guardsWrites);
+        }
+
+        private List<Effects> affectedAttempts() {
+            return certain || possible ? attempts.subList(0, isExempt() ? firstExempt : attempts.size()) : List.of();
         }
 
         private boolean isExempt() {
@@ -119,6 +131,11 @@ public final class Effects implements WriteWatch {
      */
     public void onCommit(Runnable listener) {
         commitListener = listener;
+    }
+
+    /** From now on, a JDBC transaction cannot commit once the server has discarded a write of this attempt. */
+    public void guardWrites() {
+        guardsWrites = true;
     }
 
     /** Open writes still report how they end. */

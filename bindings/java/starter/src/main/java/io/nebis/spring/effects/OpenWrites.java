@@ -30,6 +30,10 @@ final class OpenWrites {
         return writes.isEmpty();
     }
 
+    boolean hasGuardedWrite() {
+        return writes.stream().anyMatch(Effects.Write::isGuarded);
+    }
+
     void setSavepoint(Savepoint savepoint) {
         afterSavepoints = writes.size();
         savepoints.put(savepoint, afterSavepoints);

@@ -18,7 +18,7 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.DirectFieldAccessor;
 
-/** Reports a connection's writes, commits and rollbacks. It changes nothing that the application does. */
+/** Reports a connection's writes, commits and rollbacks. Only its {@link CommitGuard} can make a call fail. */
 final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** Under {@code @DSTransactional}, this class ignores commit and rollback, and ends its inner connection later. */
     private static final String DYNAMIC = "com.baomidou.dynamic.datasource.tx.ConnectionProxy";
@@ -35,6 +35,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** The undeclared attempt that opened the connection, and is told of its writes on any thread; or null. */
     private final Effects opener;
     private final OpenWrites open = new OpenWrites();
+    private final CommitGuard guard = new CommitGuard();
     /** These are null until a statement is watched. */
     private SqlDialect dialect;
     private String url;
@@ -107,7 +108,13 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
 
     /** A commit that fails may have been applied, unless the server has refused it. */
     private Object commit(Method method, Object[] arguments) throws Throwable {
-        open.announceCommit();
+        SQLException objection = guard.objection(target, dialect);
+        if (objection != null) {
+            rollBack();
+            throw objection;
+        }
+        guard.transactionEnded();
+        announceCommit();
         Writes ending = Writes.IN_DOUBT;
         try {
             Object result = AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
@@ -126,6 +133,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     private void rollBack() throws SQLException {
         try {
             target.rollback();
+            guard.transactionEnded();
             idle = true;
         } catch (SQLException failure) {
             if (target.isClosed() || Objects.toString(failure.getSQLState(), "").startsWith("08")
@@ -195,13 +203,24 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         Effects.Write write = autoCommit ? effects.wrote(doubt == null) : open.add(effects, doubt == null);
         if (autoCommit) {
             write.end(ending);
-            if (ending != Writes.NONE) {
-                write.announceCommit();
-            }
         }
         if (doubt != null) {
             write.add(doubt);
         }
+        if (autoCommit && ending != Writes.NONE) {
+            write.announceCommit();
+        }
+    }
+
+    /** Notes the error of any statement, including one by the caller of a protected method. */
+    void statementFailed(SQLException failure) {
+        if (open.hasGuardedWrite()) {
+            guard.failed(failure, dialect());
+        }
+    }
+
+    void announceCommit() {
+        open.announceCommit();
     }
 
     /** A statement has ended the transaction, as COMMIT does, and DDL on MySQL. */

@@ -80,20 +80,27 @@ final class WatchedStatement implements InvocationHandler {
         watch.used();
         Effects effects = watch.watcher();
         if (effects == null) {
-            return AopUtils.invokeJoinpointUsingReflection(statement, method, arguments);
+            return send(method, arguments);
         }
         if (updatable) {
             watch.losesSight();
         }
         List<SqlStatement> parsed = texts.stream().map(text -> SqlStatement.of(text, watch.dialect())).toList();
         boolean autoCommit = watch.isAutoCommit();
+        boolean commits = parsed.stream().anyMatch(SqlStatement::commits);
+        if (commits) {
+            watch.announceCommit();
+        }
         Writes ending = Writes.IN_DOUBT;
         try {
-            Object result = AopUtils.invokeJoinpointUsingReflection(statement, method, arguments);
+            Object result = send(method, arguments);
             for (SqlStatement one : parsed) {
                 succeeded(effects, autoCommit, one, result, isBatch);
             }
             ending = Writes.COMMITTED;
+            if (commits) {
+                watch.announceCommit(); // for the statement's own write
+            }
             return result;
         } catch (Throwable failure) {
             // A batch may have applied its earlier statements.
@@ -102,9 +109,18 @@ final class WatchedStatement implements InvocationHandler {
             parsed.stream().filter(one -> !(refused && one.atomic())).forEach(one -> failed(effects, autoCommit, one));
             throw failure;
         } finally {
-            if (parsed.stream().anyMatch(SqlStatement::commits)) {
+            if (commits) {
                 watch.transactionEnded(ending);
             }
+        }
+    }
+
+    private Object send(Method method, Object[] arguments) throws Throwable {
+        try {
+            return AopUtils.invokeJoinpointUsingReflection(statement, method, arguments);
+        } catch (SQLException failure) {
+            watch.statementFailed(failure);
+            throw failure;
         }
     }
 

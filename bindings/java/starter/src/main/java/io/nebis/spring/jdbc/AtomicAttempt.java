@@ -312,6 +312,8 @@ final class AtomicAttempt {
         if (finishFailure != null) {
             throw finishFailure;
         }
+        // With any defaults: a commit that lacks the record would put a false response into the caches.
+        execution.effects().ifPresent(Effects::guardWrites);
         watch = TransactionWatch.start();
     }
 
