@@ -21,10 +21,16 @@ void take_checkouts(http::Server& web, const Engine& engine, const shop::Endpoin
         payment.body = boost::json::serialize(body);
         (void)bank->pay(payment, execution);
     };
+    // The note differs in each attempt, which would stop a retry.
+    const auto order = [](const Request& payment, const std::string&) {
+        return shop::text_member(shop::json_body(payment), "note");
+    };
     const auto deposit =
-        engine.step(policy, {.operation = "deposit", .on_unknown = OnUnknown::ask, .outcome_resolver = bank}, pay);
+        engine.step(policy, {.operation = "deposit", .on_unknown = OnUnknown::ask, .outcome_resolver = bank}, pay)
+            .comparing(order);
     const auto balance =
-        engine.step(policy, {.operation = "balance", .on_unknown = OnUnknown::ask, .outcome_resolver = bank}, pay);
+        engine.step(policy, {.operation = "balance", .on_unknown = OnUnknown::ask, .outcome_resolver = bank}, pay)
+            .comparing(order);
     web.post("/checkouts", policy, [deposit, balance](const Request& request, Execution& execution) {
         const std::string note = shop::text_member(shop::json_body(request), "note");
         const std::string token = std::to_string(execution.fencing_token());
