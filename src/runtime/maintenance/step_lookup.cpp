@@ -102,7 +102,8 @@ Result<std::optional<StoreMillis>> reserve_request(StoreClient& store, const Rec
     const RenewRequest reserve{*key, seen.version, seen.owner, time.count(), true};
     const auto reserved = run_job<RenewOutcome>(store, std::make_shared<StoreJob>(reserve, deadline, key));
     if (!reserved) return reserved.error();
-    return reserved->kind == RenewOutcome::Kind::renewed ? std::optional(reserved->now + time.count()) : std::nullopt;
+    if (reserved->kind != RenewOutcome::Kind::renewed) return std::optional<StoreMillis>();
+    return std::optional<StoreMillis>(reserved->now + time.count());
 }
 
 }  // namespace nebis::runtime
