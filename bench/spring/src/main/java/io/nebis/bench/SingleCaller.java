@@ -15,6 +15,8 @@ final class SingleCaller {
     static final String NAME = "single-caller";
     /** Search entries are written in the background, at most about five seconds apart. */
     private static final Duration BACKGROUND_WRITES = Duration.ofSeconds(6);
+    /** Turns are short, so that a slow spell of the disk affects all contestants alike. */
+    private static final int REQUESTS_PER_TURN = 5;
 
     /** For each round, the median time of a request minus that of the unprotected transaction. */
     record AddedMillis(List<Double> starter, List<Double> byHand) {
@@ -39,10 +41,17 @@ final class SingleCaller {
     AddedMillis addedMillis(Orders orders) throws InterruptedException {
         AddedMillis added = new AddedMillis(new ArrayList<>(), new ArrayList<>());
         for (int round = 0; round < options.rounds(); round++) {
-            double starter = medianMillis(orders::starter);
-            double unprotected = medianMillis(orders::unprotected);
-            added.starter().add(starter - unprotected);
-            added.byHand().add(medianMillis(orders::byHand) - unprotected);
+            List<Double> starter = new ArrayList<>();
+            List<Double> unprotected = new ArrayList<>();
+            List<Double> byHand = new ArrayList<>();
+            Jit.awaitIdle();
+            for (int turn = 0; turn < (options.quick() ? 4 : 20); turn++) {
+                starter.addAll(timeTurn(orders::starter));
+                unprotected.addAll(timeTurn(orders::unprotected));
+                byHand.addAll(timeTurn(orders::byHand));
+            }
+            added.starter().add(Report.median(starter) - Report.median(unprotected));
+            added.byHand().add(Report.median(byHand) - Report.median(unprotected));
         }
         return added;
     }
@@ -67,16 +76,15 @@ final class SingleCaller {
                 FROM pg_stat_user_tables""", (row, number) -> new Usage(row.getDouble(1), row.getDouble(2)));
     }
 
-    private double medianMillis(Function<Order, Receipt> method) throws InterruptedException {
-        int requests = options.quick() ? 20 : 100;
+    private List<Double> timeTurn(Function<Order, Receipt> method) {
         Runnable request = contest.fresh(method);
         List<Double> millis = new ArrayList<>();
-        Jit.awaitIdle();
-        for (int i = 0; i < requests; i++) {
+        request.run(); // not timed, because the previous contestant's background work can delay it
+        for (int i = 0; i < REQUESTS_PER_TURN; i++) {
             long start = System.nanoTime();
             request.run();
             millis.add((System.nanoTime() - start) / 1e6);
         }
-        return Report.median(millis);
+        return millis;
     }
 }
