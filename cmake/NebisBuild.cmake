@@ -89,6 +89,9 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     # g++ 12 reports std::string's own operator+ (GCC PR 105651), at -O3 also as an overflow.
     target_compile_options(nebis_flags INTERFACE -Wno-restrict $<$<CONFIG:Release>:-Wno-stringop-overflow>)
+    if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+        target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-array-bounds>)
+    endif()
     # At -O3 it reports its own clean-up of nested aggregates; the preset dev keeps this warning.
     target_compile_options(nebis_flags INTERFACE $<$<CONFIG:Release>:-Wno-maybe-uninitialized>)
     if(NEBIS_BATCHES)
