@@ -5,25 +5,31 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.nebis.spring.Idempotent;
+import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
+import jdk.jfr.consumer.RecordedFrame;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.core.task.VirtualThreadTaskExecutor;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -92,16 +98,35 @@ class VirtualThreadsTest {
                 App.NEW_DEFAULTS, "spring.threads.virtual.enabled=true", "nebis.connections=" + connections,
                 "nebis.idempotent.wait-millis=2m", "spring.datasource.hikari.maximum-pool-size=20")) {
             app.bean(JdbcTemplate.class).execute("CREATE TABLE IF NOT EXISTS ledger (entry VARCHAR(64) NOT NULL)");
-            pins.enable("jdk.VirtualThreadPinned").withoutThreshold().withStackTrace();
-            pins.start();
+            start(pins);
             for (String path : List.of("/plain", "/transactional", "/inside", "/joined")) {
                 assertClicksWait(app, path);
             }
             assertFinishesWait(app, "/plain");
             assertFinishesWait(app, "/joined");
-            pins.dump(folder.resolve("pins.jfr"));
-            assertThat(RecordingFile.readAllEvents(folder.resolve("pins.jfr")))
-                    .noneMatch(VirtualThreadsTest::waitsForTheEngine);
+            assertThat(pinnedWaits(pins, folder)).isEmpty();
+        }
+    }
+
+    /** A class initializer pins its thread on every Java version. */
+    private static final class PinnedWaiter {
+        static {
+            release.join();
+        }
+    }
+
+    @Test
+    void aPinnedWaitIsDetected(@TempDir Path folder) throws Exception {
+        try (Recording pins = new Recording()) {
+            start(pins);
+            release = new CompletableFuture<>();
+            Thread waiter = new VirtualThreadTaskExecutor().getVirtualThreadFactory().newThread(PinnedWaiter::new);
+            waiter.start();
+            await().atMost(App.PATIENCE).until(() -> LockSupport.getBlocker(waiter) != null
+                    && waiter.getState() == Thread.State.WAITING);
+            release.complete(null);
+            waiter.join();
+            assertThat(pinnedWaits(pins, folder)).anyMatch(stack -> stack.contains("PinnedWaiter"));
         }
     }
 
@@ -144,9 +169,22 @@ class VirtualThreadsTest {
                         && thread.getValue()[0].getMethodName().matches("begin|finish")).count() >= requests);
     }
 
-    private static boolean waitsForTheEngine(RecordedEvent pin) {
-        return pin.getStackTrace() != null && pin.getStackTrace().getFrames().stream()
-                .map(frame -> frame.getMethod().getType().getName())
-                .anyMatch(CompletableFuture.class.getName()::equals);
+    private static void start(Recording pins) {
+        pins.enable("jdk.VirtualThreadPinned").withoutThreshold().withStackTrace();
+        pins.start();
+    }
+
+    /**
+     * Returns the stacks of the threads that held their carrier while they waited for a future. Java 25 also records a
+     * pin when two threads load one of the future's classes at once, but neither of them parks.
+     */
+    private static List<String> pinnedWaits(Recording pins, Path folder) throws IOException {
+        Path file = folder.resolve("pins.jfr");
+        pins.dump(file);
+        return RecordingFile.readAllEvents(file).stream().map(RecordedEvent::getStackTrace).filter(Objects::nonNull)
+                .map(stack -> stack.getFrames().stream().map(RecordedFrame::getMethod)
+                        .map(method -> method.getType().getName() + "." + method.getName()).toList().toString())
+                .filter(stack -> stack.contains("LockSupport.park") && stack.contains("CompletableFuture."))
+                .toList();
     }
 }
