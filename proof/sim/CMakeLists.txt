@@ -29,7 +29,7 @@ nebis_compile_alone(model_store.cpp settings.cpp straw_run.cpp)
 target_compile_definitions(nebis_simulator PRIVATE NEBIS_COVER_COUNT=${mark_count})
 target_include_directories(nebis_simulator PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}" ${NEBIS_PRIVATE_INCLUDES}
                                            PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
-target_link_libraries(nebis_simulator PRIVATE nebis_flags OpenSSL::Crypto
+target_link_libraries(nebis_simulator PRIVATE nebis_flags OpenSSL::Crypto prometheus-cpp::core
                                       PUBLIC nebis_checker nebis_strawman Nebis::core Nebis::local ${CMAKE_DL_LIBS})
 
 nebis_program(nebis-sim SOURCES main.cpp LINK nebis_simulator CLI11::CLI11)

@@ -4,7 +4,11 @@
 #include "model_gate.hpp"
 #include "model_store.hpp"
 #include "nebis/local.hpp"
+#include "nebis/prometheus.hpp"
 #include "settings.hpp"
+
+#include <prometheus/collectable.h>
+#include <prometheus/metric_family.h>
 
 #include <algorithm>
 #include <functional>
@@ -16,6 +20,14 @@ namespace nebis::sim {
 namespace {
 
 constexpr Nanos start_again = 50 * milli;
+
+std::int64_t sum_of_gauge(const std::vector<prometheus::MetricFamily>& families, std::string_view name) {
+    const auto family = std::ranges::find(families, name, &prometheus::MetricFamily::name);
+    if (family == families.end()) throw std::logic_error("there is no metric " + std::string(name));
+    std::int64_t sum = 0;
+    for (const auto& metric : family->metric) sum += static_cast<std::int64_t>(metric.gauge.value);
+    return sum;
+}
 
 /// Threads that are made meanwhile belong to that node.
 class On {
@@ -213,7 +225,7 @@ void Instance::compare_backlog(const Engine& engine) {
     if (!world_.plan.census) return;
     const RecordServer& records = world_.records;
     const Nanos since = records.last_change();
-    const std::string metrics = engine.metrics();
+    const auto metrics = collectable(engine)->Collect();  // much cheaper than their text
     // A pass of upkeep may keep its session for 5 s; then the next one counts. Who can't count says nothing.
     const Nanos calm_since = std::max(since, world_.evidence.trouble_until);
     // An instance counts for the first time one interval after its start.
@@ -223,8 +235,8 @@ void Instance::compare_backlog(const Engine& engine) {
     const auto compare = [&](const char* gauge, RecordStatus status) {
         const auto there = static_cast<std::int64_t>(records.count(status));
         const std::int64_t unfinished =
-            status == RecordStatus::unknown ? proof::sum_of(metrics, "nebis_unfinished_records") : 0;
-        world_.evidence.remains.figure(gauge, proof::sum_of(metrics, gauge) + unfinished, there);
+            status == RecordStatus::unknown ? sum_of_gauge(metrics, "nebis_unfinished_records") : 0;
+        world_.evidence.remains.figure(gauge, sum_of_gauge(metrics, gauge) + unfinished, there);
         world_.evidence.counted += there;
     };
     compare("nebis_processing_records", RecordStatus::processing);
