@@ -5,6 +5,7 @@ import pwd
 import socket
 import subprocess
 
+from . import conda
 from .base import Failure, HOST, Server, need, wait_until
 
 # The rights that docs/guide/stores.md lists. The user `nebis` has those of a store with `create-schema`, and `app` also those
@@ -14,7 +15,7 @@ APP_RIGHTS = STORE_RIGHTS + ", ALTER, DROP, INDEX, TRIGGER, LOCK TABLES"
 
 
 class Mariadb(Server):
-    account = "mysql"                    # as root it warns, and its files would be root's
+    account: str | None = "mysql"        # as root it warns, and its files would be root's
 
     def __init__(self, *arguments):
         super().__init__(*arguments)
@@ -68,10 +69,14 @@ class Mariadb(Server):
 class Mysql(Mariadb):
     """Oracle's server, which Debian doesn't have: NEBIS_MYSQLD names the program."""
 
+    def find_program(self) -> str:
+        program = os.environ["NEBIS_MYSQLD"]
+        if not os.access(program, os.X_OK):
+            raise Failure(f"NEBIS_MYSQLD is no program: {program}", 3)
+        return program
+
     def make_data(self):
-        self.program = os.environ["NEBIS_MYSQLD"]
-        if not os.access(self.program, os.X_OK):
-            raise Failure(f"NEBIS_MYSQLD is no program: {self.program}", 3)
+        self.program = self.find_program()
         self.make_once("mysql", self.data, [self.program, "--no-defaults", "--initialize-insecure", f"--datadir={self.data}",
                                             "--innodb-redo-log-capacity=8M", "--innodb-flush-method=nosync"])
 
@@ -82,6 +87,22 @@ class Mysql(Mariadb):
         # A binary log is its default, and is flushed like InnoDB's.
         return super().command() + ["--mysqlx=OFF", "--performance-schema=OFF", f"--sync-binlog={int(not self.quick)}",
                                     "--cte-max-recursion-depth=1000000", "--log-bin-trust-function-creators=ON"]
+
+
+class Mysql84(Mysql):
+    """MySQL 8.4 from conda-forge. It can run beside MariaDB, and NEBIS_MYSQLD does not affect it."""
+
+    account = None  # the program is in the caller's home folder, which other users may not enter
+
+    def find_program(self) -> str:
+        if folder := os.environ.get("NEBIS_MYSQL_BIN"):
+            return os.path.join(folder, "mysqld")
+        prefix = conda.install("mysql-server", "8.4", "set NEBIS_MYSQL_BIN to the folder of its mysqld")
+        return str(prefix / "bin" / "mysqld")
+
+    def command(self) -> list[str]:
+        # The passwords are public, so SQL must not read or write the caller's files.
+        return super().command() + ["--secure-file-priv=NULL"] + (["--user=root"] if os.geteuid() == 0 else [])
 
 
 class MariadbTls(Mariadb):
@@ -149,7 +170,7 @@ def mariadb_replicated(name, base, quick, keep):
                f"{name}: a replica that is waited for")
 
 
-KINDS = {"mariadb": Mariadb, "mariadb-tls": MariadbTls}
+KINDS = {"mariadb": Mariadb, "mariadb-tls": MariadbTls, "mysql": Mysql84}
 if os.environ.get("NEBIS_MYSQLD"):
     KINDS.update({"mariadb": Mysql, "mariadb-tls": MysqlTls})
 GROUPS = {"mariadb-replicated": mariadb_replicated}
