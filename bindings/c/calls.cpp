@@ -3,6 +3,7 @@
 #include "call_handle.hpp"
 #include "inputs.hpp"
 #include "runtime/attempt/step_run.hpp"
+#include "runtime/call/call.hpp"
 
 namespace nebis::c {
 namespace {
@@ -93,6 +94,16 @@ nebis_status nebis_leave_transaction(nebis_call* call) {
         if (const auto held = call->atomic->hold(); !held) return api::fail(held.error());
         call->held = true;
         return NEBIS_OK;
+    });
+}
+
+nebis_status nebis_simulate_crash(nebis_call* call) {
+    if (call && call->was_forked()) return api::forked();
+    const auto execution = call ? call->execution() : std::nullopt;
+    if (!execution) return api::misuse("nebis_simulate_crash: pass a call whose handler is running");
+    return api::guarded([&] {
+        const auto crashed = execution->state()->call->simulate_crash();
+        return crashed ? NEBIS_OK : api::fail(crashed.error());
     });
 }
 

@@ -21,6 +21,7 @@ class Sealer;
 
 namespace nebis::runtime {
 
+class Call;
 class StepRun;
 
 /// The state behind an `Execution`. The call and the LeaseRenewer write it, and handlers read it on any thread.
@@ -62,6 +63,7 @@ struct ExecutionState {
 
     std::shared_ptr<StepRun> steps;  ///< null unless the operation has steps
 
+    Call* call = nullptr;          ///< the call that this is a part of
     std::uint32_t lease_slot = 0;  ///< used only by the LeaseRenewer
 
     const std::string& name_in_gate() const noexcept { return lock_name.empty() ? trace_id : lock_name; }

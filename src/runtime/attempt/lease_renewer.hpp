@@ -33,6 +33,8 @@ public:
     Slot add(std::int64_t sent, const protocol::LeaseSchedule::Terms& terms, std::shared_ptr<ExecutionState> execution,
              StoreClient* store, GateClient* gate);
     void remove(Slot slot);
+    /// Waits for the renewals that are being sent, which may include one for a removed lease.
+    void await_round() { const std::lock_guard lock(ticking_); }
 
     /// Renews the leases that are due and waits a bounded time for the replies. Returns when the next call is due.
     Clock::time_point tick();

@@ -21,8 +21,9 @@ public:
     /// A new process cannot know whether the store was down until just now. An owner that lives tries again within
     /// seconds, however long its lease is, so this period has a limit.
     Clock::time_point end_of_start(std::chrono::milliseconds lease) const noexcept {
-        return start_ + std::min<std::chrono::milliseconds>(lease, max_start_period);
+        return start_.load() + std::min<std::chrono::milliseconds>(lease, max_start_period);
     }
+    void end_start(Clock::time_point now) noexcept { start_ = now - max_start_period; }
 
     void failed() noexcept { troubled_ = true; }
     /// True if a call has failed and no write has succeeded since.
@@ -54,7 +55,7 @@ private:
         return std::chrono::milliseconds(500 << size);
     }
 
-    const Clock::time_point start_;
+    std::atomic<Clock::time_point> start_;
     std::atomic<bool> troubled_{false};
     std::atomic<Clock::time_point> healthy_since_{Clock::time_point::min()};  ///< the end of the last outage
     std::array<std::atomic<Clock::time_point>, 8> stall_ended_{};  ///< for each size, when the last such stall ended

@@ -48,6 +48,7 @@ bool runs_application_code(protocol::Action::Kind kind) {
 
 Call::Call(std::shared_ptr<EngineContext> engine, std::shared_ptr<OperationState> operation)
     : ctx_(std::move(engine), std::move(operation)), machine_(&ctx_.rules()), budget_(ctx_.settings().budget.count()) {
+    ctx_.execution.call = this;
     ctx_.execution.sealing = ctx_.engine->sealing.get();
     if (const auto& settings = ctx_.settings(); settings.spilled_max > 0 && settings.max_response_bytes > 0) {
         ctx_.execution.answer_files = &ctx_.engine->answer_files;

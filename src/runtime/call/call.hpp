@@ -53,6 +53,9 @@ public:
 
     /// Called when a handler answers through its Completion.
     void completed(HandlerExit exit);
+    /// For tests: ends the lease and frees the lock, and writes no result. It blocks. Call it while the handler runs,
+    /// and do not let the handler answer meanwhile.
+    Result<void> simulate_crash();
 
     void job_done(const std::shared_ptr<Job>& job, std::optional<Error> lost) noexcept override;
     std::shared_ptr<FlightJoiner> retain() override { return shared_from_this(); }

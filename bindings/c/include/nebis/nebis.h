@@ -25,7 +25,7 @@ extern "C" {
 
 // NOLINTBEGIN(modernize-*): this header is C
 
-#define NEBIS_API_VERSION 4
+#define NEBIS_API_VERSION 5
 
 typedef struct nebis_engine nebis_engine;
 typedef struct nebis_operation nebis_operation;
@@ -519,6 +519,10 @@ nebis_status nebis_is_repeat(nebis_operation* operation, const nebis_request* re
 nebis_status nebis_note_request(nebis_operation* operation, const nebis_request* request, uint64_t* series);
 /// For tests: deletes all records of an operation, with their cached responses and locks. It blocks.
 nebis_status nebis_clear_records(nebis_operation* operation);
+/// For tests, since version 5: a retry finds the call as if its process had been killed and its lease had expired. No
+/// result is written. Roll the call's transaction back first, and free the call only after the retry. The engine also
+/// stops sparing expired leases in that table after its start-up. It blocks.
+nebis_status nebis_simulate_crash(nebis_call* call);
 
 /// Replaces the login with which a section, such as "datasources.primary" or "lock", opens new connections. Its driver
 /// must be mysql, postgres or redis. After a second, connections of another user are replaced before their next use.
