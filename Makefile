@@ -128,7 +128,7 @@ deps:  ## Install the Debian 12 packages for all tests and linters
 	@tools/deps test-all
 	@tools/newer-libraries
 
-install-spring:  ## Install the Spring Boot and Spring Cloud starters into the local Maven repository
+install-spring:  ## Install the Spring starters and the crash test into the local Maven repository
 	@tools/deps spring
 	cmake --preset install -DNEBIS_SPRING_ONLY=ON >/dev/null && cmake --build build/install -j$(JOBS) --target nebis_jni
 	tools/install-spring --library build/install/lib/libnebis_jni.so $(ARGS)

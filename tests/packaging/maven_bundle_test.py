@@ -24,7 +24,7 @@ class MavenBundle(unittest.TestCase):
         self.addCleanup(subprocess.call, ["gpgconf", "--kill", "all"])
         subprocess.check_call(["gpg", "-q", "--batch", "--passphrase=", "--quick-gen-key", "test@nebis.invalid",
                                "ed25519"])
-        jars = [folder / f"nebis-spring-{name}-starter-1.2.3.jar" for name in ("boot", "cloud")]
+        jars = [folder / f"nebis-spring-{name}-1.2.3.jar" for name in ("boot-starter", "cloud-starter", "test")]
         for jar in jars:
             for kind in "", "-sources", "-javadoc":
                 jar.with_stem(jar.stem + kind).write_text(jar.stem + kind)
@@ -32,7 +32,7 @@ class MavenBundle(unittest.TestCase):
             archive.extractall(folder)
 
         files = [file for file in folder.glob("io/nebis/*/1.2.3/*") if file.suffix in (".jar", ".pom")]
-        self.assertEqual(len(files), 9)
+        self.assertEqual(len(files), 13)
         for file in files:
             for name in "md5", "sha1":
                 self.assertEqual(Path(f"{file}.{name}").read_text(), hashlib.new(name, file.read_bytes()).hexdigest())

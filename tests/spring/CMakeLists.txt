@@ -31,7 +31,7 @@ function(nebis_junit_test name)
 endfunction()
 
 nebis_junit_test(databases TAGS "!brokers & !rocketmq & !seata & !long & !virtual" LABEL integration
-                 MODULES cloud-starter reactive-tests kotlin-tests bridge-tests transaction-tests application-tests
+                 MODULES cloud-starter spring-test reactive-tests kotlin-tests bridge-tests transaction-tests application-tests
                  SERVERS redis redis-tls mariadb mariadb-tls mysql postgres postgres-pgpool)
 # A run of their own, because these servers use processor time even while they are idle.
 nebis_junit_test(brokers TAGS "(brokers | rocketmq | seata) & !long" LABEL integration

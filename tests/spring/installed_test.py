@@ -208,6 +208,19 @@ class Installed(unittest.TestCase):
             wait_for(lambda: "problem:outcome-unknown" in self.shell(payout, url), lambda: self.shell(payout, url))
             self.assertFalse(bank.exists(), "the bank got a second transfer")
             self.follow([retry], url)
+        self.follow_crash_test(english)
+
+    def follow_crash_test(self, page):
+        for name, content in re.findall(r"(?s)<!-- crash test file: (\S+) -->\n```\w+\n(.*?)```", page):
+            (self.folder / name).write_text(content)
+        method = self.folder / "src/main/java/example/Donations.java"
+        for code, report in zip((1, 0), re.findall(r"(?s)```text\n(.*?)```", page), strict=True):
+            result = subprocess.run([ROOT / "tools/maven", "-f", self.folder / "pom.xml", "test",
+                                     f"-Dmaven.repo.local={self.work / 'repository'}"],
+                                    capture_output=True, text=True, check=False)
+            self.assertEqual(result.returncode, code, result.stdout)
+            self.assertIn(report, result.stdout)
+            method.write_text(method.read_text().replace('"database"', '"external"'))
 
     def shell(self, command, url):
         return subprocess.run(["sh", "-c", command.replace("localhost:8080", url)], cwd=self.folder,
@@ -220,9 +233,10 @@ class Installed(unittest.TestCase):
 
     def test_the_starter_uses_only_what_the_oldest_and_the_newest_boot_have(self):
         starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")
+        crash_test, = (self.work / "repository/io/nebis/nebis-spring-test").glob("*/*[0-9].jar")
         for version, checked in (OLDEST_BOOT, CHECKED_BEFORE_USE), (BOOT_4, set()):
             with self.subTest(version):
-                self.assertEqual(missing_references(starter, version, self.folder), checked)
+                self.assertEqual(missing_references([starter, crash_test], version, self.folder), checked)
 
     def test_the_oldest_and_the_newest_broker_libraries_have_the_private_fields(self):
         starter, = (self.work / "repository/io/nebis/nebis-spring-boot-starter").glob("*/*[0-9].jar")

@@ -89,10 +89,10 @@ def listener_fields(starter: Path, boot_version: str, rocketmq_version: str, fol
     return subprocess.check_output(["java", "-cp", path, "io.nebis.spring.listener.FieldCheck"], text=True).split()
 
 
-def missing_references(starter: Path, boot_version: str, folder: Path) -> set[str]:
+def missing_references(own_jars: list[Path], boot_version: str, folder: Path) -> set[str]:
     """Returns names such as `HandlerMethod` and `HandlerMethod.getBean`."""
     with contextlib.ExitStack() as stack:
-        jars = [stack.enter_context(zipfile.ZipFile(path)) for path in [*libraries(boot_version, folder), starter]]
+        jars = [stack.enter_context(zipfile.ZipFile(path)) for path in [*libraries(boot_version, folder), *own_jars]]
         homes = {name.removesuffix(".class"): jar for jar in jars for name in jar.namelist() if name.endswith(".class")}
         load = functools.cache(lambda name: parse(homes[name].read(name + ".class")))
 

@@ -30,12 +30,12 @@ def add_file(archive: zipfile.ZipFile, name: str, content: bytes) -> None:
         archive.writestr(entry, data)
 
 
-def write_repository(boot: Path, cloud: Path, folder: Path) -> Path:
-    """The jars with sources and Javadoc must lie beside the two jars."""
+def write_repository(boot: Path, cloud: Path, test: Path, folder: Path) -> Path:
+    """The jars with sources and Javadoc must lie beside the three jars."""
     version = boot.stem.removeprefix("nebis-spring-boot-starter-")
     path = folder / f"nebis-maven-{version}.zip"
     with zipfile.ZipFile(path, "w") as archive:
-        for module, jar in (".", None), ("starter", boot), ("cloud-starter", cloud):
+        for module, jar in (".", None), ("starter", boot), ("cloud-starter", cloud), ("spring-test", test):
             artifact = jar.stem.removesuffix(f"-{version}") if jar else "nebis-parent"
             start = f"io/nebis/{artifact}/{version}/{artifact}-{version}"
             add_file(archive, f"{start}.pom", with_project_url((JAVA / module / "pom.xml").read_bytes()))

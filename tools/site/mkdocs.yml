@@ -47,6 +47,7 @@ nav:
       - docs/guide/spring-transactions.md
       - docs/guide/spring-writes.md
       - docs/guide/spring-testing.md
+      - docs/guide/spring-crash-test.md
       - docs/guide/spring-connections.md
       - docs/guide/spring-listeners.md
       - docs/guide/spring-webflux.md
@@ -120,6 +121,7 @@ nav:
       - docs/guide/spring-transactions.zh.md
       - docs/guide/spring-writes.zh.md
       - docs/guide/spring-testing.zh.md
+      - docs/guide/spring-crash-test.zh.md
       - docs/guide/spring-connections.zh.md
       - docs/guide/spring-seata.zh.md
       - docs/guide/spring-reference.zh.md

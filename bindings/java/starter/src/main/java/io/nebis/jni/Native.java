@@ -141,6 +141,8 @@ final class Native {
 
     static native void beginUndo(long call);
 
+    static native void simulateCrash(long call);
+
     /** Returns a handle for {@link #freeAbandonedCallback}. */
     static native long onAbandoned(long operation, NativeAbandonedCallback callback);
 

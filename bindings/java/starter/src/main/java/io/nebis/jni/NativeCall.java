@@ -185,6 +185,14 @@ public final class NativeCall implements AutoCloseable {
         runLocked(() -> Native.finishAsync(handle(), result.pack()));
     }
 
+    void simulateCrash() {
+        runLocked(() -> {
+            if (handle != 0 && answer() == null) {
+                Blocking.run(() -> Native.simulateCrash(handle));
+            }
+        });
+    }
+
     void cancel() {
         runLocked(() -> {
             if (handle != 0) {

@@ -26,6 +26,11 @@ class NativeEngineTest {
     }
 
     @Test
+    void noCrashIsSimulatedWithoutTheTestArtifact() {
+        assertThatThrownBy(() -> SimulatedCrash.kill(null)).hasMessageContaining("nebis-spring-test");
+    }
+
+    @Test
     void textAndBytesCrossUnchanged() {
         try (NativeEngine engine = open()) {
             Request request = new Request().key("订单🍵");

@@ -28,6 +28,11 @@ final class OuterAdvisor implements PointcutAdvisor, MethodInterceptor, Ordered 
         if (!methods.isEnabled()) {
             return invocation.proceed();
         }
+        CrashHooks hooks = methods.crashHooks();
+        return hooks == null ? protect(invocation) : hooks.aroundCall(invocation, this::protect);
+    }
+
+    private Object protect(MethodInvocation invocation) throws Throwable {
         try {
             return methods.find(invocation.getMethod(), invocation.getThis()).invoke(invocation);
         } catch (Throwable t) {

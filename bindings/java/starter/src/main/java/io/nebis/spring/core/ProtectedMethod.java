@@ -15,6 +15,7 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.IdempotentResponseProducer;
 import io.nebis.spring.StepFault;
+import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.ListenerMethod;
@@ -67,12 +68,14 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     private final Step step;
     /** Null without {@code onAbandoned}. */
     private final AbandonedRequests abandoned;
+    private final CrashHooks crashHooks;
     private volatile AdviceChain advice;
 
     ProtectedMethod(Method method, Class<?> targetClass, Collaborators shared, Step step) {
         this.step = step;
         this.method = method;
         this.targetClass = targetClass;
+        crashHooks = ConnectionProbe.find(shared.beans(), CrashHooks.class);
         annotation = AnnotatedElementUtils.findMergedAnnotation(method, Idempotent.class);
         StartupChecks.checkInterceptable(method, targetClass);
         kind = MethodKind.of(method, targetClass);
@@ -235,6 +238,11 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         if (step != null) {
             step.reach(point, this);
         }
+    }
+
+    /** Returns null outside a crash test. */
+    CrashHooks crashHooks() {
+        return crashHooks;
     }
 
     RequestBuilder requests() {
@@ -407,6 +415,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         try {
             visitors.prepare(invocation);
             NativeCall call = operation.begin(invocation.built().request());
+            if (crashHooks != null) {
+                crashHooks.began(this, call);
+            }
             visitors.claimSessions(call, invocation).join();
             return call;
         } catch (NativeException e) {

@@ -5,6 +5,7 @@ import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentStep;
+import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -29,12 +30,19 @@ final class ProtectedMethods {
     private final Map<MethodClassKey, AdvisedMethod> methods = new ConcurrentHashMap<>();
     private final Map<String, ProtectedMethod> byName = new ConcurrentHashMap<>();
     private final Map<Class<?>, Set<String>> beanNames = new ConcurrentHashMap<>();
+    private final CrashHooks crashHooks;
     private volatile Boolean enabled;
     private volatile boolean started;
     private volatile Collaborators shared;
 
     ProtectedMethods(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
+        crashHooks = ConnectionProbe.find(beans, CrashHooks.class);
+    }
+
+    /** Returns null outside a crash test. */
+    CrashHooks crashHooks() {
+        return crashHooks;
     }
 
     static Class<?> targetClass(Object bean) {

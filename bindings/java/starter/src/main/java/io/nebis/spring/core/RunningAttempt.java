@@ -390,7 +390,8 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         try {
             results.outsideEffects().enteredFrom(outer);
             results.starting();
-            Object value = method.plan().runInside(this, target);
+            CrashHooks hooks = method.crashHooks();
+            Object value = method.plan().runInside(this, hooks == null ? target : hooks.aroundMethod(target));
             Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::checkEntities);
             method.reach(StepFault.IN);
             return value;

@@ -22,6 +22,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
@@ -121,6 +122,8 @@ final class VisitorWindows {
         return record.claimed().thenRun(() -> {
             Answer answer = record.call().answer();
             if (answer == null) {
+                Optional.ofNullable(invocation.owner().crashHooks())
+                        .ifPresent(hooks -> hooks.claimedAlso(call, record.call()));
                 call.closed().thenAccept(own -> finish(record, own));
                 return;
             }

@@ -37,12 +37,15 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
 
     private final ConfigurableListableBeanFactory beans;
     private final Set<String> watched = ConcurrentHashMap.newKeySet();
+    /** Null outside a crash test. */
+    private final ConnectionProbe probe;
     private final SingletonSupplier<WatchLevel> level;
     private final SingletonSupplier<Boolean> complete = SingletonSupplier.of(this::checkComplete);
 
     /** Creates the post-processor. */
     public DataSourceWatcher(ConfigurableListableBeanFactory beans, Environment environment) {
         this.beans = beans;
+        probe = ConnectionProbe.find(beans, ConnectionProbe.class);
         level = SingletonSupplier.of(() -> WatchLevel.of(beans, environment));
     }
 
@@ -75,7 +78,7 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
         if (HAS_TRANSACTIONS) {
             UnwatchedTransactions.listenTo(bean);
         }
-        if (!(bean instanceof DataSource) || level.obtain() == WatchLevel.NONE) {
+        if (!(bean instanceof DataSource) || level.obtain() == WatchLevel.NONE && probe == null) {
             return bean;
         }
         boolean watchesAll = level.obtain() == WatchLevel.ALL;
@@ -90,10 +93,12 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
         }
         ProxyFactory factory = new ProxyFactory(bean);
         factory.setProxyTargetClass(subclass);
-        factory.addAdvice(new Connections(watchesAll));
+        factory.addAdvice(new Connections(level.obtain(), probe));
         Object proxy = factory.getProxy(beans.getBeanClassLoader());
         copyFields(bean, proxy);
-        watched.add(name);
+        if (level.obtain() != WatchLevel.NONE) {
+            watched.add(name);
+        }
         return proxy;
     }
 
@@ -138,11 +143,13 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
     }
 
     private static final class Connections implements MethodInterceptor {
-        private final boolean watchesAll;
+        private final WatchLevel level;
+        private final ConnectionProbe probe;
         private volatile boolean poolStarted;
 
-        Connections(boolean watchesAll) {
-            this.watchesAll = watchesAll;
+        Connections(WatchLevel level, ConnectionProbe probe) {
+            this.level = level;
+            this.probe = probe;
         }
 
         @Override
@@ -155,8 +162,11 @@ public final class DataSourceWatcher implements BeanPostProcessor, Ordered {
                 poolStarted = true;
                 copyFields(call.getThis(), ((ProxyMethodInvocation) call).getProxy());
             }
-            return watchesAll || Effects.current() != null
-                    ? WatchedConnection.wrap(connection, call.getMethod().getReturnType()) : connection;
+            Class<?> declared = call.getMethod().getReturnType();
+            if (level == WatchLevel.ALL || level == WatchLevel.ATTEMPTS && Effects.current() != null) {
+                return WatchedConnection.wrap(connection, declared, probe);
+            }
+            return probe == null ? connection : probe.probe(connection, declared);
         }
     }
 }

@@ -51,8 +51,8 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         this.opener = opener;
     }
 
-    /** {@code declared} is the type that the data source returns; Druid's is a class. */
-    static Connection wrap(Connection target, Class<?> declared) {
+    /** {@code declared} is the type that the data source returns; Druid's is a class. The probe may be null. */
+    static Connection wrap(Connection target, Class<?> declared, ConnectionProbe probe) {
         Effects current = Effects.current();
         if (current != null) {
             current.connectionOpened(true);
@@ -63,11 +63,11 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         if (DYNAMIC.equals(target.getClass().getName())) {
             DirectFieldAccessor fields = new DirectFieldAccessor(target);
             fields.setPropertyValue("connection",
-                    wrap((Connection) fields.getPropertyValue("connection"), Connection.class));
+                    wrap((Connection) fields.getPropertyValue("connection"), Connection.class, probe));
             return target;
         }
-        WatchedConnection watch =
-                new WatchedConnection(target, current == null || current.isDeclared() ? null : current);
+        WatchedConnection watch = new WatchedConnection(probe == null ? target : probe.probe(target, declared),
+                current == null || current.isDeclared() ? null : current);
         if (declared.isInterface()) {
             return (Connection) proxy(target, watch);
         }

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.test;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.util.Assert;
+
+/** One request, and the effects that it must have exactly once. End with {@link #verify}. */
+public final class CrashPlan {
+    /** What a counter must do for one request. */
+    enum Expected { ONCE, AT_MOST_ONCE, UNCHANGED }
+
+    record Counter(Callable<? extends Number> read, Expected expected) { }
+
+    final Probes probes;
+    final ListableBeanFactory beans;
+    final CrashTest.Action request;
+    final Map<String, Counter> counters = new LinkedHashMap<>();
+    Callable<String> keys = () -> UUID.randomUUID().toString();
+    CrashTest.Action setUp = key -> { };
+    /** These three are null unless the test sets them. */
+    CrashTest.Action anotherUser;
+    CrashTest.Action beginRefusal;
+    CrashTest.Action endRefusal;
+    boolean forbidsOperator;
+    boolean allowsJavaLocks;
+    Duration timeout = Duration.ofSeconds(30);
+
+    CrashPlan(Probes probes, ListableBeanFactory beans, CrashTest.Action request) {
+        this.probes = probes;
+        this.beans = beans;
+        this.request = Objects.requireNonNull(request, "request");
+    }
+
+    /** Adds a number that each request changes by the same amount. It must be net, such as charges less refunds. */
+    public CrashPlan effect(String name, Callable<? extends Number> counter) {
+        return add(name, counter, Expected.ONCE);
+    }
+
+    /** Adds an effect that a fault may lose but never double, such as a best-effort mail. */
+    public CrashPlan optionalEffect(String name, Callable<? extends Number> counter) {
+        return add(name, counter, Expected.AT_MOST_ONCE);
+    }
+
+    /** Adds a number that the request must leave as it was, such as the stock after a declined card. */
+    public CrashPlan unchanged(String name, Callable<? extends Number> counter) {
+        return add(name, counter, Expected.UNCHANGED);
+    }
+
+    /** Prepares each new request, as by filling a cart. It does not run for a retry, and its changes do not count. */
+    public CrashPlan given(CrashTest.Action preparation) {
+        setUp = Objects.requireNonNull(preparation, "preparation");
+        return this;
+    }
+
+    /** Makes the key of each new request, such as an order's id or a token. The default is a random UUID. */
+    public CrashPlan keys(Callable<String> newKey) {
+        keys = Objects.requireNonNull(newKey, "newKey");
+        return this;
+    }
+
+    /** Sends the same request as a second user, who must get effects of their own for the same key. */
+    public CrashPlan anotherUser(CrashTest.Action sameRequest) {
+        anotherUser = Objects.requireNonNull(sameRequest, "sameRequest");
+        return this;
+    }
+
+    /** Begins and ends a temporary reason to refuse the request, such as an empty wallet. A retry must then run. */
+    public CrashPlan refusal(CrashTest.Action begin, CrashTest.Action end) {
+        beginRefusal = Objects.requireNonNull(begin, "begin");
+        endRefusal = Objects.requireNonNull(end, "end");
+        return this;
+    }
+
+    /** Fails the test if a point leaves the outcome unknown. By default, the report only lists such points. */
+    public CrashPlan forbidOperator() {
+        forbidsOperator = true;
+        return this;
+    }
+
+    /** Accepts a weaker test where a dead attempt holds a Java lock: its finally blocks then run before the retry. */
+    public CrashPlan allowJavaLocks() {
+        allowsJavaLocks = true;
+        return this;
+    }
+
+    /** Sets how long the test waits for one request. The default is 30 seconds. */
+    public CrashPlan timeout(Duration limit) {
+        Assert.isTrue(limit.compareTo(Duration.ZERO) > 0, "the timeout must be positive");
+        timeout = limit;
+        return this;
+    }
+
+    /** Runs the test. Prints the report if it passes, and otherwise throws it as an AssertionError. */
+    public CrashReport verify() {
+        CrashReport report = run();
+        if (!report.passed()) {
+            throw new AssertionError(report.toString());
+        }
+        System.out.println(report);
+        return report;
+    }
+
+    /** Runs the test, and also returns a report that has not passed. Throws an AssertionError if it cannot judge. */
+    public CrashReport run() {
+        synchronized (probes) {
+            return new Scenarios(this).run();
+        }
+    }
+
+    private CrashPlan add(String name, Callable<? extends Number> counter, Expected expected) {
+        Assert.hasText(name, "a counter needs a name");
+        Assert.isTrue(!counters.containsKey(name), "two counters are named '" + name + "'; rename one");
+        counters.put(name, new Counter(Objects.requireNonNull(counter, "counter"), expected));
+        return this;
+    }
+}

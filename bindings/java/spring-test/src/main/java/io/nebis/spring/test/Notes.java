@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.test;
+
+import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.effects.DeclaredEffects;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** What a test could not see or try. */
+final class Notes {
+    private final Set<String> lines = new LinkedHashSet<>();
+
+    void notTried(String what) {
+        lines.add("Not tried: " + what + ".");
+    }
+
+    Set<String> lines() {
+        return lines;
+    }
+
+    void describe(CrashPlan plan, Attempt clean, List<Scenarios.Interruption> interruptions) {
+        if (plan.anotherUser == null) {
+            notTried("the same key from another user; add anotherUser()");
+        }
+        if (plan.beginRefusal == null) {
+            notTried("a refusal that later ends, such as an empty wallet; add refusal()");
+        }
+        clean.unfollowed.forEach(name -> notTried(name + ", which ran on another thread"));
+        clean.calls.stream().filter(call -> call.ran).forEach(call -> describe(call.method, clean.points()));
+        for (Scenarios.Interruption one : interruptions) {
+            Reply reply = Reply.of(one.attempt());
+            if (one.heldLock() != null && plan.allowsJavaLocks) {
+                lines.add("Weaker evidence: dead attempts ran finally blocks to release " + one.heldLock() + ".");
+            }
+            if (!one.attempt().isDead() && reply.failure() != null && reply.clientFailure() == null
+                    && reply.status() < 400) {
+                lines.add("Assumed: the client retries although an exception reaches it as a normal response. A broker "
+                        + "or a webhook's sender would not.");
+            }
+        }
+    }
+
+    private void describe(IdempotentMethod method, List<Point> points) {
+        Set<Point.Kind> seen = points.stream().filter(point -> point.owner() == method).map(Point::kind)
+                .collect(Collectors.toSet());
+        boolean hasOutsideEffect = method.effects() == DeclaredEffects.EXTERNAL && !Methods.hasSteps(method)
+                && !Methods.isStepOfKind(method, "lookup");
+        if (hasOutsideEffect && !seen.contains(Point.Kind.BEFORE_CALL)) {
+            lines.add("Not seen: the outside call of " + Methods.nameOf(method) + "; name its client in "
+                    + "@AutoConfigureCrashTest(calls).");
+        }
+        if (method.effects() == DeclaredEffects.DATABASE && !seen.contains(Point.Kind.BEFORE_SQL)) {
+            lines.add("Not seen: any write of " + Methods.nameOf(method) + ".");
+        }
+        if (!method.annotation().window().isEmpty()) {
+            notTried("a retry after the window of " + Methods.nameOf(method) + ", which runs again");
+        }
+    }
+}

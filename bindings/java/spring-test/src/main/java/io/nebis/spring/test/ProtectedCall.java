@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.test;
+
+import io.nebis.jni.Answer;
+import io.nebis.jni.NativeCall;
+import io.nebis.jni.Outcome;
+import io.nebis.spring.IdempotentException;
+import io.nebis.spring.core.IdempotentMethod;
+import java.util.Optional;
+
+/** One call of a protected method or step. Its own thread writes it, and the test's thread reads it. */
+final class ProtectedCall {
+    final boolean isOutermost;
+    /** Both are null if the call was refused before it reached the engine. */
+    volatile IdempotentMethod method;
+    volatile NativeCall call;
+    /** Null unless the call has claimed its key. */
+    volatile String traceId;
+    volatile boolean ran;
+    volatile Throwable failure;
+    volatile boolean returnedFailure;
+
+    ProtectedCall(boolean isOutermost) {
+        this.isOutermost = isOutermost;
+    }
+
+    boolean isOpen() {
+        return call != null && !call.closed().isDone();
+    }
+
+    /** Returns whether the key has a result that no retry changes. */
+    boolean wasAnsweredByRecord() {
+        return answer().filter(one -> one.outcome() == Outcome.REPLAYED || one.outcome() == Outcome.DUPLICATE)
+                .isPresent();
+    }
+
+    /** Returns the problem type with which Nebis refused the call or left it open, or an empty text. */
+    String problem() {
+        if (failure instanceof IdempotentException refusal) {
+            return refusal.getProblem();
+        }
+        return answer().filter(one -> !ran || Methods.hasSteps(method)).map(Answer::problem).orElse("");
+    }
+
+    private Optional<Answer> answer() {
+        return Optional.ofNullable(call).map(open -> open.closed().getNow(null));
+    }
+}

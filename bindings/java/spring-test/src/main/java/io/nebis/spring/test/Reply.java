@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.test;
+
+import io.nebis.spring.IdempotentException;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** What an attempt got. It is seen on the server's side, so the test may use any client. */
+record Reply(List<ProtectedCall> calls, int status, Throwable clientFailure) {
+    static Reply of(Attempt attempt) {
+        return new Reply(List.copyOf(attempt.calls), attempt.status, attempt.clientFailure);
+    }
+
+    Stream<ProtectedCall> outermost() {
+        return calls.stream().filter(call -> call.isOutermost);
+    }
+
+    boolean ran() {
+        return outermost().anyMatch(call -> call.ran);
+    }
+
+    boolean isReplay() {
+        return !calls.isEmpty() && outermost().allMatch(ProtectedCall::wasAnsweredByRecord);
+    }
+
+    boolean needsOperator() {
+        return hasProblem("outcome-unknown");
+    }
+
+    boolean isFinal() {
+        return isReplay() || needsOperator();
+    }
+
+    boolean hasProblem(String problem) {
+        return calls.stream().anyMatch(call -> problem.equals(call.problem())
+                && !Methods.isStepOfKind(call.method, "optional"));
+    }
+
+    /** Returns the exception that left a protected method, or null. */
+    Throwable failure() {
+        return outermost().map(call -> call.failure).filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    boolean isFailure() {
+        return status >= 400 || clientFailure != null || failure() != null
+                || outermost().anyMatch(call -> call.returnedFailure);
+    }
+
+    List<String> traceIds() {
+        return outermost().map(call -> call.traceId).filter(Objects::nonNull).toList();
+    }
+
+    @Override
+    public String toString() {
+        String problem = needsOperator() ? "outcome-unknown"
+                : outermost().map(ProtectedCall::problem).filter(one -> !one.isEmpty()).findFirst().orElse("");
+        Throwable thrown = failure() != null || status != 0 ? failure() : clientFailure;
+        String what = isReplay() ? "replayed" : !problem.isEmpty() ? problem : ran() ? "ran" : "no protected call";
+        boolean namesException = thrown != null && (isReplay() || !(thrown instanceof IdempotentException));
+        return (status == 0 ? "" : status + " ") + what
+                + (namesException ? ", " + thrown.getClass().getSimpleName() : "");
+    }
+}

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.test;
+
+import jakarta.servlet.Filter;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import org.springframework.core.Ordered;
+
+/** Assigns a server's thread to the newest attempt for the length of an HTTP request, and notes the status. */
+final class ServletProbe implements Filter, Ordered {
+    private final Probes probes;
+
+    ServletProbe(Probes probes) {
+        this.probes = probes;
+    }
+
+    @Override
+    public int getOrder() {
+        return Ordered.HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void doFilter(ServletRequest request, ServletResponse response, FilterChain chain)
+            throws IOException, ServletException {
+        Attempt attempt = probes.attempts.peek();
+        if (attempt == null || !(response instanceof HttpServletResponse http)) {
+            chain.doFilter(request, response);
+            return;
+        }
+        try {
+            probes.runFor(attempt, () -> serve(request, http, chain));
+        } catch (IOException | ServletException | RuntimeException failure) {
+            throw failure;
+        } catch (Exception undeclared) {
+            throw new ServletException(undeclared);
+        }
+    }
+
+    private Void serve(ServletRequest request, HttpServletResponse response, FilterChain chain) throws Exception {
+        RequestThread thread = probes.thread();
+        int status = HttpServletResponse.SC_INTERNAL_SERVER_ERROR;
+        try {
+            chain.doFilter(request, response);
+            status = response.getStatus();
+        } catch (Exception | SimulatedDeath failure) {
+            if (!thread.attempt.isDead()) {
+                throw failure;
+            }
+            response.setStatus(status); // otherwise the server would log each death
+        } finally {
+            // The application may also serve the fake of another system.
+            if (thread.hasPoints || thread.attempt.calls.isEmpty()) {
+                thread.attempt.status = status;
+            }
+            thread.hasPoints = false; // with MockMvc, the test's own code follows
+        }
+        return null;
+    }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.nebis.shop.Shop;
+import io.nebis.spring.test.CrashReport.Verdict;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.test.context.SpringBootTest;
+
+/** With Druid, whose connections are classes. */
+@SpringBootTest(classes = Shop.class, properties = {"spring.datasource.url=jdbc:mysql://${NEBIS_TEST_MYSQL}/app",
+    "spring.datasource.username=app", "spring.datasource.password=app-secret",
+    "spring.datasource.type=com.alibaba.druid.pool.DruidDataSource"})
+class MysqlCrashTest extends ShopCases {
+    @Test
+    void aDeathFreesTheLocksOfItsSession() {
+        CrashReport report = running(key -> {
+            assertThat(jdbc.queryForObject("SELECT IS_FREE_LOCK(?) AND GET_LOCK(?, 0)", Boolean.class, key, key))
+                    .isTrue();
+            try {
+                services.save(crashTest.call("quote", () -> key));
+            } finally {
+                jdbc.queryForObject("SELECT RELEASE_LOCK(?)", Integer.class, key);
+            }
+        }).run();
+        assertThat(scenarios(report, Verdict.OK)).contains("die before quote");
+    }
+}

@@ -1,0 +1,3 @@
+CREATE TABLE IF NOT EXISTS crash_orders (id VARCHAR(36) PRIMARY KEY, reference VARCHAR(64));
+CREATE TABLE IF NOT EXISTS crash_points (reference VARCHAR(64));
+CREATE TABLE IF NOT EXISTS crash_audit (reference VARCHAR(64));
