@@ -28,6 +28,7 @@ record App(ConfigurableApplicationContext context) implements AutoCloseable {
     static final String EXTERNAL = "nebis.idempotent.effects=external";
     static final String MEMORY = "nebis.idempotent.datasources.primary.driver=memory";
     static final String MARIADB = "jdbc:mariadb://" + System.getenv("NEBIS_TEST_MARIADB") + "/app";
+    static final String MYSQL = "jdbc:mysql://" + System.getenv("NEBIS_TEST_MYSQL") + "/app";
     static final String POSTGRES = "jdbc:postgresql://" + System.getenv("NEBIS_TEST_POSTGRES") + "/postgres";
 
     private static final HttpClient CLIENT = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();

@@ -206,11 +206,33 @@ class CaughtErrorsTest {
     }
 
     @Nested
-    class OnMariadb extends Cases {
+    class OnMariadb extends InnodbCases {
         @Override
         String url() {
             return App.MARIADB;
         }
+
+        @Override
+        String noWaitError() {
+            return "Lock wait timeout";
+        }
+    }
+
+    @Nested
+    class OnMysql extends InnodbCases {
+        @Override
+        String url() {
+            return App.MYSQL;
+        }
+
+        @Override
+        String noWaitError() {
+            return "NOWAIT is set";
+        }
+    }
+
+    abstract static class InnodbCases extends Cases {
+        abstract String noWaitError();
 
         /** InnoDB ends a deadlock by rolling back the transaction that has written less. */
         @Override
@@ -233,7 +255,7 @@ class CaughtErrorsTest {
                     catchDuplicate();
                     assertThatThrownBy(() -> jdbc.queryForList(
                             "SELECT * FROM caught_rows WHERE entry = ? FOR UPDATE NOWAIT", theirs))
-                            .hasMessageContaining("Lock wait timeout");
+                            .hasMessageContaining(noWaitError());
                 });
             } finally {
                 done.complete(null);
@@ -253,7 +275,7 @@ class CaughtErrorsTest {
         private CompletableFuture<?> startRival(String entry, Runnable then) {
             CompletableFuture<Void> locked = new CompletableFuture<>();
             CompletableFuture<?> rival = CompletableFuture.runAsync(() -> services.inNewTransaction(() -> {
-                jdbc.update("INSERT INTO caught_rows SELECT uuid() FROM seq_1_to_100");
+                jdbc.update("INSERT INTO caught_rows VALUES (uuid())" + ", (uuid())".repeat(99));
                 insert(entry);
                 locked.complete(null);
                 then.run();

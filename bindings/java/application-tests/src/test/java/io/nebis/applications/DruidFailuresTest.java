@@ -7,6 +7,6 @@ class DruidFailuresTest extends FailureCases {
     @Override
     List<String> properties() {
         return List.of("spring.datasource.type=com.alibaba.druid.pool.DruidDataSource",
-                "spring.datasource.url=" + App.MARIADB);
+                "spring.datasource.url=" + App.MYSQL);
     }
 }

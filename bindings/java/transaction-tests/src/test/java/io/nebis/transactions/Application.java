@@ -22,6 +22,7 @@ public class Application {
     enum Server {
         /** With NEBIS_MYSQLD, tools/servers starts MySQL in its place. */
         MARIADB(System.getenv("NEBIS_MYSQLD") == null ? "jdbc:mariadb://%s/app" : "jdbc:mysql://%s/app"),
+        MYSQL("jdbc:mysql://%s/app"),
         POSTGRES("jdbc:postgresql://%s/postgres");
 
         private final String pattern;
@@ -32,7 +33,7 @@ public class Application {
 
         String url() {
             return pattern.formatted(Objects.requireNonNull(System.getenv("NEBIS_TEST_" + name()),
-                    "run the tests under `tools/servers run mariadb postgres --`"));
+                    "run the tests under `tools/servers run mariadb mysql postgres --`"));
         }
     }
 
@@ -51,7 +52,7 @@ public class Application {
                         "nebis.idempotent.datasources.file.url=jdbc:sqlite:" + folder.resolve("records.db"),
                         "nebis.idempotent.datasources.file.create-schema=true");
         addDataSource(builder, "same", server.url().replace("127.0.0.1", "localhost").replace("jdbc:", ""));
-        addDataSource(builder, "other", (server == Server.MARIADB ? Server.POSTGRES : Server.MARIADB).url());
+        addDataSource(builder, "other", (server == Server.POSTGRES ? Server.MARIADB : Server.POSTGRES).url());
         List.of("inSqlite.datasource-name=file", "openInSqlite.datasource-name=file", "named.datasource-name=same",
                 "elsewhere.datasource-name=other", "misplaced.datasource-name=other",
                 "misplaced.table-name=tx_" + server.name().toLowerCase(Locale.ROOT),

@@ -64,7 +64,7 @@ class TransactionalStepsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"MARIADB, native", "POSTGRES, application"})
+    @CsvSource({"MARIADB, native", "MYSQL, application", "POSTGRES, application"})
     void eachStepCommitsOnce(Application.Server server, String connections) {
         try (ConfigurableApplicationContext context = application(server, Stock.class, Shop.class)
                 .run("--nebis.connections=" + connections)) {

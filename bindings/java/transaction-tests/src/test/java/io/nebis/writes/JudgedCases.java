@@ -70,6 +70,10 @@ abstract class JudgedCases extends WriteCases {
     /** Returns comments and strings of this server, which may stand before an expression in a select list. */
     abstract List<String> ownNoise();
 
+    boolean hasReturning() {
+        return true;
+    }
+
     @Test
     void theTablesJudgeEachKindOfStatement() {
         Random random = new Random(SEED);
@@ -80,6 +84,9 @@ abstract class JudgedCases extends WriteCases {
                 "update account set cents = 1 where id = 9", "update account set cents = 1 where pay(id) < 0",
                 "delete from account where id = 9 returning id", "insert into ledger values (1) returning entry",
                 "insert into ledger select id from account where id = 9 returning entry"));
+        if (!hasReturning()) {
+            statements.replaceAll(sql -> sql.replaceFirst(" returning \\w+$", ""));
+        }
         for (String sql : statements) {
             for (Method method : declaredMethods()) {
                 judge(method, false, List.of(sample(sql, false, random)));

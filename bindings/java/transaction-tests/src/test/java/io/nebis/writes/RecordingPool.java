@@ -34,7 +34,12 @@ public class RecordingPool extends HikariDataSource {
 
     /** Makes the server refuse the queries of the catalog. */
     static void withBrokenCatalog(Runnable work) {
-        REWRITE.set(sql -> sql.replace("pg_catalog.", "missing.").replace("information_schema.", "missing."));
+        withRewrite(sql -> sql.replace("pg_catalog.", "missing.").replace("information_schema.", "missing."), work);
+    }
+
+    /** Changes each statement of the work on its way to the server. */
+    static void withRewrite(UnaryOperator<String> rewrite, Runnable work) {
+        REWRITE.set(rewrite);
         try {
             work.run();
         } finally {

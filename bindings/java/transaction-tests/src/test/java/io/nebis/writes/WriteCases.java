@@ -78,6 +78,10 @@ abstract class WriteCases {
         this.user = user;
     }
 
+    String nextIdQuery() {
+        return "select nextval('ids')";
+    }
+
     @BeforeAll
     void start() throws SQLException, IOException {
         judgesConnection = DriverManager.getConnection(url, "admin", "admin-secret");
@@ -120,7 +124,7 @@ abstract class WriteCases {
                     .forEach(query -> entities.createQuery(query, Object.class).getResultList());
             entities.find(Account.class, 1, LockModeType.PESSIMISTIC_WRITE);
             entities.createQuery("update Account set cents = cents - 1 where cents < 0").executeUpdate();
-            jdbc.execute("select nextval('ids')".replace("'", url.contains("mariadb") ? "" : "'"));
+            jdbc.execute(nextIdQuery());
         });
         for (Method method : List.<Method>of(requests::plain, requests::atomic, requests::undeclared)) {
             assertThat(afterException(method, queries)).isEqualTo(Retry.RUNS);

@@ -2,7 +2,7 @@ CREATE TABLE account (id int PRIMARY KEY, name text, cents int);;
 CREATE TABLE ledger (entry int);;
 CREATE TABLE inbox (id int PRIMARY KEY);;
 CREATE TABLE audited (id int PRIMARY KEY, cents int);;
-CREATE SEQUENCE ids;;
+/*M! CREATE SEQUENCE ids */;;
 INSERT INTO account VALUES (1, 'Ada', 0), (2, 'Bo', 0);;
 INSERT INTO audited VALUES (1, 0);;
 INSERT INTO inbox VALUES (1);;

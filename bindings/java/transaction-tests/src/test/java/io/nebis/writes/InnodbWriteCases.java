@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.writes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** What MariaDB and MySQL have in common. */
+abstract class InnodbWriteCases extends JudgedCases {
+    InnodbWriteCases(String serverUrl) {
+        super("innodb.sql", serverUrl + "/writes?createDatabaseIfNotExist=true", "admin", "`");
+    }
+
+    @Override
+    List<String> ownStatements() {
+        return List.of("insert ignore into inbox values (1)", "insert ignore into account (id) values (1)",
+                "set @paid = pay(1)", "set @cents = balance(1)", "do pay(1)", "select 1 --pay(1)",
+                "select /*! pay(1), */ 1", "select get_lock('a', 0), release_lock('a')");
+    }
+
+    @Override
+    List<String> ownNoise() {
+        return List.of("# it's pay(1)\n", "/* /* */ ", "'\\'', ", "\"pay(1) \\\" '\", ");
+    }
+
+    @Test
+    void aUserWhoCannotReadDefinitionsKeepsTheDoubtExceptForViews() {
+        judge.execute("create user clerk@'127.0.0.1' identified by 'clerk-secret'");
+        judge.execute("grant select, insert, execute on writes.* to clerk@'127.0.0.1'");
+        RecordingPool.withLogin("clerk", "clerk-secret", () -> assertThat(List.of("select balance(1)",
+                "insert ignore into inbox values (1)", "select * from balances", "select count(*) from account"))
+                .extracting(sql -> afterRefusal(requests::plain, sql(sql)))
+                .containsExactly(Retry.REPLAYED, Retry.REPLAYED, Retry.RUNS, Retry.RUNS));
+    }
+
+    @Test
+    void aRollbackDoesNotUndoWhatDdlHasCommitted() {
+        int before = ledgerRows();
+        assertThat(afterException(requests::recordedAfterCommit,
+                sql("insert into ledger values (1)", "create table scratch (id int)")))
+                .isEqualTo(Retry.REPLAYED);
+        assertThat(ledgerRows()).isEqualTo(before + 1);
+    }
+
+    /** MySQL's catalog shows these without their escapes, and cuts a definition off at a zero byte. */
+    static List<String> expressionsWithEscapes() {
+        return List.of("'Account doesn''t exist'", "'Couldn\\'t book'", "\"a 5\"\" disk\"", "'a''\\0'",
+                "(select 1 as `a``b`)");
+    }
+
+    @ParameterizedTest
+    @MethodSource("expressionsWithEscapes")
+    void escapesDoNotHideTheWriteOfARoutine(String expression) {
+        judge.execute("drop procedure if exists book");
+        judge.execute("create procedure book() begin " + insertBetween(expression) + " end");
+        assertWritesOnce("call book()");
+        judge.execute("drop function if exists booked");
+        judge.execute("create function booked() returns int deterministic begin " + insertBetween(expression)
+                + " return 1; end");
+        assertWritesOnce("select booked()");
+    }
+
+    @ParameterizedTest
+    @MethodSource("expressionsWithEscapes")
+    void escapesDoNotHideTheWriteOfATrigger(String expression) {
+        judge.execute("drop table if exists booking");
+        judge.execute("create table booking (id int primary key) select 1 as id");
+        judge.execute("create trigger booking before insert on booking for each row begin " + insertBetween(expression)
+                + " end");
+        assertWritesOnce("insert ignore into booking values (1)");
+        assertThat(afterException(requests::plain, sql("select * from booking"))).isEqualTo(Retry.RUNS);
+    }
+
+    @Test
+    void aRoutineWithAnApostropheThatOnlyReadsFreesTheKey() {
+        judge.execute("create function `it's ``é```(wanted decimal(9)) returns varchar(40) reads sql data "
+                + "comment 'doesn''t insert' return concat('Can''t update ', balance(wanted))");
+        assertThat(afterException(requests::plain, sql("select `it's ``é```(1)"))).isEqualTo(Retry.RUNS);
+    }
+
+    @Test
+    void aTriggerWithAStringThatOnlyReadsFreesTheKey() {
+        judge.execute("create table tag (name char(9) primary key) select 'new' as name");
+        judge.execute("create trigger tag before insert on tag for each row set new.name = 'new'");
+        assertThat(afterException(requests::plain, sql("insert ignore into tag values ('')"))).isEqualTo(Retry.RUNS);
+    }
+
+    private static String insertBetween(String expression) {
+        return "do %1$s; insert into ledger values (1); do %1$s;".formatted(expression);
+    }
+
+    /** Sends a request twice that fails after its statement has committed. */
+    private void assertWritesOnce(String statement) {
+        int before = ledgerRows();
+        String key = UUID.randomUUID().toString();
+        Requests.work = () -> {
+            jdbc.execute(statement);
+            throw new IllegalStateException("refused");
+        };
+        assertThat(outcome(requests::plain, key)).isEqualTo("refused");
+        assertThat(outcome(requests::plain, key)).isIn("refused", "outcome-unknown");
+        assertThat(ledgerRows() - before).as("rows written by " + statement).isOne();
+    }
+}
