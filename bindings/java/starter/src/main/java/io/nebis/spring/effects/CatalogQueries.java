@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What Nebis asks a server. A row of definitions has a kind, a name, and SQL that runs on behalf of that name. The kind
@@ -67,15 +68,35 @@ final class CatalogQueries {
             UNION ALL SELECT 'insert', relname, pg_get_expr(adbin, adrelid)
                 FROM relations r JOIN pg_catalog.pg_attrdef ON adrelid = r.oid""";
 
-    /** Here a trigger runs without a counted row only if an INSERT is then ignored, or changes nothing. */
+    /**
+     * Here a trigger runs without a counted row only if an INSERT is then ignored, or changes nothing. A fourth column
+     * names the object for {@link #source}. It is null where the listed SQL is exact: for views, and on MariaDB.
+     * MySQL lists no trigger of a table on which the user lacks TRIGGER. Such a table gets a row of the kind "hidden".
+     */
     private static final String MYSQL = """
-            SELECT 'call', routine_name, routine_definition FROM information_schema.routines
-                WHERE HEX(LOWER(routine_name)) IN (%1$s)
-            UNION ALL SELECT 'use', table_name, view_definition FROM information_schema.views
+            SELECT 'call', routine_name, routine_definition,
+                IF(VERSION() LIKE '%%MariaDB%%', NULL,
+                   CONCAT_WS(' ', HEX(CONCAT(routine_type)), HEX(routine_schema), HEX(routine_name)))
+                FROM information_schema.routines WHERE HEX(LOWER(routine_name)) IN (%1$s)
+            UNION ALL SELECT 'use', table_name, view_definition, NULL FROM information_schema.views
                 WHERE HEX(LOWER(table_name)) IN (%1$s) AND table_schema <> 'sys'
-            UNION ALL SELECT 'insert', event_object_table, action_statement
+            UNION ALL SELECT 'insert', event_object_table, action_statement,
+                IF(VERSION() LIKE '%%MariaDB%%', NULL,
+                   CONCAT_WS(' ', HEX('TRIGGER'), HEX(trigger_schema), HEX(trigger_name)))
                 FROM information_schema.triggers WHERE HEX(LOWER(event_object_table)) IN (%1$s)
-                AND event_manipulation = 'INSERT' AND action_timing = 'BEFORE'""";
+                AND event_manipulation = 'INSERT' AND action_timing = 'BEFORE'
+            UNION ALL SELECT 'hidden', table_name, NULL, NULL FROM information_schema.tables t
+                WHERE VERSION() NOT LIKE '%%MariaDB%%' AND VERSION() NOT LIKE '%%TiDB%%'
+                AND HEX(LOWER(table_name)) IN (%1$s) AND table_type = 'BASE TABLE'
+                AND table_schema NOT IN ('mysql', 'performance_schema')
+                AND NOT EXISTS (SELECT 1 FROM information_schema.user_privileges WHERE %2$s)
+                AND NOT EXISTS (SELECT 1 FROM information_schema.schema_privileges p WHERE %2$s
+                    AND CAST(t.table_schema AS BINARY) LIKE CAST(p.table_schema AS BINARY))
+                AND NOT EXISTS (SELECT 1 FROM information_schema.table_privileges p WHERE %2$s
+                    AND HEX(p.table_schema) = HEX(t.table_schema) AND HEX(p.table_name) = HEX(t.table_name))""";
+
+    private static final String IS_OWN_TRIGGER_PRIVILEGE =
+            "privilege_type = 'TRIGGER' AND HEX(REPLACE(grantee, '''', '')) = HEX(CURRENT_USER())";
 
     private CatalogQueries() { }
 
@@ -84,6 +105,15 @@ final class CatalogQueries {
         String literals = names.stream()
                 .map(name -> HexFormat.of().withUpperCase().formatHex(name.getBytes(StandardCharsets.UTF_8)))
                 .collect(Collectors.joining("','", "'", "'"));
-        return (dialect == SqlDialect.POSTGRES ? POSTGRES : MYSQL).formatted(literals);
+        return dialect == SqlDialect.POSTGRES ? POSTGRES.formatted(literals)
+                : MYSQL.formatted(literals, IS_OWN_TRIGGER_PRIVILEGE);
+    }
+
+    /** Takes an object's type, schema and name in hexadecimal. The result's third column is its CREATE statement. */
+    static String source(String object) {
+        Object[] parts = Stream.of(object.split(" "))
+                .map(hex -> new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8).replace("`", "``"))
+                .toArray();
+        return "SHOW CREATE %s `%s`.`%s`".formatted(parts);
     }
 }

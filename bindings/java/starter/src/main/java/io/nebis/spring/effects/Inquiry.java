@@ -28,6 +28,7 @@ import org.apache.commons.logging.LogFactory;
  */
 final class Inquiry {
     static final int TIMEOUT_SECONDS = 5;
+    static final int MAX_COLUMNS = 4;
 
     private static final Log LOG = LogFactory.getLog(Inquiry.class);
     private static final AtomicLong NEXT_WARNING = new AtomicLong(System.nanoTime());
@@ -35,9 +36,7 @@ final class Inquiry {
     private static final String TRANSACTION_ABORTED = "25P02";
     private static final int MAX_QUERIES = 12;
     private static final int MAX_NAMES = 5000;
-
-    /** A row of the catalog. {@code body} is null if it cannot be read. */
-    private record Definition(String kind, SqlStatement body) { }
+    private static final int MAX_SOURCES = 100;
 
     private final List<Doubt> doubts;
     private final SqlDialect dialect;
@@ -45,6 +44,10 @@ final class Inquiry {
     /** Has each name that was looked up. */
     private final Map<String, List<Definition>> catalog = new HashMap<>();
     private final Set<String> missing = new HashSet<>();
+    /** A definition that the statements run and whose source has yet to be read, or null. */
+    private Definition missingSource;
+    private boolean askingSource;
+    private int sources;
     private boolean canAskTransaction;
     private boolean askingTransaction;
     private boolean transactionWroteNothing;
@@ -76,7 +79,13 @@ final class Inquiry {
     /** Returns null if the server has nothing more to tell. */
     String nextQuery() {
         missing.clear();
+        missingSource = null;
         List<Reach> reaches = doubts.stream().map(doubt -> reachOf(doubt.statement())).toList();
+        // Names come first: if a query fails, a view that was not looked up counts as harmless.
+        askingSource = missing.isEmpty() && missingSource != null;
+        if (askingSource) {
+            return ++sources > MAX_SOURCES ? null : missingSource.sourceQuery();
+        }
         if (dialect == SqlDialect.OTHER || ++queries > MAX_QUERIES || catalog.size() + missing.size() > MAX_NAMES) {
             return null;
         }
@@ -88,16 +97,19 @@ final class Inquiry {
         return askingTransaction ? CatalogQueries.TRANSACTION_WROTE : null;
     }
 
-    /** Takes the result of the last query. Each row has three texts. */
+    /** Takes the result of the last query. Each row has the texts of up to {@link #MAX_COLUMNS} columns. */
     void accept(List<String[]> rows) {
         if (askingTransaction) {
             transactionWroteNothing = rows.isEmpty();
             return;
         }
+        if (askingSource) {
+            missingSource.acceptSource(rows.isEmpty() ? null : rows.get(0)[2]);
+            return;
+        }
         missing.forEach(name -> catalog.put(name, new ArrayList<>(0)));
         for (String[] row : rows) {
-            SqlStatement body = row[2] == null || row[2].isEmpty() ? null : SqlParser.definition(row[2], dialect);
-            catalog.computeIfAbsent(key(row[1]), name -> new ArrayList<>()).add(new Definition(row[0], body));
+            catalog.computeIfAbsent(key(row[1]), name -> new ArrayList<>()).add(new Definition(row, dialect));
         }
     }
 
@@ -127,15 +139,23 @@ final class Inquiry {
             for (String name : next.names()) {
                 for (Definition found : lookUp(name)) {
                     boolean fires = statement.events().contains(found.kind()) || next.events().contains(found.kind());
+                    fires |= "hidden".equals(found.kind()) && maySkipInsertedRows(statement);
                     if (fires || "use".equals(found.kind())) {
                         run.add(found);
                     }
                     reach = fires && found.body() == null ? Reach.ANYTHING : reach;
                 }
             }
+            missingSource = run.stream().filter(one -> one.sourceQuery() != null).findFirst().orElse(missingSource);
             run.stream().map(Definition::body).filter(body -> body != null && seen.add(body)).forEach(pending::add);
         }
         return reach;
+    }
+
+    /** With IGNORE or ON DUPLICATE KEY, a row can fire a trigger and yet not be counted. */
+    private static boolean maySkipInsertedRows(SqlStatement statement) {
+        return statement.events().contains("insert")
+                && (statement.names().contains("ignore") || statement.names().contains("duplicate"));
     }
 
     /** Adds the routines that a call may mean, and returns the reach of those that have no readable body. */

@@ -108,8 +108,13 @@ final class JdbcInquiries {
     private static List<String[]> rowsOf(Statement statement, String query) throws SQLException {
         List<String[]> rows = new ArrayList<>();
         try (ResultSet result = statement.executeQuery(query)) {
+            int columns = Math.min(result.getMetaData().getColumnCount(), Inquiry.MAX_COLUMNS);
             while (result.next()) {
-                rows.add(new String[] {result.getString(1), result.getString(2), result.getString(3)});
+                String[] row = new String[columns];
+                for (int i = 0; i < columns; i++) {
+                    row[i] = result.getString(i + 1);
+                }
+                rows.add(row);
             }
         }
         return rows;

@@ -4,7 +4,10 @@ package io.nebis.spring.effects;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Result;
+import io.r2dbc.spi.Row;
+import io.r2dbc.spi.RowMetadata;
 import java.time.Duration;
+import java.util.stream.IntStream;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -53,10 +56,14 @@ final class R2dbcInquiries {
 
     private static Mono<Void> run(Inquiry inquiry, String query, Connection connection) {
         return Flux.defer(() -> connection.createStatement(query).execute())
-                .concatMap(result -> result.map((row, columns) -> new String[] {row.get(0, String.class),
-                    row.get(1, String.class), row.get(2, String.class)}))
+                .concatMap(result -> result.map(R2dbcInquiries::textsOf))
                 .collectList().doOnNext(inquiry::accept).mapNotNull(rows -> inquiry.nextQuery())
                 .flatMap(next -> run(inquiry, next, connection));
+    }
+
+    private static String[] textsOf(Row row, RowMetadata metadata) {
+        return IntStream.range(0, Math.min(metadata.getColumnMetadatas().size(), Inquiry.MAX_COLUMNS))
+                .mapToObj(column -> row.get(column, String.class)).toArray(String[]::new);
     }
 
     private static Mono<Void> execute(Connection connection, String sql) {
