@@ -15,7 +15,9 @@ std::uint32_t crash_limit(const Operation& operation, const RetryRules& retry) {
                                                                   : retry.max_attempts + crash_allowance;
 }
 
-bool has_no_end(const Record& record) { return !is_final(record.status) && !admin::step_mark_of(record); }
+bool has_no_end(const Record& record) {
+    return admin::was_released_after_crash(record) || (!is_final(record.status) && !admin::step_mark_of(record));
+}
 
 std::optional<Decision> check_expiry(ExpiryGuard& guard, const Try& attempt, const Result<Request>& request,
                                      const RetryRules& retry) {

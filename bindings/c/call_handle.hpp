@@ -34,6 +34,7 @@ struct nebis_call {
     // What the program has been shown, each after the storage that it points into.
     std::string key, trace_id, transaction_id;
     std::optional<nebis_attempt> attempt;
+    nebis::SqlStatement mark;
     std::vector<nebis_parameter> parameters;
     nebis_statement statement{};
     nebis::remote::Problem problem;

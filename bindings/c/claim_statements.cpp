@@ -51,6 +51,10 @@ ClaimStatements::ClaimStatements(Dialect dialect, const std::string& table) : di
     // Each `+ 0` keeps the planner from choosing an index on that column.
     const std::string unchanged =
         "? AND version + 0 = ? AND owner = ? AND status + 0 = ? AND lease_expire_time + 0 = ? AND expire_time + 0 = ?";
+    // The time makes a second mark change the row too, for clients that do not count the rows that they only find.
+    mark_ = "UPDATE " + quoted +
+            " SET outcome_ref = ?, update_time = update_time + 1 WHERE trace_id = ? AND version + 0 = ? AND owner = ? "
+            "AND status + 0 = ?";
     if (dialect == Dialect::postgres) {
         // The stores take the same lock before they insert a key, so no insert waits for another.
         insert_ += "SELECT " + values + " WHERE pg_try_advisory_xact_lock(hashtextextended(?, 0)) " +
@@ -95,6 +99,16 @@ SqlStatement ClaimStatements::claim(const BeginRequest& request, const runtime::
     const std::span key(reinterpret_cast<const unsigned char*>(request.trace_id.data()), request.trace_id.size());
     if (dialect_ == Dialect::postgres) parameters.push_back(text(table_ + "/" + base::to_hex(key)));
     return {insert_, std::move(parameters)};
+}
+
+SqlStatement ClaimStatements::mark(const runtime::ExecutionState& attempt, std::string_view hold_mark) const {
+    using Kind = SqlStatement::Parameter::Kind;
+    return {mark_,
+            {{.kind = Kind::text, .bytes = std::string(hold_mark)},
+             {.kind = Kind::bytes, .bytes = attempt.trace_id},
+             {.kind = Kind::integer, .integer = static_cast<std::int64_t>(attempt.version.load())},
+             {.kind = Kind::bytes, .bytes = std::string(driver::bytes_of(attempt.owner))},
+             {.kind = Kind::integer, .integer = static_cast<std::int64_t>(RecordStatus::processing)}}};
 }
 
 // A SELECT would start the snapshot. The rollback frees the UPDATE's locks if the transaction had used no table yet.

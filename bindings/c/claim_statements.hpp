@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
+#include "runtime/attempt/execution_state.hpp"
 #include "runtime/attempt/host_transaction.hpp"
 
 #include <string>
@@ -25,6 +26,8 @@ public:
 
     /// The statement changes one row if it claims the key.
     SqlStatement claim(const BeginRequest& request, const runtime::HostTransaction::Write& write) const;
+    /// The statement changes one row if the attempt still has its record; see `nebis_mark_statement`.
+    SqlStatement mark(const runtime::ExecutionState& attempt, std::string_view hold_mark) const;
     /// Statements to run before a take-over, in reverse order. One of them reports the row's id as a generated id.
     std::vector<SqlStatement> find_row_id(std::string_view trace_id) const;
     /// Adds the primary key to an UPDATE. Through the key's index, MariaDB would also lock the gap before the key, and
@@ -41,7 +44,7 @@ private:
     ClaimStatements(Dialect dialect, const std::string& table);
 
     Dialect dialect_;
-    std::string table_, insert_, update_;
+    std::string table_, insert_, update_, mark_;
 };
 
 }  // namespace nebis::c

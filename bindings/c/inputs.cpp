@@ -129,6 +129,7 @@ std::shared_ptr<const identify::RequestForms> forms_of(const nebis_request& from
     if ((from.flags & NEBIS_CALLER_CHANGED) != 0)
         forms->previous_caller = {std::string(view(from.previous_principal)), std::string(view(from.previous_tenant))};
     forms->arguments_vary = (from.flags & NEBIS_ARGUMENTS_VARY) != 0;
+    forms->marks_writes = (from.flags & NEBIS_MARKS_WRITES) != 0;
     forms->headers_are_new = (from.flags & NEBIS_HEADERS_ARE_NEW) != 0;
     forms->fields = headers_of(from.fields, from.field_count);
     return forms;
@@ -163,7 +164,8 @@ nebis_status read_input(const char* function, const nebis_request* given, nebis_
     if (known.parameter_count > (known.parameters != nullptr ? max_route_parameters : 0))
         return misuse(std::string(function) +
                       ": request.parameters must point to parameter_count elements, 256 at most");
-    if ((known.flags & ~std::uint64_t{NEBIS_CALLER_CHANGED | NEBIS_ARGUMENTS_VARY | NEBIS_HEADERS_ARE_NEW}) != 0)
+    if ((known.flags &
+         ~std::uint64_t{NEBIS_CALLER_CHANGED | NEBIS_ARGUMENTS_VARY | NEBIS_HEADERS_ARE_NEW | NEBIS_MARKS_WRITES}) != 0)
         return misuse(std::string(function) + ": request.flags has an unknown flag; zero the struct first");
     if (known.field_count > (known.fields != nullptr ? payload::max_fields : 0))
         return misuse(std::string(function) + ": request.fields must point to field_count elements, 8 at most");
@@ -195,8 +197,9 @@ nebis_status read_input(const char* function, const nebis_claim_result* given, n
 
 nebis_status read_input(const char* function, const nebis_result* given, nebis_result& known) {
     if (const nebis_status status = copy_sized(function, "result", first_result_size, given, known)) return status;
-    if ((known.flags & ~std::uint64_t{NEBIS_HTTP_RULES}) != 0)
-        return misuse(std::string(function) + ": result.flags must be 0 or NEBIS_HTTP_RULES; zero the struct first");
+    if ((known.flags &
+         ~std::uint64_t{NEBIS_HTTP_RULES | NEBIS_IGNORE_RETRYABLE_LIST | NEBIS_IGNORE_CLASSIFIER_RETRY}) != 0)
+        return misuse(std::string(function) + ": result.flags has an unknown flag; zero the struct first");
     if (has_http_rules(known) && (known.response.status < 200 || known.response.status > 599))
         return misuse(std::string(function) + ": with NEBIS_HTTP_RULES, result.response.status must be 200 to 599");
     return NEBIS_OK;
@@ -248,6 +251,8 @@ std::exception_ptr failure_of(const nebis_result& result, const http::Presentati
     if (result.response.status != 0) facts.refusal_status = result.response.status;
     facts.refusal_headers = headers_of(result.response.headers, result.response.header_count);
     http::remove_unlisted_credentials(facts.refusal_headers, presentation.replay_headers);
+    facts.ignores_retryable_list = (result.flags & NEBIS_IGNORE_RETRYABLE_LIST) != 0;
+    facts.ignores_classifier_retry = (result.flags & NEBIS_IGNORE_CLASSIFIER_RETRY) != 0;
     facts.failed_step = result.failed_step;
     const char* const* const types = result.exception_types;
     for (std::size_t i = 0; types != nullptr && i < most_exception_types && types[i] != nullptr; ++i) {

@@ -65,13 +65,16 @@ void show_attempt(nebis_call& call, const Execution& execution) {
 const nebis_statement* show_statement(nebis_call& call) {
     if (!call.atomic) return nullptr;
     const std::optional<SqlStatement>& statement = call.atomic->statement();
-    if (!statement) return nullptr;
+    return statement ? show_statement(call, *statement) : nullptr;
+}
+
+const nebis_statement* show_statement(nebis_call& call, const SqlStatement& statement) {
     call.parameters.clear();
-    call.parameters.reserve(statement->parameters.size());
-    for (const SqlStatement::Parameter& one : statement->parameters)
+    call.parameters.reserve(statement.parameters.size());
+    for (const SqlStatement::Parameter& one : statement.parameters)
         call.parameters.push_back({static_cast<nebis_parameter_type>(one.kind), one.integer, bytes_of(one.bytes)});
     const int timeout = call.stage == nebis_call::Stage::runs_claim ? call.atomic->claim_timeout_seconds() : 0;
-    call.statement = {bytes_of(statement->text), call.parameters.data(), call.parameters.size(), timeout};
+    call.statement = {bytes_of(statement.text), call.parameters.data(), call.parameters.size(), timeout};
     return &call.statement;
 }
 

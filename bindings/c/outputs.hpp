@@ -3,6 +3,7 @@
 
 #include "nebis/engine.hpp"
 #include "nebis/nebis.h"
+#include "nebis/store.hpp"
 
 #include <vector>
 
@@ -36,6 +37,7 @@ void remove_refusal_type(Response& refusal);
 void show_attempt(nebis_call& call, const Execution& execution);
 /// Null if the program has nothing to run.
 const nebis_statement* show_statement(nebis_call& call);
+const nebis_statement* show_statement(nebis_call& call, const SqlStatement& statement);
 void show_answer(nebis_call& call);
 
 }  // namespace nebis::c

@@ -81,3 +81,8 @@ nebis_status nebis_begin_undo(nebis_call* call) {
     execution->state()->steps->begin_undo();
     return NEBIS_OK;
 }
+
+int nebis_has_step_effects(const nebis_call* request) {
+    const auto execution = request && !request->was_forked() ? request->execution() : std::nullopt;
+    return static_cast<int>(!execution || !execution->state()->steps || execution->state()->steps->may_have_effects());
+}

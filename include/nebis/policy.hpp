@@ -91,7 +91,8 @@ enum class DefaultsVersion : std::uint8_t {
     v0_2,  ///< "0.2", which also applies if no version is set
     v0_3,  ///< "0.3"
     v0_4,  ///< "0.4"
-    v0_5,  ///< "0.5", recommended for new programs
+    v0_5,  ///< "0.5"
+    v0_6,  ///< "0.6", recommended for new programs
 };
 
 /// Where the idempotency key comes from. A string converts to a key expression, such as "#order.id".

@@ -176,7 +176,8 @@ Digest World::digest(const Config& config) const {
                          (store_.locked_by == who) << 2 | request.unprotected << 1 | request.wakes));
         // Its version outlives a request whose effect may still land, or whose claim the coordinator decides.
         digest.take(pack(gone ? static_cast<std::uint8_t>(request.machine.version()) : 0, request.tx_version,
-                         request.tx_generation, request.tx_took_over, request.tx_status));
+                         request.tx_generation, request.tx_took_over, request.tx_status, request.marks_writes,
+                         request.reply.row.unwritten()));
         if (!gone && !idle) {
             digest.take(ask(request.asked));
             const Reply& reply = request.reply;
@@ -202,7 +203,7 @@ Digest World::digest(const Config& config) const {
     }
     sum.take(groups[instances]);
     sum.take(pack(row.exists, row.status, row.version, row.hash, row.response, row.generation, row.reference,
-                  row.owner == operators));
+                  row.marks_writes << 1 | (row.owner == operators)));
     sum.take(left(row.lease) << 16 | left(row.expire));
     for (const ModelGate* gate : {&gate_, &snapshot_}) {
         sum.take(left(gate->lock_end) << 16 | left(gate->cached.end));

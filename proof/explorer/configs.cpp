@@ -41,6 +41,11 @@ Config cache_only(Config config) {
     return config;
 }
 
+Config marking(int requests, Config config) {
+    config.marking = requests;
+    return config;
+}
+
 Config inside(Config config) {
     config.rules.claim_inside = true;
     return config;
@@ -105,6 +110,14 @@ std::vector<Task> sound_tasks(bool share) {
     large(retrying(base("retry: time, kill, lost messages", execute, 2, {.ticks = 3, .lost = 1, .kill = 1})));
     large(retrying(base("retry: 3 requests", execute, 3, {.ticks = 3})));
     small(retrying(base("retry: doubt", execute, 3, {.doubt = 1})));
+    // execute, with marked writes
+    small(marking(2, base("marks: kill, recovery", execute, 2, {.ticks = 2, .kill = 1, .recover = 1})));
+    small(marking(1, base("marks: an older release", execute, 2, {.ticks = 2, .kill = 1, .fail = 1})));
+    large(marking(
+        2, base("marks: time, kill, lost messages", execute, 2, {.ticks = 3, .lost = 1, .kill = 1, .recover = 1})));
+    large(marking(2, base("marks: 3 requests, one of an older release", execute, 3, {.ticks = 2, .kill = 1})));
+    large(marking(
+        2, asking(base("marks: resolver, operator", execute, 2, {.ticks = 2, .kill = 1, .doubt = 1, .settle = 1}))));
     // atomic
     large(base("atomic: time, kill, broken commit, recovery", atomic, 2,
                {.ticks = 3, .lost = 1, .kill = 1, .recover = 1}));
@@ -185,6 +198,7 @@ std::vector<Task> drawn_tasks() {
         flooded(tasks.back().config);
     };
     draw(base("hold", Mode::execute, 2, {}));
+    tasks.push_back({marking(2, base("hold", Mode::execute, 2, {.ticks = 2, .lost = 1}))});
     draw(asking(base("ask", Mode::execute, 2, {})));
     draw(retrying(base("retry", Mode::execute, 2, {})));
     draw(base("atomic", Mode::atomic, 2, {}));
@@ -255,6 +269,11 @@ std::vector<Task> broken_tasks() {
         asking(base("", execute, 2, {.doubt = 1, .settle = 1})));
     add(Flaw::calls_doubt_a_failure, "broken: a doubtful end is called a clean failure", "I9",
         base("", execute, 2, {.doubt = 1}));
+    add(Flaw::marks_without_fence, "broken: a write commits although its mark failed", "I1",
+        marking(2, base("", execute, 2, slow)));
+    add(Flaw::frees_every_unmarked_row, "broken: an older release's record is freed", "I1",
+        marking(1, base("", execute, 2, slow)));
+    add(Flaw::trusts_row_of_begin, "broken: the mark is not read again", "I1", marking(2, base("", execute, 2, slow)));
     add(Flaw::hook_forgets_reference, "broken: hooked without outcome_ref", "hooked: the record contradicts",
         base("", Mode::hooked, 1, {.kill = 1}));
     return tasks;

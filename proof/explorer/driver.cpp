@@ -191,11 +191,14 @@ void World::store_call(const Config& config, int who, const Asked& asked, Reply&
                                           .not_after = asked.not_after},
                                          now_, lease, config.retention, config.flaw);
         show(who, begun.row, out);
+        // A begin that ends a lease may have read the row before its mark committed.
+        if (before.status == RecordStatus::processing) out.row.reference = false;
         out.kind = Event::Kind::begun;
         out.outcome = static_cast<std::uint8_t>(begun.kind);
         out.remaining = begun.remaining;
         out.ours = begun.ours && config.flaw != Flaw::forgets_own_insert;
         if (begun.kind == BeginOutcome::Kind::acquired) {
+            store_.row.marks_writes = request.marks_writes || config.flaw == Flaw::frees_every_unmarked_row;
             if (begun.took_over) ++take_overs_[begun.row.generation];
             if (!begun.as_new && before.hash != request.hash) blame("I12: another payload took the key over");
         }
@@ -204,6 +207,7 @@ void World::store_call(const Config& config, int who, const Asked& asked, Reply&
     if (asked.call == Call::find) {
         show(who, store_.row, out);
         if (config.flaw == Flaw::forgets_own_insert) out.ours = false;
+        if (config.flaw == Flaw::trusts_row_of_begin) out.row.reference = false;
         out.kind = Event::Kind::found;
         return;
     }
@@ -223,7 +227,7 @@ void World::store_call(const Config& config, int who, const Asked& asked, Reply&
         out.applied = store_.row.status == RecordStatus::processing;
         return;
     }
-    const bool settle = !note && asked.what == Action::Finish::settle;
+    const bool settle = !note && (asked.what == Action::Finish::settle || asked.what == Action::Finish::release);
     const FinishAsk ask{.owner = static_cast<Who>(who),
                         .version = asked.version,
                         .status = note ? RecordStatus::processing : asked.status,
@@ -233,7 +237,7 @@ void World::store_call(const Config& config, int who, const Asked& asked, Reply&
                         .from_marked = asked.what == Action::Finish::give_back,
                         .any_owner = settle,
                         .new_owner = settle,
-                        .reference = note};
+                        .reference = note || (request.marks_writes && asked.status == RecordStatus::unknown)};
     out.applied = store_.finish(ask, now_, config.retention, config.flaw);
     if (out.applied && (before.version != asked.version || (!settle && before.owner != who)))
         blame("I7: a row was written by somebody who doesn't own it");
@@ -290,7 +294,8 @@ Event World::event_of(const Request& request) const {
                  .lease_over = reply.lease_over,
                  .expired = reply.expired,
                  .fits = reply.row.hash == request.hash,
-                 .remaining = reply.remaining};
+                 .remaining = reply.remaining,
+                 .unwritten = request.marks_writes && reply.row.unwritten()};
     // As in the runtime, a record that was claimed anew says nothing about an earlier transaction.
     if (reply.kind == Event::Kind::finished && request.tx_version != 0 && reply.row.generation != request.tx_generation)
         event.row = {};

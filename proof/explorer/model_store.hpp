@@ -43,6 +43,9 @@ enum class Flaw : std::uint8_t {
     calls_doubt_a_failure,
     hook_forgets_reference,
     fills_without_ticket,
+    marks_without_fence,
+    frees_every_unmarked_row,
+    trusts_row_of_begin,
 };
 
 struct Row {
@@ -56,7 +59,9 @@ struct Row {
     bool reference = false;       ///< `hooked`: outcome_ref is written
     Tick lease = 0;
     Tick expire = 0;
+    bool marks_writes = false;  ///< its claim says so; `reference` is then the mark
 
+    bool unwritten() const { return exists && status == RecordStatus::unknown && marks_writes && !reference; }
     bool lease_over(Tick now) const { return now >= lease; }
     bool expired(Tick now) const { return is_final(status) && now >= expire; }
 };

@@ -53,7 +53,9 @@ void World::request_moves(const Config& config, int who, std::vector<Move>& out)
     if (request.phase == Phase::idle) {
         // Of several requests alike, the first one starts first.
         for (int other = 0; other < who; ++other)
-            if (requests_[other].phase == Phase::idle && requests_[other].hash == request.hash) return;
+            if (requests_[other].phase == Phase::idle && requests_[other].hash == request.hash &&
+                requests_[other].marks_writes == request.marks_writes)
+                return;
         for (int start = 0; start < instances * (config.flood ? 3 : 1); ++start) add(Kind::start, start);
         return;
     }

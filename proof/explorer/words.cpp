@@ -111,9 +111,10 @@ std::string_view World::writer(const Move& move) const {
         case Kind::ghost: {
             const Asked& asked = move.kind == Kind::ghost ? request.ghosts[move.arg] : request.asked;
             if (asked.call != Call::finish) return "begin";
-            return asked.what == protocol::Action::Finish::own      ? "finish"
-                   : asked.what == protocol::Action::Finish::settle ? "resolver"
-                                                                    : "give back";
+            return asked.what == protocol::Action::Finish::own       ? "finish"
+                   : asked.what == protocol::Action::Finish::settle  ? "resolver"
+                   : asked.what == protocol::Action::Finish::release ? "no mark"
+                                                                     : "give back";
         }
         case Kind::commits:
         case Kind::doubt_commits: return "commit";

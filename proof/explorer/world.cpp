@@ -26,6 +26,7 @@ World::World(const Config& config) : left_(config.budget) {
     for (int who = 0; who < config.requests; ++who) {
         requests_[who].machine = protocol::RequestMachine(&config.rules);
         requests_[who].hash = who >= config.requests - config.others ? 1 : 0;
+        requests_[who].marks_writes = who < config.marking;
     }
 }
 
@@ -85,6 +86,7 @@ void World::request_move(const Config& config, const Move& move) {
         case Kind::effect:
             if (!request.unprotected && request.machine.version() <= barred_)
                 return handler_ends(config, who, RecordStatus::fail);  // refused: somebody settled by insert
+            if (!mark_write(config, who)) return handler_ends(config, who, RecordStatus::fail);
             request.phase = Phase::acted;
             if (config.rules.mode != Mode::hooked) land_effect(config, who);
             return;
@@ -99,7 +101,7 @@ void World::request_move(const Config& config, const Move& move) {
                 config, who, config.flaw == Flaw::calls_doubt_a_failure ? RecordStatus::fail : RecordStatus::unknown);
         case Kind::late_effect:
             request.late_effect = false;
-            if (request.machine.version() > barred_) land_effect(config, who);
+            if (request.machine.version() > barred_ && mark_write(config, who)) land_effect(config, who);
             return;
         case Kind::resolver_knows: {
             request.phase = Phase::replied;
@@ -353,6 +355,19 @@ void World::world_move(const Config& config, const Move& move) {
         case Kind::coordinator_gives_up: requests_[move.who].coordinated = Request::Coordinated::rolled_back; return;
         default: return;
     }
+}
+
+/// The fenced statement in the effect's transaction. Returns whether that may commit.
+bool World::mark_write(const Config& config, int who) {
+    const Request& request = requests_[who];
+    if (!request.marks_writes) return true;
+    return store_.finish({.owner = static_cast<Who>(who),
+                          .version = static_cast<std::uint8_t>(request.machine.version()),
+                          .status = RecordStatus::processing,
+                          .from_unknown = false,
+                          .reference = true},
+                         now_, config.retention) ||
+           config.flaw == Flaw::marks_without_fence;
 }
 
 void World::land_effect(const Config& config, int who) {

@@ -57,6 +57,7 @@ struct Config {
     Flaw flaw = Flaw::none;
     bool flood = false;  ///< the filter in front may say anything, and any caller may be over its quota
     bool exact = true;   ///< effects ≤ 1 for a key; else (retry) ≤ 1 + take-overs
+    int marking = 0;     ///< so many requests mark their writes; the others are those of an older release
     Watch* watch = nullptr;
 };
 
@@ -205,6 +206,7 @@ private:
         Tick until = 0;
         bool wakes = false;  ///< its wait ends by a change too
         bool unprotected = false;
+        bool marks_writes = false;
         RecordStatus tx_status{};
         std::uint8_t tx_version = 0, tx_generation = 0;
         bool tx_took_over = false;
@@ -244,6 +246,7 @@ private:
     void world_moves(const Config& config, std::vector<Move>& out) const;
     bool blocked(const Config& config, const Asked& asked) const;
     bool can_jump(const Config& config) const;
+    bool mark_write(const Config& config, int who);
     void land_effect(const Config& config, int who);
     void handler_ends(const Config& config, int who, RecordStatus result, bool not_started = false);
     void transaction_ends(const Config& config, int who, AtomicReport::Kind kind, RecordStatus status);

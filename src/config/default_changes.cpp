@@ -316,8 +316,7 @@ constexpr auto changes_of_0_4 = std::to_array<DefaultChange>({
      .to_override = "`datasources.<name>.url`"},
 });
 
-// Add a row only for a safety rule that could stop a correct program. Where its flag is off, report each case with
-// `telemetry::report_unenforced_rule`.
+// Released, so it gets no new rows.
 constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
     {.flag = NEBIS_FLAG(enforces_step_rules),
      .subject = "A request with steps",
@@ -365,13 +364,37 @@ constexpr auto changes_of_0_5 = std::to_array<DefaultChange>({
      .after = "[The key stays taken](#effects-outside-a-transaction).",
      .to_override = "depends on the case"},
 });
-static_assert(changes_of_0_5.size() <= 8, "each row is a behaviour that must be tested both ways for good");
+
+// Add a row only for a safety rule that could stop a correct program. Where its flag is off, report each case with
+// `telemetry::report_unenforced_rule`.
+constexpr auto changes_of_0_6 = std::to_array<DefaultChange>({
+    {.flag = NEBIS_FLAG(marks_writes),
+     .subject = "Spring: a crash in a `\"database\"` method that has no transaction of its own",
+     .level = DefaultChange::Level::operation,
+     .before = "The outcome is unknown. An attempt that has lost its key can still commit.",
+     .after = "A retry runs unless a write may have committed. An attempt that has lost its key cannot commit its "
+              "first write.",
+     .to_override = "`effects = \"external\"`"},
+    {.flag = NEBIS_FLAG(frees_failures_without_effect),
+     .subject = "Spring: a failure without an effect, with steps, `marksEffectStart` or Seata",
+     .level = DefaultChange::Level::operation,
+     .before = "It may be replayed, and a corrected request may be a mismatch.",
+     .after = "It frees the key, also for a corrected request.",
+     .to_override = "`RejectedException`, `corrected-requests`"},
+    {.flag = NEBIS_FLAG(limits_general_exception_rules),
+     .subject = "Spring: the general `retryable-exceptions` or classifier, after a possible effect",
+     .level = DefaultChange::Level::operation,
+     .before = "It frees the key, so a retry can repeat the effect.",
+     .after = "The key stays taken. Start-up names the methods that lose the list.",
+     .to_override = "the operation's `retryable-exceptions` or `exception-classifier`"},
+});
+static_assert(changes_of_0_6.size() <= 8, "each row is a behaviour that must be tested both ways for good");
 
 #undef NEBIS_FLAG
 
 /// In the order of `DefaultsVersion`.
 constexpr auto changes_by_version =
-    std::to_array<std::span<const DefaultChange>>({{}, changes_of_0_3, changes_of_0_4, changes_of_0_5});
+    std::to_array<std::span<const DefaultChange>>({{}, changes_of_0_3, changes_of_0_4, changes_of_0_5, changes_of_0_6});
 static_assert(changes_by_version.size() == defaults_names.size());
 
 constexpr bool each_flag_has_one_row() {

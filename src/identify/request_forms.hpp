@@ -68,6 +68,7 @@ struct RequestForms {
     bool arguments_vary = false;
     /// An earlier release of the binding made the key without the request's headers.
     bool headers_are_new = false;
+    bool marks_writes = false;  ///< see runtime/attempt/write_marks.hpp
     /// For a broker's message: a digest of its address and type. It replaces the second half of the scheme 3 hash.
     std::optional<std::array<unsigned char, 16>> envelope = {};
     /// For a broker's message: the key that takes the place of the content's hash.

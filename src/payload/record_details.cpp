@@ -151,6 +151,7 @@ RecordDetails read_details(const Record& record) {
         if (name.starts_with('.') && is_field_name(name.substr(1)) && details.fields.size() < max_fields)
             details.fields.push_back({std::string(name.substr(1)), unescaped_detail(value)});
         if (name == "secret") details.caller_is_secret = true;
+        if (name == "writes") details.marks_writes = value == "marked";
         for (const auto& [known, member] : {std::pair{"method", &details.method},
                                             {"path", &details.path},
                                             {"id", &details.request_id},

@@ -20,6 +20,8 @@
 namespace nebis::payload {
 
 inline constexpr std::string_view details_mark = "nebis1:";
+/// The `outcome_ref` of a FAIL record whose attempt never ended, and had marked no write.
+inline constexpr std::string_view unwritten_reference = "nebis:no-write";
 inline constexpr std::size_t max_fields = 8;
 /// A list has at most this many bytes of a stored request or response.
 inline constexpr std::size_t listed_bytes = 4096;
@@ -51,7 +53,8 @@ struct RecordDetails {
     std::string tenant, caller, key;  ///< only if the trace id is a digest
     bool caller_is_secret = false;    ///< the caller is a credential, and was left out
     std::vector<Header> fields;
-    std::string marks;  ///< of a gateway's request; see identify/senders/field_marks.hpp
+    std::string marks;          ///< of a gateway's request; see identify/senders/field_marks.hpp
+    bool marks_writes = false;  ///< `writes=marked`; see runtime/attempt/write_marks.hpp
     StoredSteps steps;
     StoredParent parent;
 };

@@ -31,6 +31,7 @@ std::uint32_t RequestMachine::expected(State state) noexcept {
         case State::held_finding:
         case State::reading_back:
         case State::orphan_finding:
+        case State::mark_finding:
         case State::wait_finding: return bits(Kind::found, Kind::find_failed);
         case State::running: return bits(Kind::handled);
         case State::atomic_running: return bits(Kind::atomic_ended);
@@ -42,6 +43,7 @@ std::uint32_t RequestMachine::expected(State state) noexcept {
         case State::finishing:
         case State::giving_back:
         case State::disproving:
+        case State::releasing:
         case State::settling: return bits(Kind::finished, Kind::finish_failed);
         case State::orphan_waiting:
         case State::finish_waiting:
@@ -89,6 +91,9 @@ Action RequestMachine::on(const Event& event) {
         case State::reserving: return reserved(event);
         case State::asking: return resolved(event);
         case State::settling: return settled(event);
+        case State::mark_finding: return mark_found(event);
+        case State::releasing:
+            return event.kind == Event::Kind::finished ? begin(event.now) : answer(Verdict::unavailable);
         case State::waiting: return find(State::wait_finding, event.now);
         case State::wait_finding: return look_again(event);
         case State::answering: return after_answer(event.now);
@@ -182,7 +187,7 @@ std::array<std::uint64_t, 3> RequestMachine::digest(Millis now) const noexcept {
                          static_cast<std::uint64_t>(std::min(tries_, least_tries)) << 24;
     std::uint64_t flags = 0;
     for (bool flag : {lock_, lock_sure_, acquired_, answered_, abandoned_, ran_, unprotected_, begin_resent_, stray_,
-                      asked_, keep_, recording_, giving_back_, wait_after_leave_, maybe_})
+                      asked_, keep_, recording_, giving_back_, wait_after_leave_, maybe_, sought_mark_})
         flags = flags << 1 | static_cast<std::uint64_t>(flag);
     // Times older than any rule considers are equivalent, and so are all deadlines that have passed.
     const auto since = [now](Millis moment, Millis bound) {
@@ -229,6 +234,8 @@ std::string_view RequestMachine::state_name() const noexcept {
         case State::reserving: return "reserving";
         case State::asking: return "asking";
         case State::settling: return "settling";
+        case State::mark_finding: return "mark_finding";
+        case State::releasing: return "releasing";
         case State::waiting: return "waiting";
         case State::wait_finding: return "wait_finding";
         case State::answering: return "answering";

@@ -2,12 +2,12 @@ nebis_core_part(runtime
     SOURCES admission/caller_quota.cpp admission/dry_run_table.cpp admission/key_filter.cpp
             admission/shared_observations.cpp
             attempt/classify_exception.cpp attempt/coordinator.cpp attempt/execution.cpp attempt/lease_renewer.cpp
-            attempt/step_conclusion.cpp attempt/step_run.cpp attempt/stored_response.cpp
+            attempt/step_conclusion.cpp attempt/step_run.cpp attempt/stored_response.cpp attempt/write_marks.cpp
             backend/admin_client.cpp backend/batch_queue.cpp backend/gate_client.cpp backend/job.cpp backend/store_client.cpp
             call/admit.cpp call/backend_actions.cpp call/begin_handoff.cpp call/call.cpp call/completion.cpp
             call/delivery.cpp call/handler_actions.cpp call/hosted_attempt.cpp call/out_of_resources.cpp call/previous_keys.cpp
             call/request_log.cpp call/request_report.cpp call/senders.cpp call/simulated_crash.cpp call/step_actions.cpp
-            call/wait_actions.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
+            call/mark_actions.cpp call/wait_actions.cpp call/parts/answer_builder.cpp call/parts/attempt_result.cpp
             call/parts/correction.cpp call/parts/flight_member.cpp call/parts/handler_runner.cpp
             call/parts/quota_ticket.cpp call/parts/request_hasher.cpp call/parts/request_snapshot.cpp
             call/parts/observer.cpp call/parts/resume_part.cpp call/parts/step_part.cpp call/parts/unprotected.cpp

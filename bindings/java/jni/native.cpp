@@ -87,6 +87,7 @@ nebis_result read_result(Reader& in) {
     result.not_stored = static_cast<int>(in.number());
     result.exception_types = in.names();
     result.failed_step = static_cast<std::uint64_t>(in.number());
+    result.flags = static_cast<std::uint64_t>(in.number());
     return result;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The native methods of io.nebis.jni.Native for steps, abandoned requests and simulated crashes.
+// The native methods of io.nebis.jni.Native for steps and abandoned requests.
 
 #include "native.hpp"
 #include "upcall.hpp"
@@ -43,12 +43,12 @@ JNIEXPORT void Java_io_nebis_jni_Native_reportStep(JNIEnv* env, jclass, jlong ca
     });
 }
 
-JNIEXPORT void Java_io_nebis_jni_Native_beginUndo(JNIEnv* env, jclass, jlong call) {
-    guarded(env, [&] { check(env, nebis_begin_undo(from_handle<nebis_call>(call))); });
+JNIEXPORT jboolean Java_io_nebis_jni_Native_hasStepEffects(JNIEnv*, jclass, jlong call) {
+    return nebis_has_step_effects(from_handle<nebis_call>(call)) != 0 ? JNI_TRUE : JNI_FALSE;
 }
 
-JNIEXPORT void Java_io_nebis_jni_Native_simulateCrash(JNIEnv* env, jclass, jlong call) {
-    guarded(env, [&] { check(env, nebis_simulate_crash(from_handle<nebis_call>(call))); });
+JNIEXPORT void Java_io_nebis_jni_Native_beginUndo(JNIEnv* env, jclass, jlong call) {
+    guarded(env, [&] { check(env, nebis_begin_undo(from_handle<nebis_call>(call))); });
 }
 
 JNIEXPORT jlong Java_io_nebis_jni_Native_onAbandoned(JNIEnv* env, jclass, jlong operation, jobject callback) {

@@ -2,6 +2,7 @@
 #include "admin/consumers/unfinished.hpp"
 
 #include "identify/trace_id.hpp"
+#include "payload/record_details.hpp"
 #include "runtime/engine/core.hpp"
 #include "runtime/maintenance/record_actions.hpp"
 #include "runtime/maintenance/step_lookup.hpp"
@@ -43,5 +44,7 @@ Result<bool> is_step_settled(const Engine& engine, const Operation& operation, c
     if (!found) return found.error().kind() == ErrorKind::corrupt ? Result(false) : found.error();
     return !*found || is_final((*found)->status);
 }
+
+bool was_released_after_crash(const Record& record) { return record.outcome_ref == payload::unwritten_reference; }
 
 }  // namespace nebis::admin

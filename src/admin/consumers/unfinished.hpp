@@ -19,4 +19,7 @@ std::optional<StepMark> step_mark_of(const Record& record);
 /// True if the request's last attempt has stopped at an unknown step, which has been settled or purged since.
 Result<bool> is_step_settled(const Engine& engine, const Operation& operation, const Record& record);
 
+/// True if the key was freed because its dead attempt had marked no write.
+bool was_released_after_crash(const Record& record);
+
 }  // namespace nebis::admin

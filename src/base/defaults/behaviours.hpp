@@ -70,6 +70,11 @@ struct Behaviours {
     bool requires_known_payments = false;
     bool holds_failed_deliveries = false;
     bool holds_effects_outside_transaction = false;
+
+    // "0.6"
+    bool marks_writes = false;
+    bool frees_failures_without_effect = false;
+    bool limits_general_exception_rules = false;
 };
 
 using BehaviourFlag = bool Behaviours::*;

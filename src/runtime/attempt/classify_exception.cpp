@@ -112,6 +112,8 @@ Classification classify(const config::OperationSettings& settings, const std::ex
             } catch (...) {
                 certainty = Certainty::unlisted;
             }
+            if (certainty == Certainty::not_executed && facts.foreign && facts.foreign->ignores_classifier_retry)
+                certainty = Certainty::unlisted;
             if (certainty != Certainty::unlisted) return by_certainty(certainty, facts, RecordStatus::unknown);
         }
         if (facts.not_executed || facts.repeat) return {RecordStatus::fail, {}};
@@ -119,7 +121,8 @@ Classification classify(const config::OperationSettings& settings, const std::ex
         if (facts.unknown) return {RecordStatus::unknown, {}};
         if (listed(settings.unknown_exceptions, facts.types)) return {RecordStatus::unknown, {}};
         if (listed(settings.final_exceptions, facts.types)) return refused(facts);
-        if (listed(settings.retryable_exceptions, facts.types)) return {RecordStatus::fail, {}};
+        const bool ignores_list = facts.foreign && facts.foreign->ignores_retryable_list;
+        if (!ignores_list && listed(settings.retryable_exceptions, facts.types)) return {RecordStatus::fail, {}};
         if (settings.mode == Mode::atomic) return {RecordStatus::fail, {}};
         if (is_timeout_or_lost_connection(facts)) return {RecordStatus::unknown, {}};
         return {settings.unlisted == Unlisted::fail ? RecordStatus::fail : RecordStatus::unknown, {}};

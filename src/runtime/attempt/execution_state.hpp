@@ -51,6 +51,7 @@ struct ExecutionState {
     std::optional<Response> spilled;              ///< the reference to the last spilled response
 
     bool unprotected = false;      ///< the attempt runs without a record
+    bool marks_writes = false;     ///< its claim says so; see write_marks.hpp
     const Store* store = nullptr;  ///< of the record, with its seals
     std::chrono::milliseconds retention{std::chrono::hours(24)};
     std::size_t max_response_bytes = 0;  ///< 0: no limit, unless `keeps_no_answer` is set
@@ -67,6 +68,8 @@ struct ExecutionState {
     std::uint32_t lease_slot = 0;  ///< used only by the LeaseRenewer
 
     const std::string& name_in_gate() const noexcept { return lock_name.empty() ? trace_id : lock_name; }
+
+    bool must_mark_writes() const noexcept { return marks_writes && !unprotected; }
 
     bool holds_lease() noexcept {
         if (lost_.load(std::memory_order_acquire)) return false;

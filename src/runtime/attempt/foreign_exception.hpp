@@ -17,6 +17,9 @@ struct ForeignException {
     int refusal_status = 422;
     std::vector<Header> refusal_headers;
     std::uint64_t failed_step = 0;  ///< see `Answer::step_id`
+    // The setting was not made for this operation, so it does not show that the handler had no effect.
+    bool ignores_retryable_list = false;
+    bool ignores_classifier_retry = false;
 };
 
 }  // namespace nebis::runtime

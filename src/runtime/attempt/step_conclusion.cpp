@@ -41,6 +41,11 @@ bool StepRun::has_effects() const {
     return false;
 }
 
+bool StepRun::may_have_effects() const {
+    const std::lock_guard lock(mutex_);
+    return has_effects();
+}
+
 /// True if a C++ handler has got this step's exception as a base type, and so may have missed its `catch`.
 bool StepRun::has_lost_its_type(std::size_t index, const FailureDescription& thrown) const {
     const Called& called = called_[index];

@@ -153,6 +153,8 @@ public:
     Conclusion conclude(const std::exception_ptr& thrown, const Request* request);
     /// For the caller of an attempt that leaves its request unfinished.
     Error unfinished_error() const;
+    /// False if a failure would now free the key.
+    bool may_have_effects() const;
     payload::StepMark mark() const;
     /// Nothing if the attempt has not got as far as `track`.
     std::optional<Response> journal_response() const;

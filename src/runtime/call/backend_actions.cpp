@@ -4,8 +4,10 @@
 #include "base/failpoint.hpp"
 #include "base/process_pause.hpp"
 #include "nebis/split.hpp"
+#include "payload/record_details.hpp"
 #include "protocol/record_rules.hpp"
 #include "runtime/attempt/coordinator.hpp"
+#include "runtime/attempt/write_marks.hpp"
 #include "runtime/call/call.hpp"
 #include "runtime/call/request_log.hpp"
 
@@ -387,6 +389,7 @@ protocol::RowView Call::view(const std::optional<Record>& record, StoreMillis no
         record->request_hash == hash_.value() || (!ctx_.request && record->request_hash.scheme != hash_.value().scheme);
     if (!row.fits && record->status == RecordStatus::fail) row.fits = correction_.allowed();
     row.remaining = std::max<std::int64_t>(0, record->lease_expire_time - now);
+    row.unwritten = is_unwritten(*record, *ctx_.store().store());
     return row;
 }
 
@@ -413,6 +416,8 @@ Call::Next Call::finish(const Action& action) {
     request.retention_millis = settings.retention.count();
     request.outcome_ref = runner_.transaction_id();
     if (request.status == RecordStatus::unknown && !hold_mark_.empty()) request.outcome_ref = hold_mark_;
+    // The handler has reported it, so the lack of a mark must not free the key.
+    if (request.status == RecordStatus::unknown && ctx_.execution.marks_writes) request.outcome_ref = store_mark();
     resume_.complete(request, result_.handler_ran());
     step_.complete(request);
     if (stores_response(action)) request.response = &result_.stored();
@@ -422,7 +427,9 @@ Call::Next Call::finish(const Action& action) {
         request.from_marked = settings.mode == Mode::mark;
         ctx_.metrics().give_backs.add();
         NEBIS_COVER("gave a claim back");
-    } else if (action.what == What::settle) {
+    } else if (action.what == What::settle || action.what == What::release) {
+        if (action.what == What::release) request.outcome_ref = payload::unwritten_reference;
+        request.from_unknown = true;
         request.from_processing = false;
         request.owner = answers_.record_owner();
         request.new_owner = ctx_.execution.owner;
@@ -445,6 +452,7 @@ protocol::Event Call::finished(Result<FinishOutcome> outcome) {
     if (outcome->applied) {
         // If an earlier try had been applied, this one would have found nothing to change.
         count_ambiguous_write(telemetry::Resolved::not_applied);
+        if (action_.what == Action::Finish::release) ctx_.metrics().recoveries[telemetry::RecoveredTo::retry].add();
         if (stores_response(action_))
             ctx_.metrics().stored_bytes[telemetry::Part::response].add(result_.stored_bytes());
     } else {

@@ -152,6 +152,7 @@ void Call::adopt(Admission admission) {
     resume_.adopt(admission.fields);
     step_.adopt(admission.step_id);
     must_prepare_steps_ = step_.is_step() || ctx_.execution.steps;
+    ctx_.execution.marks_writes = can_mark_writes();
     snapshot_.set_fields(std::move(admission.fields));
 }
 

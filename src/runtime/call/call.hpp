@@ -53,6 +53,9 @@ public:
 
     /// Called when a handler answers through its Completion.
     void completed(HandlerExit exit);
+    /// Commits the mark of attempt/write_marks.hpp, if the attempt needs one. It blocks. Call it while the handler
+    /// runs.
+    Result<void> mark_write();
     /// For tests: ends the lease and frees the lock, and writes no result. It blocks. Call it while the handler runs,
     /// and do not let the handler answer meanwhile.
     Result<void> simulate_crash();
@@ -175,6 +178,10 @@ private:
     // ---- hosted_attempt.cpp: a transaction that a host runs in steps
     HostRunner* host_runner() const noexcept;
     Next run_hosted(HostRunner& host);
+
+    // ---- mark_actions.cpp
+    std::string_view store_mark() const noexcept;
+    bool can_mark_writes() const noexcept;
 
     // ---- step_actions.cpp
     Next with_store_thread(const std::function<Next()>& work);

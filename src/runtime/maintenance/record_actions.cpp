@@ -8,8 +8,10 @@
 #include "payload/credentials.hpp"
 #include "payload/record_details.hpp"
 #include "payload/response_size.hpp"
+#include "runtime/attempt/write_marks.hpp"
 #include "runtime/backend/parallel.hpp"
 
+#include <thread>
 #include <utility>
 
 namespace nebis::runtime {
@@ -200,6 +202,35 @@ Result<bool> finish_as_operator(const RecordTarget& target, const FinishRequest&
     }
     if (!outcome) return std::move(outcome).error();
     return outcome->applied;
+}
+
+Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, Deadline deadline,
+                                       const std::shared_ptr<const void>& owner) {
+    constexpr std::chrono::milliseconds max_pause{128};
+    for (std::chrono::milliseconds pause{2};; pause *= 2) {
+        auto outcome = run_job<FinishOutcome>(store, std::make_shared<StoreJob>(request, deadline, owner));
+        if (outcome || pause > max_pause || std::chrono::steady_clock::now() + pause >= deadline) return outcome;
+        const ErrorKind kind = outcome.error().kind();
+        if (kind != ErrorKind::unavailable && kind != ErrorKind::overloaded) return outcome;
+        std::this_thread::sleep_for(pause);
+    }
+}
+
+bool release_unwritten(StoreClient& store, const std::string& trace_id, std::chrono::milliseconds retention) {
+    const auto found = find_record(store, trace_id);
+    if (!found || !*found || !is_unwritten(**found, *store.store())) return false;
+    const auto key = std::make_shared<const std::string>(trace_id);
+    FinishRequest release;
+    release.trace_id = *key;
+    release.version = (*found)->version;
+    release.owner = (*found)->owner;
+    release.new_owner = base::new_owner_id();
+    release.status = RecordStatus::fail;
+    release.from_processing = false;
+    release.retention_millis = retention.count();
+    release.outcome_ref = payload::unwritten_reference;
+    const auto released = finish_patiently(store, release, admin_deadline(), key);
+    return released && released->applied;
 }
 
 RecordStatus settled_status(Resolution::Kind kind) noexcept {

@@ -38,6 +38,13 @@ Result<Outcome> run_job(StoreClient& store, const std::shared_ptr<StoreJob>& job
 
 Result<std::optional<Record>> find_record(StoreClient& store, const std::string& trace_id);
 
+/// A renewal or a duplicate may hold the row for a moment. Only a write that was certainly not applied is repeated.
+Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, Deadline deadline,
+                                       const std::shared_ptr<const void>& owner);
+
+/// Reads a record, and frees its key if it `is_unwritten`. Returns whether it did.
+bool release_unwritten(StoreClient& store, const std::string& trace_id, std::chrono::milliseconds retention);
+
 /// Returns whether a finish with a `new_owner` was applied. `owner` keeps its data alive.
 Result<bool> finish_as_operator(const RecordTarget& target, const FinishRequest& finish,
                                 std::shared_ptr<const void> owner);

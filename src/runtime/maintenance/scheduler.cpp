@@ -4,8 +4,10 @@
 #include "base/failpoint.hpp"
 #include "base/this_thread.hpp"
 #include "runtime/attempt/coordinator.hpp"
+#include "runtime/attempt/write_marks.hpp"
 #include "runtime/backend/admin_client.hpp"
 #include "runtime/maintenance/ended_leases.hpp"
+#include "runtime/maintenance/record_actions.hpp"
 #include "runtime/maintenance/step_keeper.hpp"
 
 #include <algorithm>
@@ -113,6 +115,11 @@ Result<std::size_t> Scheduler::recover(StoreClient& store, const RecoverRequest&
     if (!(*rows)->empty()) base::failpoint("in-recovery");
     for (const Record& record : **rows) {
         const auto operation = find_(record.operation);
+        if (operation && is_unwritten(record, *store.store()) &&
+            release_unwritten(store, record.trace_id, operation->settings.retention)) {
+            operation->metrics.recoveries[telemetry::RecoveredTo::retry].add();
+            continue;
+        }
         const bool has_steps = operation && !operation->settings.steps.empty();
         if (operation && !has_steps) operation->metrics.recoveries[telemetry::RecoveredTo::unknown].add();
         context_->telemetry->log->write({.level = telemetry::Level::warn,

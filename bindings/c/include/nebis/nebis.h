@@ -134,7 +134,8 @@ typedef enum nebis_defaults {
     NEBIS_DEFAULTS_0_2 = 2,
     NEBIS_DEFAULTS_0_3 = 3,
     NEBIS_DEFAULTS_0_4 = 4,
-    NEBIS_DEFAULTS_0_5 = 5
+    NEBIS_DEFAULTS_0_5 = 5,
+    NEBIS_DEFAULTS_0_6 = 6
 } nebis_defaults;
 
 /// Reads a value of `defaults` in any spelling that the configuration accepts, such as "0.4" or "v0.4.0".
@@ -151,7 +152,8 @@ enum {
     NEBIS_CALLER_CHANGED = 1,  ///< `previous_principal` and `previous_tenant` are set
     /// With `received`: the arguments may differ between retries, so a record that has their hash is never a mismatch.
     NEBIS_ARGUMENTS_VARY = 2,
-    NEBIS_HEADERS_ARE_NEW = 4  ///< an earlier release of your program passed no headers; its records still answer
+    NEBIS_HEADERS_ARE_NEW = 4,  ///< an earlier release of your program passed no headers; its records still answer
+    NEBIS_MARKS_WRITES = 8      ///< since version 5; see `nebis_mark_write`
 };
 
 enum {
@@ -201,7 +203,7 @@ typedef struct nebis_request {
     /// The caller as an earlier release of your program named it. Its records still answer.
     nebis_bytes previous_principal;
     nebis_bytes previous_tenant;
-    uint64_t flags;  ///< NEBIS_CALLER_CHANGED, NEBIS_ARGUMENTS_VARY, NEBIS_HEADERS_ARE_NEW
+    uint64_t flags;  ///< NEBIS_CALLER_CHANGED, NEBIS_ARGUMENTS_VARY, NEBIS_HEADERS_ARE_NEW, NEBIS_MARKS_WRITES
     /// Business fields that you computed, such as "order" and "SO-1". At most 8; their names have letters, digits, '.',
     /// '_' and '-'. They are not redacted. A setting "business-fields.<name>" replaces the field of that name.
     const nebis_header* fields;
@@ -239,7 +241,11 @@ enum {
     /// With NEBIS_DONE: the response is an HTTP response, and the gateway's rules apply. `nebis_http_certainty` decides
     /// what happens to the record. All headers but the unsafe ones are stored. With `defaults: "0.2"`, only the
     /// standard ones and those of `http.replay-headers` are. `nebis_http_response` gives the first caller the rest.
-    NEBIS_HTTP_RULES = 1
+    NEBIS_HTTP_RULES = 1,
+    /// Since version 5: `retryable-exceptions` does not free the key of this failure.
+    NEBIS_IGNORE_RETRYABLE_LIST = 2,
+    /// Since version 5: `exception-classifier` does not free the key of this failure.
+    NEBIS_IGNORE_CLASSIFIER_RETRY = 4
 };
 
 /// How your handler ended.
@@ -251,7 +257,7 @@ typedef struct nebis_result {
     int not_stored;  ///< nonzero with NEBIS_DONE: the value could not be encoded; duplicates learn only that it is done
     /// The exception's type name, then those of its base types. The list ends with a null pointer and may be null.
     const char* const* exception_types;
-    uint64_t flags;  ///< 0 or NEBIS_HTTP_RULES
+    uint64_t flags;  ///< NEBIS_HTTP_RULES and the flags beside it
     /// For a request that fails because a step did: the `step_id` of that step's answer; otherwise 0. Since version 4.
     uint64_t failed_step;
 } nebis_result;
@@ -564,6 +570,10 @@ typedef enum nebis_step_report {
 /// may call it at once.
 nebis_status nebis_report_step(const nebis_call* request, uint32_t step_id, nebis_step_report report);
 
+/// Since version 5: zero if none of a running request's steps can have had an effect, in this attempt or an earlier
+/// one.
+int nebis_has_step_effects(const nebis_call* request);
+
 typedef struct nebis_step_state {
     nebis_bytes name;
     nebis_bytes item;
@@ -671,6 +681,15 @@ nebis_status nebis_prepare(nebis_call* call, const nebis_result* result, const n
 nebis_status nebis_leave_transaction(nebis_call* call);
 /// Reports how the transaction ended, and ends the call. `failure` is the reason for a rollback, or null.
 nebis_status nebis_end_transaction(nebis_call* call, nebis_ending ending, const nebis_result* failure);
+
+/// With NEBIS_MARKS_WRITES, a call in `execute` mode promises that no effect becomes durable without a mark on its
+/// record. If it dies without one, a retry runs. The flag does nothing with "on-unknown=retry", or on a store other
+/// than PostgreSQL, MySQL, TiDB and H2. This function commits the mark. If it fails, do not write. It blocks.
+nebis_status nebis_mark_write(nebis_call* call);
+/// Gives the mark as a statement for your own transaction on the records' database. Run it just before the commit, and
+/// roll back unless it changes one row. `*statement` is null if the call needs no mark. The dialect is "mariadb",
+/// "mysql", "tidb", "postgres" or "h2".
+nebis_status nebis_mark_statement(nebis_call* call, const char* sql_dialect, const nebis_statement** statement);
 
 /// With "own-transaction=true", recovery needs to know how transactions ended. Loop on one thread: take a transaction
 /// id (or NEBIS_TIMEOUT), find out, and reply within 5 seconds. Without a reply, the record stays UNKNOWN.

@@ -208,6 +208,10 @@ std::string_view RequestSnapshot::for_claim(const OperationState& operation, con
     if (!request->step && stores_details(operation, *request))
         add_details(bytes_, operation.settings, *request, execution);
     if (!request->step) add_sender(bytes_, operation, *request, execution);
+    if (execution.marks_writes) {
+        if (bytes_.empty()) bytes_ = payload::start_details();
+        payload::append_detail(bytes_, "writes", "marked");
+    }
     std::string body;
     if (operation.settings.store_request) body = redacted_body(operation, request->body, request->content_type);
     if (bytes_.empty() && body.starts_with(payload::details_mark)) bytes_ = payload::start_details();

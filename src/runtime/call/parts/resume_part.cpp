@@ -13,7 +13,6 @@
 #include "runtime/maintenance/step_lookup.hpp"
 
 #include <algorithm>
-#include <thread>
 #include <utility>
 
 namespace nebis::runtime {
@@ -35,8 +34,9 @@ EntryState entry_state_of(RecordStatus status) {
 
 /// The transaction of an UNKNOWN `atomic` step has not committed. Once its record is FAIL, it cannot.
 bool rule_out_commit(const OperationState& step, const Record& record, Deadline deadline) {
-    if (step.settings.mode != Mode::atomic || record.status != RecordStatus::unknown || !record.outcome_ref.empty())
-        return false;
+    if (record.status != RecordStatus::unknown || !record.outcome_ref.empty()) return false;
+    if (step.settings.mode != Mode::atomic)
+        return release_unwritten(*step.shards.of(record.trace_id).store, record.trace_id, step.settings.retention);
     const auto key = std::make_shared<const std::string>(record.trace_id);
     FinishRequest release;
     release.trace_id = *key;
@@ -48,19 +48,6 @@ bool rule_out_commit(const OperationState& step, const Record& record, Deadline 
     const auto released =
         run_job<FinishOutcome>(*step.shards.of(*key).store, std::make_shared<StoreJob>(release, deadline, key));
     return released && released->applied;
-}
-
-/// A renewal or a duplicate may hold the row for a moment. Only a write that was certainly not applied is repeated.
-Result<FinishOutcome> finish_patiently(StoreClient& store, const FinishRequest& request, Deadline deadline,
-                                       const std::shared_ptr<const void>& owner) {
-    constexpr std::chrono::milliseconds max_pause{128};
-    for (std::chrono::milliseconds pause{2};; pause *= 2) {
-        auto outcome = run_job<FinishOutcome>(store, std::make_shared<StoreJob>(request, deadline, owner));
-        if (outcome || pause > max_pause || CallContext::Clock::now() + pause >= deadline) return outcome;
-        const ErrorKind kind = outcome.error().kind();
-        if (kind != ErrorKind::unavailable && kind != ErrorKind::overloaded) return outcome;
-        std::this_thread::sleep_for(pause);
-    }
 }
 
 }  // namespace

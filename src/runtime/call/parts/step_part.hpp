@@ -21,6 +21,7 @@ public:
 
     /// Returns true once if the journal says that the step has a result. A begin could replace its expired record.
     bool must_replay() noexcept { return std::exchange(must_replay_, false); }
+    bool had_result() const noexcept { return must_replay_; }  ///< until `must_replay` is called
     /// Returns nothing if an operator has let the step run again. `claim` re-creates a record that is gone, and
     /// points into `call`. It blocks.
     std::optional<Answer> replay(const std::function<BeginRequest()>& claim, const std::shared_ptr<const void>& call);
