@@ -29,7 +29,11 @@ public enum Behaviour {
     REQUIRES_FAILURE_EXPRESSION(Defaults.V0_5),
     HOLDS_DOUBTFUL_FAILURES(Defaults.V0_5),
     REFUSES_CALLS_OUTSIDE_STEPS(Defaults.V0_5),
-    HOLDS_EFFECTS_OUTSIDE_TRANSACTION(Defaults.V0_5);
+    HOLDS_EFFECTS_OUTSIDE_TRANSACTION(Defaults.V0_5),
+
+    MARKS_WRITES(Defaults.V0_6),
+    FREES_FAILURES_WITHOUT_EFFECT(Defaults.V0_6),
+    LIMITS_GENERAL_EXCEPTION_RULES(Defaults.V0_6);
 
     private final Defaults since;
 

@@ -139,7 +139,13 @@ final class Native {
 
     static native void reportStep(long call, int stepId, int report);
 
+    static native boolean hasStepEffects(long call);
+
     static native void beginUndo(long call);
+
+    static native void markWrite(long call);
+
+    static native byte[] markStatement(long call, byte[] dialect);
 
     static native void simulateCrash(long call);
 

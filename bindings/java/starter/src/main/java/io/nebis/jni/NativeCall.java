@@ -119,6 +119,17 @@ public final class NativeCall implements AutoCloseable {
         runBlocking(() -> Native.leaveTransaction(handle()));
     }
 
+    /** Commits the mark of a request that {@link Request#marksWrites}. If that fails, the write must not follow. */
+    public void markWrite() {
+        runBlocking(() -> Native.markWrite(handle()));
+    }
+
+    /** Returns that mark as a statement which must change one row, or null if the call needs none. */
+    public Statement markStatement(String dialect) {
+        byte[] packed = locked(() -> Native.markStatement(handle(), new Packer(32).text(dialect).array()));
+        return packed == null ? null : Statement.unpack(packed);
+    }
+
     /** Reports how the transaction ended, and ends the call. The failure is the reason for a rollback, or null. */
     public void endTransaction(Ending ending, Result failure) {
         runBlocking(() -> Native.endTransaction(handle(), ending.ordinal(), failure == null ? null : failure.pack()));
@@ -133,6 +144,11 @@ public final class NativeCall implements AutoCloseable {
                 throw e;
             }
         }
+    }
+
+    /** Returns false if none of a request's steps can have had an effect. */
+    public boolean hasStepEffects() {
+        return locked(() -> handle == 0 || Native.hasStepEffects(handle));
     }
 
     /** Lets an abandoned request start steps, and end, without a replay of its finished steps. */

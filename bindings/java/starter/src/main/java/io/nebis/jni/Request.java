@@ -10,6 +10,7 @@ public final class Request {
     private static final int CALLER_CHANGED = 1;
     private static final int ARGUMENTS_VARY = 2;
     private static final int HEADERS_ARE_NEW = 4;
+    private static final int MARKS_WRITES = 8;
 
     private final List<Header> headers = new ArrayList<>();
     private final List<Header> fields = new ArrayList<>();
@@ -196,6 +197,12 @@ public final class Request {
     /** Sets what the callback for abandoned requests needs to run this request again. */
     public Request savedArguments(byte[] value) {
         savedArguments = value;
+        return this;
+    }
+
+    /** Sets whether the attempt promises that no write becomes durable without a mark on its record. */
+    public Request marksWrites(boolean promises) {
+        flags = promises ? flags | MARKS_WRITES : flags & ~MARKS_WRITES;
         return this;
     }
 

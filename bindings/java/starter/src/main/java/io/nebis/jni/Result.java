@@ -13,18 +13,27 @@ import java.util.List;
  * @param failedStep the {@link Answer#stepId} of the step whose exception made the request fail, or 0
  */
 public record Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes,
-                     int failedStep) {
+                     int failedStep, int flags) {
+    /** The engine's list of retryable exceptions does not free the key. */
+    public static final int IGNORE_RETRYABLE_LIST = 2;
+    /** The engine's classifier does not free the key. */
+    public static final int IGNORE_CLASSIFIER_RETRY = 4;
     /** With 0, the engine would take an exception with the type and text of a step's for that one. */
     private static final int NO_STEP = -1;
 
     /** Creates a result that no step has caused. */
     public Result(Certainty certainty, Response response, boolean notStored, List<String> exceptionTypes) {
-        this(certainty, response, notStored, exceptionTypes, 0);
+        this(certainty, response, notStored, exceptionTypes, 0, 0);
     }
 
     /** Returns a copy whose response has more headers. */
     public Result with(List<Header> headers) {
-        return new Result(certainty, response.with(headers), notStored, exceptionTypes, failedStep);
+        return new Result(certainty, response.with(headers), notStored, exceptionTypes, failedStep, flags);
+    }
+
+    /** Returns a copy with another certainty. */
+    public Result with(Certainty other) {
+        return new Result(other, response, notStored, exceptionTypes, failedStep, flags);
     }
 
     /** Returns a success with its response. */
@@ -46,6 +55,6 @@ public record Result(Certainty certainty, Response response, boolean notStored, 
     byte[] pack() {
         return new Packer(128 + response.body().length).number(certainty.ordinal()).number(response.status())
                 .headers(response.headers()).bytes(response.body()).flag(notStored).names(exceptionTypes)
-                .number(failedStep == 0 ? NO_STEP : failedStep).array();
+                .number(failedStep == 0 ? NO_STEP : failedStep).number(flags).array();
     }
 }

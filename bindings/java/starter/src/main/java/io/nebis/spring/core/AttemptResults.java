@@ -11,38 +11,34 @@ import io.nebis.jni.Response;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.effects.BeforeEffectRules;
+import io.nebis.spring.core.FailureClassifier.Choice;
 import io.nebis.spring.effects.DeclaredEffects;
-import io.nebis.spring.effects.ResultRules;
-import io.nebis.spring.effects.Returned;
-import io.nebis.spring.effects.Verdict;
 import io.nebis.spring.effects.WriteWatch;
+import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.AttemptRules;
+import io.nebis.spring.rules.AttemptRules.Decision;
+import io.nebis.spring.rules.AttemptRules.Reason;
+import io.nebis.spring.rules.Facts;
+import io.nebis.spring.rules.Facts.Contract;
+import io.nebis.spring.rules.Facts.Declaration;
+import io.nebis.spring.rules.Facts.Exit;
+import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.rules.Guesses;
+import io.nebis.spring.rules.Verdict;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.util.Arrays;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Decides the result of one attempt, for controllers, services, listeners and Monos. The application's own decisions
- * come first, and then the method's {@link ResultRules}. A result is provisional until {@link #review}.
- */
+/** Collects the {@link Facts} of one attempt, and encodes what {@link AttemptRules} makes of them. */
 final class AttemptResults {
-    private static final Verdict NOT_EXECUTED = Verdict.always(Certainty.NOT_EXECUTED);
-
-    private static final ResultRules BEFORE_EFFECT = new BeforeEffectRules();
-
-    /**
-     * With {@code beforeEffect}, the verdict holds only as long as the method's outside effect has not started.
-     * {@code keepsValue} is false for an exception or a rollback.
-     */
-    private record Provisional(Result result, Verdict verdict, boolean beforeEffect, boolean keepsValue) { }
-
+    private final NativeCall call;
+    private final AttemptRules rules;
+    /** Null if the method declares its effects. */
+    private final Guesses guesses;
     private final ProtectedMethod method;
     private final OutsideEffects outside;
     private final Invocation invocation;
@@ -51,7 +47,6 @@ final class AttemptResults {
     private final StepCall stepCall;
     /** Null unless the method has steps. */
     private final CalledSteps steps;
-    private final Map<Result, Provisional> provisional = Collections.synchronizedMap(new IdentityHashMap<>(2));
     private volatile boolean ran;
     /** Retry advice has called the method again after a run that may have had an external effect. */
     private volatile boolean earlierEffect;
@@ -61,9 +56,12 @@ final class AttemptResults {
     private volatile Throwable nestedFailure;
 
     /** {@code watch} may be null, and is asked only if the method's writes are watched. */
-    AttemptResults(ProtectedMethod method, Invocation invocation, WriteWatch watch) {
+    AttemptResults(ProtectedMethod method, NativeCall call, Invocation invocation, WriteWatch watch) {
+        this.call = call;
         this.method = method;
         this.invocation = invocation;
+        rules = method.contract().rules();
+        guesses = method.contract().guesses();
         writes = new AttemptWrites(method, method.contract().watchesWrites() ? watch : null);
         outside = new OutsideEffects(method);
         stepCall = invocation.stepCall();
@@ -130,7 +128,7 @@ final class AttemptResults {
     }
 
     /** The method's value or, if it is not null, its exception has been recorded and goes to the caller. */
-    void delivering(NativeCall call, Throwable failure) {
+    void delivering(Throwable failure) {
         if (stepCall != null) {
             stepCall.ran(call.answer(), failure, writes.current());
         } else if (failure != null) {
@@ -143,7 +141,7 @@ final class AttemptResults {
     }
 
     boolean isRetryable(Throwable failure) {
-        return markedNotExecuted || method.classifier().isRetryable(failure, isNested(failure));
+        return markedNotExecuted || method.classifier().isRetry(choose(failure));
     }
 
     /** Encodes a value. */
@@ -172,95 +170,128 @@ final class AttemptResults {
         };
     }
 
-    /** Decides about a value that the caller gets, and which {@code success} encodes. */
-    Result ofValue(Object value, Result success) {
-        return ofValue(value, success, false);
-    }
-
-    /** {@code rolledBack} says that the method has rolled its own transaction back. */
-    Result ofValue(Object value, Result success, boolean rolledBack) {
+    /** Describes a value that the caller gets, and which {@code success} encodes. */
+    AttemptEnd ofValue(Object value, Result success) {
         Throwable hidden = thrown;
         if (hidden != null && decidesWhenHidden(hidden)) {
             return ofFailure(hidden, () -> success);
         }
-        Returned returned;
-        if (hidden != null && method.classifier().allowsRelease(hidden, isNested(hidden))) {
-            returned = Returned.FALLBACK;
-        } else if (rolledBack) {
-            returned = Returned.AFTER_ROLLBACK;
-        } else {
-            returned = method.successRule().isSuccess(value, success.response(), invocation,
-                    outside.hasSuccessfulCall()) ? Returned.SUCCESS : Returned.POSSIBLE_FAILURE;
-        }
-        return decide(success, rules -> rules.ofValue(value, success.response(), returned), true);
+        boolean isFallback = hidden != null && (!isDeclared(hidden) || isRetryable(hidden));
+        Exit exit = isFallback ? Exit.FALLBACK
+                : method.successRule().exitOf(value, success.response(), invocation, outside.hasSuccessfulCall());
+        return end(exit, Choice.NONE, success, all -> all.ofValue(value, success.response(), isFallback));
     }
 
-    Result ofFailure(Throwable failure) {
+    /** Describes a value that cannot be the result. Only a step's request gets it again, so no other is encoded. */
+    AttemptEnd ofUndoneValue(Object value, TransactionEnd transaction) {
+        return ofValue(value, stepCall == null ? Result.doneNotStored() : success(value)).after(transaction);
+    }
+
+    AttemptEnd ofFailure(Throwable failure) {
         return ofFailure(failure, null);
     }
 
     /** {@code replacement} encodes the value that advice has returned in place of the exception, or is null. */
-    private Result ofFailure(Throwable failure, Supplier<Result> replacement) {
+    private AttemptEnd ofFailure(Throwable failure, Supplier<Result> replacement) {
         Throwable hidden = thrown;
-        Throwable deciding = hidden != null && chosen(failure) == null && decidesWhenHidden(hidden) ? hidden : failure;
-        Certainty chosen = chosen(deciding);
+        Throwable deciding = hidden != null && !isDeclared(failure) && decidesWhenHidden(hidden) ? hidden : failure;
+        Choice choice = choose(deciding);
         int failedStep = steps == null ? 0 : steps.failedStep(deciding);
-        if (chosen == null && failedStep != 0) {
+        if (failedStep != 0 && !rules.follows(choice.declaration())) {
             // The engine frees the key only if no step has had an effect.
-            chosen = deciding instanceof NotExecutedException ? Certainty.NOT_EXECUTED : Certainty.UNLISTED;
+            choice = new Choice(deciding instanceof NotExecutedException ? Declaration.RETRY
+                    : Declaration.LEFT_TO_ENGINE, false);
         }
-        Result result = new Result(Certainty.UNLISTED, stamp(method.exceptions().encode(failure)), false,
-                FailureClassifier.typeNames(deciding), failedStep);
-        Verdict own = chosen == null ? null : Verdict.always(chosen);
-        return decide(carrying(result, replacement),
-                rules -> own != null ? own : rules.ofFailure(deciding, isNested(deciding)));
+        Result encoded = new Result(Certainty.UNLISTED, stamp(method.exceptions().encode(failure)), false,
+                FailureClassifier.typeNames(deciding), failedStep, method.classifier().engineFlags());
+        return end(FailureClassifier.isTemporary(deciding) ? Exit.TEMPORARY_EXCEPTION : Exit.EXCEPTION, choice,
+                carrying(encoded, replacement), all -> all.ofFailure(deciding, isNested(deciding)));
     }
 
-    Result ofCommittedFailure(Throwable failure) {
-        return decide(Result.done(stamp(method.exceptions().encode(failure))),
-                rules -> chosen(failure) != null ? Verdict.always(Certainty.DONE) : rules.ofCommittedFailure(failure));
-    }
-
-    /** The caller gets a value, but the transaction was rolled back. */
-    Result ofRollback(Certainty unwatched, Supplier<Result> success) {
-        Throwable hidden = thrown;
-        return hidden != null && decidesWhenHidden(hidden) ? ofFailure(hidden, success)
-                : decide(carrying(Result.failed(unwatched, "the transaction was rolled back"), success),
-                        rules -> rules.ofRollback(unwatched));
-    }
-
-    Result ofUndecidedTransaction() {
-        return decide(Result.failed(Certainty.UNKNOWN, "it is not known whether the transaction committed"),
-                ResultRules::ofUndecidedTransaction);
+    AttemptEnd ofCommittedFailure(Throwable failure) {
+        return end(Exit.COMMITTED_EXCEPTION, new Choice(choose(failure).declaration(), false),
+                Result.done(stamp(method.exceptions().encode(failure))), all -> all.ofCommittedFailure(failure));
     }
 
     /** Advice, such as an open circuit breaker, has answered with the exception or, if that is null, with the value. */
-    Result notStarted(Object value, Throwable failure) {
-        if (stepCall != null && failure != null) {
-            return new Result(Certainty.NOT_EXECUTED, method.exceptions().encode(failure), false,
-                    FailureClassifier.typeNames(failure));
-        }
-        return carrying(Result.failed(Certainty.NOT_EXECUTED, "the method was not called"), () -> success(value));
+    AttemptEnd notStarted(Object value, Throwable failure) {
+        return AttemptEnd.of(stepCall != null && failure != null
+                ? new Result(Certainty.NOT_EXECUTED, method.exceptions().encode(failure), false,
+                        FailureClassifier.typeNames(failure))
+                : carrying(Result.failed(Certainty.NOT_EXECUTED, "the method was not called"), () -> success(value)));
     }
 
     /** Returns whether it matters if the attempt has written. A step also tells its request if it has not. */
-    boolean dependsOnWrites(Result result) {
-        Provisional made = provisional.get(result);
-        return made != null && (made.verdict().dependsOnWrites()
-                || stepCall != null && made.keepsValue() && method.effects() == DeclaredEffects.DATABASE);
+    boolean dependsOnWrites(AttemptEnd end) {
+        Facts facts = end.facts();
+        return facts != null
+                && (rules.dependsOnWrites(facts) || facts.contract() == Contract.DATABASE_STEP && facts.keepsValue());
     }
 
-    /** Returns the final form of a result, by what the attempt has written until now. */
-    Result review(Result result) {
-        if (dependsOnWrites(result)) {
+    /** Returns the result by what the attempt has written until now. */
+    Result decide(AttemptEnd end) {
+        if (dependsOnWrites(end)) {
             writes.resolveDoubts();
         }
-        Provisional made = provisional.get(result);
-        Result reviewed = made == null ? result : with(certaintyOf(made), made.result());
-        if (stepCall != null) {
-            stepCall.recording(reviewed);
+        Result result = end.encoded();
+        if (end.facts() != null) {
+            Decision decision = writes.decide(end.facts());
+            // Another thread may have started the effect since the method ended.
+            boolean hasStartedSince = decision.certainty() == Certainty.NOT_EXECUTED
+                    && end.facts().contract() == Contract.BEFORE_EFFECT && !outside.ruleOut();
+            result = encode(end, hasStartedSince ? new Decision(Certainty.UNKNOWN, Reason.EARLIER_EFFECT) : decision);
         }
-        return reviewed;
+        if (stepCall != null) {
+            stepCall.recording(result);
+        }
+        return result;
+    }
+
+    /** Returns the result for these writes, whatever the attempt's own watch has seen. */
+    Result decide(AttemptEnd end, Writes known) {
+        return end.facts() == null ? end.encoded() : encode(end, rules.decide(end.facts(), known));
+    }
+
+    private AttemptEnd end(Exit exit, Choice choice, Result encoded, Function<Guesses, Verdict> guess) {
+        Choice own = markedNotExecuted ? new Choice(Declaration.MARKED_NOT_EXECUTED, false) : choice;
+        return new AttemptEnd(new Facts(contract(), exit, own.declaration(), TransactionEnd.COMMITTED,
+                earlierEffect && lastRunHadNoEffect(), guesses == null ? null : guess.apply(guesses)),
+                encoded, own.isListed());
+    }
+
+    private Contract contract() {
+        if (steps != null) {
+            return call.hasStepEffects() ? Contract.STEPS : Contract.STEPS_WITHOUT_EFFECT;
+        }
+        return switch (method.effects()) {
+            case DATABASE -> stepCall == null ? Contract.DATABASE : Contract.DATABASE_STEP;
+            case EXTERNAL -> outside.isBeforeEffect() ? Contract.BEFORE_EFFECT : Contract.EXTERNAL;
+            case UNDECLARED -> Contract.UNDECLARED;
+        };
+    }
+
+    private Result encode(AttemptEnd end, Decision decision) {
+        boolean isDeclared = decision.reason() == Reason.DECLARATION;
+        Certainty certainty = isDeclared && end.isListed() ? Certainty.UNLISTED : decision.certainty();
+        TransactionEnd transaction = end.facts().transaction();
+        if (transaction == TransactionEnd.UNDECIDED && !isDeclared) {
+            return failed(certainty, "it is not known whether the transaction committed");
+        }
+        Result encoded = end.encoded();
+        boolean isExceptionOfStep = stepCall != null && ExceptionCodec.isException(encoded.response());
+        if (encoded.certainty() != Certainty.DONE || certainty == Certainty.DONE || isExceptionOfStep) {
+            return encoded.with(certainty);
+        }
+        // The engine logs a failure's text, which must not be a response body.
+        String text = !transaction.keepsValue() ? "the transaction was rolled back"
+                : certainty == Certainty.NOT_EXECUTED ? "the method had no effect"
+                : "the method returned the status " + encoded.response().status();
+        return carrying(failed(certainty, text), () -> encoded);
+    }
+
+    private Result failed(Certainty certainty, String text) {
+        return new Result(certainty, Result.failed(certainty, text).response(), false, List.of(), 0,
+                method.classifier().engineFlags());
     }
 
     /** Adds the value that a step's request gets despite the failure. {@code success} encodes it, or is null. */
@@ -268,41 +299,24 @@ final class AttemptResults {
         return stepCall == null || success == null ? failure : CarriedValue.attach(failure, success.get());
     }
 
-    private Certainty certaintyOf(Provisional made) {
-        Certainty certainty = made.keepsValue() ? made.verdict().given(writes.current())
-                : writes.judgeFailure(made.verdict());
-        boolean hasStartedSince = certainty == Certainty.NOT_EXECUTED && made.beforeEffect() && !outside.ruleOut();
-        return hasStartedSince ? Certainty.UNKNOWN : certainty;
-    }
-
-    private Result decide(Result failure, Function<ResultRules, Verdict> byRules) {
-        return decide(failure, byRules, false);
-    }
-
-    private Result decide(Result result, Function<ResultRules, Verdict> byRules, boolean keepsValue) {
-        boolean beforeEffect = outside.isBeforeEffect();
-        Verdict verdict = markedNotExecuted ? NOT_EXECUTED
-                : byRules.apply(beforeEffect ? BEFORE_EFFECT : method.contract().rules());
-        if (earlierEffect && lastRunHadNoEffect()) {
-            verdict = Verdict.always(Certainty.UNKNOWN);
-        }
-        Result made = with(verdict.unwatched(), result);
-        provisional.put(made, new Provisional(result, verdict, beforeEffect, keepsValue));
-        return made;
-    }
-
     private boolean lastRunHadNoEffect() {
         Throwable failure = thrown;
         return markedNotExecuted || failure != null && isRetryable(failure);
     }
 
+    /** Returns whether the method's exception still decides after advice has replaced it. */
     private boolean decidesWhenHidden(Throwable failure) {
-        return method.contract().rules().decidesWhenHidden(failure, chosen(failure) != null);
+        return guesses != null ? guesses.decidesWhenHidden(failure)
+                : method.effects() == DeclaredEffects.EXTERNAL || isDeclared(failure);
     }
 
-    private Certainty chosen(Throwable failure) {
-        return steps != null && steps.isRefusal(failure) ? Certainty.REJECTED
-                : method.classifier().chosen(failure, isNested(failure));
+    private boolean isDeclared(Throwable failure) {
+        return rules.follows(choose(failure).declaration());
+    }
+
+    private Choice choose(Throwable failure) {
+        return steps != null && steps.isRefusal(failure) ? new Choice(Declaration.REFUSAL, false)
+                : method.classifier().choose(failure, isNested(failure));
     }
 
     /** An exception that already has its response has left another protected method, on whatever thread. */
@@ -325,16 +339,5 @@ final class AttemptResults {
 
     private Response stamp(Response response) {
         return method.replayRules().stamp(response, invocation);
-    }
-
-    private Result with(Certainty certainty, Result result) {
-        boolean isExceptionOfStep = stepCall != null && ExceptionCodec.isException(result.response());
-        if (result.certainty() != Certainty.DONE || certainty == Certainty.DONE || isExceptionOfStep) {
-            return new Result(certainty, result.response(), result.notStored(), result.exceptionTypes(),
-                    result.failedStep());
-        }
-        // The engine logs a failure's text, which must not be a response body.
-        return carrying(Result.failed(certainty, certainty == Certainty.NOT_EXECUTED ? "the method had no effect"
-                : "the method returned the status " + result.response().status()), () -> result);
     }
 }

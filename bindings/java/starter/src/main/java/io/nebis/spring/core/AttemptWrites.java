@@ -3,9 +3,13 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.jni.Certainty;
-import io.nebis.spring.effects.Verdict;
 import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.AttemptRules;
+import io.nebis.spring.rules.AttemptRules.Decision;
+import io.nebis.spring.rules.AttemptRules.Reason;
+import io.nebis.spring.rules.Facts;
+import io.nebis.spring.rules.Facts.Declaration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.commons.logging.Log;
@@ -35,23 +39,36 @@ final class AttemptWrites {
         }
     }
 
-    /** Applies the verdict for an exception or a rollback. */
-    Certainty judgeFailure(Verdict verdict) {
+    /** Applies the method's rules to the present writes, and reports what only its older defaults allow. */
+    Decision decide(Facts facts) {
+        AttemptRules rules = method.contract().rules();
         Writes writes = current();
-        if (writes != Writes.POSSIBLE || !verdict.dependsOnWrites()) {
-            return verdict.given(writes);
+        Decision decision = rules.decide(facts, writes);
+        if (decision.reason() == Reason.DOUBTFUL_WRITE) {
+            return inDoubt(facts, decision);
         }
+        boolean isFreedInGeneral = decision.reason() == Reason.DECLARATION
+                && facts.declaration() == Declaration.GENERAL_RETRY && decision.certainty() == Certainty.NOT_EXECUTED;
+        Certainty newest = isFreedInGeneral ? AttemptRules.NEWEST.decide(facts, writes).certainty() : null;
+        if ((newest == Certainty.UNKNOWN || newest == Certainty.REJECTED) && !reported.getAndSet(true)) {
+            method.operation().reportUnenforced(Behaviour.LIMITS_GENERAL_EXCEPTION_RULES, "the general "
+                    + "retryable-exceptions or classifier has freed a key after a possible effect");
+        }
+        return decision;
+    }
+
+    private Decision inDoubt(Facts facts, Decision held) {
         boolean holds = method.has(Behaviour.HOLDS_DOUBTFUL_FAILURES);
-        Certainty certainty = holds ? Certainty.UNKNOWN : verdict.given(watch.assumedWrites());
+        Decision decision = holds ? held : method.contract().rules().decide(facts, watch.assumedWrites());
         if (reported.getAndSet(true)) {
-            return certainty;
+            return decision;
         }
         if (holds) {
             LOG.warn("Operation '" + method.name() + "': the outcome is unknown, because " + problem());
-        } else if (certainty != Certainty.UNKNOWN) {
+        } else if (decision.certainty() != Certainty.UNKNOWN) {
             method.operation().reportUnenforced(Behaviour.HOLDS_DOUBTFUL_FAILURES, problem());
         }
-        return certainty;
+        return decision;
     }
 
     private String problem() {

@@ -3,6 +3,8 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.spring.boot.NebisStartupException;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.apache.commons.logging.Log;
@@ -18,6 +20,34 @@ final class Declarations {
     static void check(List<ProtectedMethod> methods) {
         checkEffects(methods.stream().filter(ProtectedMethod::needsEffects).toList());
         checkFailures(methods.stream().filter(method -> method.successRule().needsExpression()).toList());
+        warnOfEnvelopes(methods.stream().filter(method -> method.successRule().looksLikeEnvelope()).toList());
+        methods.stream().filter(method -> !method.classifier().generalRetrySettings().isEmpty())
+                .collect(Collectors.groupingBy(method -> method.has(Behaviour.LIMITS_GENERAL_EXCEPTION_RULES)))
+                .forEach(Declarations::warnOfGeneralRetries);
+    }
+
+    private static void warnOfEnvelopes(List<ProtectedMethod> methods) {
+        if (!methods.isEmpty()) {
+            LOG.warn("nebis.idempotent.failure-expression=none replays every value as a success, but these methods "
+                    + "seem to return failures too. Give that property a condition, or set " + methods.stream()
+                    .map(method -> method.successRule().advice() + " on " + StartupChecks.describe(method.method()))
+                    .distinct().sorted().collect(Collectors.joining("; "))
+                    + ". If a method never returns a failure, give it failureExpression = \"none\".");
+        }
+    }
+
+    private static void warnOfGeneralRetries(boolean areLimited, List<ProtectedMethod> methods) {
+        String names = methods.stream().map(method -> StartupChecks.describe(method.method())).distinct().sorted()
+                .collect(Collectors.joining(", "));
+        ProtectedMethod first = Collections.min(methods, Comparator.comparing(ProtectedMethod::name));
+        String lines = first.classifier().generalRetrySettings().stream()
+                .map(setting -> "nebis.idempotent.operations." + first.name() + "." + setting)
+                .collect(Collectors.joining(" and "));
+        LOG.warn("The general retryable-exceptions or exception classifier " + (areLimited
+                ? "frees no key of these methods once an effect may have happened: " + names + ". If it does prove "
+                        + "that a method had no effect, give it to that operation, as in " + lines
+                : "frees the keys of these methods even after an effect, which a retry then repeats: " + names + ". "
+                        + Behaviour.LIMITS_GENERAL_EXCEPTION_RULES.howToEnforce()));
     }
 
     private static void checkEffects(List<ProtectedMethod> undeclared) {

@@ -2,23 +2,23 @@
 package io.nebis.spring.core;
 
 import io.nebis.jni.Behaviour;
-import io.nebis.spring.effects.DatabaseRules;
+import io.nebis.spring.RejectedException;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.DoubtResolver;
-import io.nebis.spring.effects.ExternalRules;
 import io.nebis.spring.effects.R2dbcWatcher;
-import io.nebis.spring.effects.ResultRules;
-import io.nebis.spring.effects.StepRequestRules;
 import io.nebis.spring.guess.GuessedRules;
+import io.nebis.spring.rules.AttemptRules;
+import io.nebis.spring.rules.Guesses;
 import io.nebis.spring.support.SuspendFunctions;
 import java.util.List;
 
 /**
  * What is known about one method's effects.
  *
+ * @param guesses null if the method declares its effects
  * @param watchesWrites an attempt's writes are watched, and all of them can be seen
  */
-record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watchesWrites, DoubtResolver resolver) {
+record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrites, DoubtResolver resolver) {
     /** Throws if the method promises to change only rows, and those cannot be watched. */
     static void check(IdempotentMethod method, Collaborators shared) {
         String obstacle = method.effects() == DeclaredEffects.DATABASE ? obstacle(method, shared) : null;
@@ -34,14 +34,22 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
     static EffectsContract of(IdempotentMethod method, OperationPolicy policy, Collaborators shared) {
         DoubtResolver resolver = shared.beans().getBean(DoubtResolver.class);
         return switch (policy.effects()) {
-            case DATABASE -> new EffectsContract(policy.effects(), new DatabaseRules(method.isStep()), true, resolver);
+            case DATABASE -> new EffectsContract(rulesOf(policy), null, true, resolver);
             // The watch shows whether a rollback of the caller's transaction would lose rows of this method.
-            case EXTERNAL -> new EffectsContract(policy.effects(),
-                    policy.steps().isEmpty() ? new ExternalRules()
-                            : new StepRequestRules(policy.has(Behaviour.ENFORCES_STEP_RULES)),
-                    obstacle(method, shared) == null, resolver);
+            case EXTERNAL -> new EffectsContract(rulesOf(policy), null, obstacle(method, shared) == null, resolver);
             case UNDECLARED -> guessed(method, policy, shared, resolver);
         };
+    }
+
+    /** Returns whether a listener's exception is about its message, and so is no sign of an outage. */
+    boolean isRefusal(Throwable failure) {
+        return guesses == null ? failure instanceof RejectedException : guesses.isRefusal(failure);
+    }
+
+    private static AttemptRules rulesOf(OperationPolicy policy) {
+        return new AttemptRules(policy.has(Behaviour.ENFORCES_STEP_RULES),
+                policy.has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT),
+                policy.has(Behaviour.LIMITS_GENERAL_EXCEPTION_RULES));
     }
 
     private static void checkMark(IdempotentMethod method, Collaborators shared) {
@@ -65,7 +73,7 @@ record EffectsContract(DeclaredEffects declared, ResultRules rules, boolean watc
         boolean onlyRows = policy.has(Behaviour.RETRIES_UNCOMMITTED_FAILURES) && !needsDeclaration
                 && !"execute".equalsIgnoreCase(policy.requested("mode")) && policy.requested("unlisted") == null
                 && !"ask".equals(method.operation().setting("on-unknown"));
-        return new EffectsContract(DeclaredEffects.UNDECLARED, new GuessedRules(method.operation(), onlyRows),
+        return new EffectsContract(rulesOf(policy), new GuessedRules(method.operation(), onlyRows),
                 onlyRows && List.of("execute", "atomic").contains(method.mode()) && seesAllWrites(method, shared),
                 resolver);
     }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.Certainty;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Result;
 import io.nebis.spring.effects.Effects;
+import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -22,9 +23,7 @@ public interface Execution {
     Object proceed() throws Throwable;
 
     /** Returns a new copy of what {@link #proceed} runs, or null if the other interceptors have already started. */
-    default MethodInvocation copyOfInvocation() {
-        return null;
-    }
+    MethodInvocation copyOfInvocation();
 
     /** Runs {@link #proceed} and finishes the call with its value or exception; for a future, when it completes. */
     Object proceedAndFinish() throws Throwable;
@@ -32,70 +31,44 @@ public interface Execution {
     /** Encodes the method's value; for a future, pass its content. A value that cannot be encoded is not stored. */
     Result success(Object value);
 
-    /** Like {@link #success}, but the method's rules may make the value a failure. */
-    Result resultOf(Object value);
+    /** Describes the method's value. */
+    AttemptEnd returned(Object value);
+
+    /** Like {@link #returned}, but only for {@link #finish}, which waits for a controller's rendered response. */
+    AttemptEnd returnedToFinish(Object value);
+
+    /** Describes a value whose transaction was to commit the record, and was rolled back. */
+    AttemptEnd rolledBack(Object value);
 
     /** Returns whether a value may be final although the attempt has written nothing. */
-    default boolean maySucceed(Object value) {
-        return false;
-    }
-
-    /** Says that the method has rolled its own transaction back. Call it before its value becomes a result. */
-    default void noteOwnRollback() { }
-
-    /** Like {@link #resultOf}, but only for {@link #finish}, which waits for a controller's rendered response. */
-    default Result resultToFinish(Object value) {
-        return resultOf(value);
-    }
-
-    /** Returns the result of a method that returned, but whose transaction was rolled back. */
-    default Result rolledBack(Certainty certainty) {
-        return Result.failed(certainty, "the transaction was rolled back");
-    }
-
-    /** The same, if the caller gets this value. A step's request gets it again in a retry. */
-    default Result rolledBack(Certainty certainty, Object value) {
-        return rolledBack(certainty);
-    }
-
-    /** Returns the result for a transaction that may or may not have committed. */
-    default Result undecided() {
-        return Result.failed(Certainty.UNKNOWN, "it is not known whether the transaction committed");
-    }
+    boolean maySucceed(Object value);
 
     /** Returns whether the method's last run threw, even if advice has then returned a value. */
-    default boolean hasThrown() {
-        return false;
-    }
+    boolean hasThrown();
 
-    /** Takes a result of this attempt, and returns its final form by what the attempt has written until now. */
-    default Result review(Result result) {
-        return result;
-    }
+    /** Returns the result by what the attempt has written until now. */
+    Result decide(AttemptEnd end);
 
-    /** Reviews the result and finishes the call. It also closes a detached call. */
-    default void finish(Result result) {
-        call().finish(review(result));
-    }
+    /** Returns the result for these writes, whatever the attempt's own watch has seen. */
+    Result decide(AttemptEnd end, Writes known);
+
+    /** Decides the result and finishes the call. It also closes a detached call. */
+    void finish(AttemptEnd end, TransactionEnd transaction);
 
     /** Returns true if the method itself has not started. It then no longer starts in this attempt. */
-    default boolean giveUpUnlessStarted() {
-        return false;
-    }
+    boolean giveUpUnlessStarted();
 
     /** Returns what the attempt has written, if that is watched. */
-    default Optional<Effects> effects() {
-        return Optional.empty();
-    }
+    Optional<Effects> effects();
 
     /** Detaches the call and finishes it when the method's future completes. Returns the future for the caller. */
     CompletableFuture<Object> finishLater(CompletionStage<?> work);
 
-    /** Classifies an exception. It is NOT_EXECUTED if the method itself has not started. */
-    Result failure(Throwable failure);
+    /** Describes an exception, which may also come from advice that did not call the method. */
+    AttemptEnd failure(Throwable failure);
 
-    /** Encodes an exception after which the transaction commits. It is DONE, and a replay throws it again. */
-    Result committedFailure(Throwable failure);
+    /** Describes an exception after which the transaction commits. A replay throws it again. */
+    AttemptEnd committedFailure(Throwable failure);
 
     /** Returns whether the classifier or the lists say that the key may run again after an exception. */
     boolean isRetryable(Throwable failure);

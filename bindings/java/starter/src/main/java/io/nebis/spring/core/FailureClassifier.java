@@ -3,17 +3,22 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Certainty;
 import io.nebis.jni.NativeOperation;
+import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.json.Supertypes;
+import io.nebis.spring.rules.AttemptRules;
+import io.nebis.spring.rules.Facts.Declaration;
+import io.nebis.spring.support.Causes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
@@ -23,19 +28,51 @@ import org.apache.commons.logging.LogFactory;
  */
 final class FailureClassifier {
     private static final Log LOG = LogFactory.getLog(FailureClassifier.class);
+    private static final String LIST = "retryable-exceptions";
+    private static final String CLASSIFIER = "exception-classifier";
+    /** Failures that say nothing about the request, however often they repeat. */
+    private static final Set<String> TEMPORARY = Set.of("java.lang.Error", "java.lang.InterruptedException",
+            "java.io.IOException", "java.util.concurrent.TimeoutException",
+            "java.util.concurrent.RejectedExecutionException", "java.sql.SQLException", "io.r2dbc.spi.R2dbcException",
+            "org.springframework.dao.TransientDataAccessException",
+            "org.springframework.dao.DataAccessResourceFailureException",
+            "org.springframework.transaction.TransactionException",
+            "org.springframework.web.client.HttpServerErrorException", "io.nebis.spring.IdempotentException");
+
+    /** {@code isListed} says that the declaration comes from a list. */
+    record Choice(Declaration declaration, boolean isListed) {
+        static final Choice NONE = new Choice(Declaration.NONE, false);
+    }
 
     private final IdempotentExceptionClassifier bean;
+    private final AttemptRules rules;
     private final Set<String> retryable;
-    private final Set<String> notRetryable;
+    private final Set<String> refusals;
+    private final Set<String> unknown;
     private final boolean declared;
-    private final boolean hasPlugin;
+    private final String plugin;
+    private final Declaration retryByList;
+    private final Declaration retryByClassifier;
 
-    FailureClassifier(NativeOperation operation, boolean declared, IdempotentExceptionClassifier bean) {
-        this.declared = declared;
+    FailureClassifier(NativeOperation operation, OperationPolicy policy, AttemptRules rules,
+            IdempotentExceptionClassifier bean) {
+        this.rules = rules;
         this.bean = bean;
-        retryable = names(operation, "retryable-exceptions");
-        notRetryable = names(operation, "final-exceptions", "unknown-exceptions");
-        hasPlugin = !operation.setting("exception-classifier").isEmpty();
+        declared = policy.effects().isDeclared();
+        retryable = names(operation, LIST);
+        refusals = names(operation, "final-exceptions");
+        unknown = names(operation, "unknown-exceptions");
+        plugin = operation.setting(CLASSIFIER);
+        boolean acceptsRepeats = "retry".equals(operation.setting("on-unknown"))
+                || "article".equalsIgnoreCase(policy.requested("profile"));
+        boolean hasNoOwnEffect = !policy.steps().isEmpty() || policy.isLookup();
+        boolean mayAlwaysRetry = acceptsRepeats || hasNoOwnEffect;
+        retryByList = mayAlwaysRetry || policy.isOwn(LIST) ? Declaration.RETRY : Declaration.GENERAL_RETRY;
+        retryByClassifier = mayAlwaysRetry || policy.isOwn(CLASSIFIER) ? Declaration.RETRY : Declaration.GENERAL_RETRY;
+    }
+
+    static boolean isTemporary(Throwable failure) {
+        return Causes.of(failure).anyMatch(cause -> Supertypes.include(cause.getClass(), TEMPORARY));
     }
 
     /** Returns the names by which the lists may refer to an exception: first its own, then those of its supertypes. */
@@ -50,29 +87,53 @@ final class FailureClassifier {
         return names;
     }
 
-    /**
-     * Returns what the application has chosen for an exception: UNLISTED if a list has it, and null if nothing does.
-     * A nested exception comes from another protected method, and says nothing about this method's own effects.
-     */
-    Certainty chosen(Throwable failure, boolean nested) {
-        Certainty certainty = nested ? Certainty.UNLISTED : ofOwnType(failure);
-        if (certainty == Certainty.UNLISTED && bean != null) {
-            certainty = askBean(failure);
+    /** A nested exception comes from another protected method, and says nothing about this method's own effects. */
+    Choice choose(Throwable failure, boolean nested) {
+        Declaration byType = nested ? Declaration.NONE : declarationOf(ofOwnType(failure), Declaration.RETRY);
+        Declaration byCode = byType != Declaration.NONE || bean == null ? byType
+                : declarationOf(askBean(failure), retryByClassifier);
+        if (rules.follows(byCode)) {
+            return new Choice(byCode, false);
         }
+        Declaration byList = isListed(failure, unknown) ? Declaration.UNKNOWN
+                : isListed(failure, refusals) ? Declaration.REFUSAL
+                : isListed(failure, retryable) ? retryByList : Declaration.NONE;
         // The engine asks a plug-in first in any case. A declared method's rules apply if that has no opinion.
-        return certainty != Certainty.UNLISTED || !declared && (hasPlugin || failure instanceof Error)
-                || isListed(failure, retryable) || isListed(failure, notRetryable) ? certainty : null;
+        boolean isLeftToEngine = !rules.follows(byList) && !declared && (!plugin.isEmpty() || failure instanceof Error);
+        return new Choice(isLeftToEngine ? Declaration.LEFT_TO_ENGINE : byList, true);
     }
 
-    /** Returns whether the key may run again if the method has committed nothing. */
-    boolean allowsRelease(Throwable failure, boolean nested) {
-        return chosen(failure, nested) == null || isRetryable(failure, nested);
+    boolean isRetry(Choice choice) {
+        return rules.follows(choice.declaration())
+                && (choice.declaration() == Declaration.RETRY || choice.declaration() == Declaration.GENERAL_RETRY);
     }
 
-    boolean isRetryable(Throwable failure, boolean nested) {
-        Certainty certainty = chosen(failure, nested);
-        return certainty == Certainty.NOT_EXECUTED
-                || certainty == Certainty.UNLISTED && isListed(failure, retryable) && !isListed(failure, notRetryable);
+    /** Returns the flags of a {@link Result} with which the engine ignores what these rules ignore. */
+    int engineFlags() {
+        return (rules.follows(retryByList) ? 0 : Result.IGNORE_RETRYABLE_LIST)
+                | (rules.follows(retryByClassifier) ? 0 : Result.IGNORE_CLASSIFIER_RETRY);
+    }
+
+    /** Returns the general settings that would free a key after an effect, each as an operation would have it. */
+    List<String> generalRetrySettings() {
+        List<String> settings = new ArrayList<>();
+        if (retryByList == Declaration.GENERAL_RETRY && !retryable.isEmpty()) {
+            settings.add(LIST + "=" + String.join(",", new TreeSet<>(retryable)));
+        }
+        if (retryByClassifier == Declaration.GENERAL_RETRY && (bean != null || !plugin.isEmpty())) {
+            settings.add(CLASSIFIER + "=" + (bean == null ? plugin : "<the bean's name>"));
+        }
+        return settings;
+    }
+
+    private static Declaration declarationOf(Certainty certainty, Declaration retry) {
+        return switch (certainty) {
+            case DONE -> Declaration.DONE;
+            case NOT_EXECUTED -> retry;
+            case REJECTED -> Declaration.REFUSAL;
+            case UNKNOWN -> Declaration.UNKNOWN;
+            case UNLISTED -> Declaration.NONE;
+        };
     }
 
     private static Certainty ofOwnType(Throwable failure) {

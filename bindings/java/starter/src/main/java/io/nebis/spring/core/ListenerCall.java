@@ -39,7 +39,7 @@ final class ListenerCall implements Delivery.Call {
 
     @Override
     public boolean isRefusal(Throwable failure) {
-        return method.contract().rules().isRefusal(failure);
+        return method.contract().isRefusal(failure);
     }
 
     @Override

@@ -16,6 +16,8 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.ReactiveEffects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.reactive.ReactiveTransactions;
+import io.nebis.spring.rules.AttemptRules;
+import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.ReactiveAttempt;
 import io.nebis.spring.web.ControllerExchange;
@@ -65,7 +67,7 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
         attempt = call.call().attempt();
         effects = new ReactiveEffects(subscription.context().getOrDefault(ReactiveEffects.class, null),
                 method.contract().resolver());
-        results = new AttemptResults(method, invocation, effects);
+        results = new AttemptResults(method, call.call(), invocation, effects);
         exchange = method.stored().storesResponses() ? invocation.exchange() : null;
     }
 
@@ -214,24 +216,23 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
             Result success = failure == null ? results.success(value) : null;
             awaitsTransaction = true;
             Optional.ofNullable(invocation.stepCall()).ifPresent(StepCall::endsLater);
-            transaction.thenRun(() -> finish(() -> resultOf(value, failure, () -> success), () -> null));
+            transaction.thenRun(() -> finish(() -> endOf(value, failure, () -> success), () -> null));
             subscription.emit(own);
         } else if (failure == null && exchange != null && subscribed) {
             Function<Response, Result> rendered = results.beforeRendering(value, exchange);
             exchange.whenRendered(sent -> finishWithResponse(value, sent, rendered));
             subscription.emit(own);
         } else {
-            subscription.emit(Mono.fromFuture(finish(() -> resultOf(value, failure, () -> results.success(value)),
+            subscription.emit(Mono.fromFuture(finish(() -> endOf(value, failure, () -> results.success(value)),
                     () -> ownOrAnswer(own, failure)), true).flatMap(result -> result));
         }
     }
 
-    /** Without an open write, only a success that has committed nothing waits, because a rollback frees its key. */
     private boolean isIndependentOfCaller(boolean maySucceed) {
         boolean hasNoOpenWrite =
                 method.effects().isDeclared() && method.contract().watchesWrites() && !effects.hasOpenWrites();
         boolean dependsOnRollback = maySucceed && effects.writes() != Writes.COMMITTED;
-        if (hasNoOpenWrite && !dependsOnRollback || method.needsAcceptance()) {
+        if (!AttemptRules.waitsForCaller(!hasNoOpenWrite, dependsOnRollback, method.needsAcceptance())) {
             transaction = CompletableFuture.completedFuture(Ending.COMMITTED);
         }
         return transaction.isDone();
@@ -241,12 +242,12 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
         if (!results.isAccepted(call.call().answer(), failure)) {
             return subscription.answer(call.call(), failure);
         }
-        results.delivering(call.call(), failure);
+        results.delivering(failure);
         return own;
     }
 
     private void finishWithResponse(Object value, Response sent, Function<Response, Result> rendered) {
-        finish(() -> resultOf(value, null, () -> rendered.apply(sent)), () -> {
+        finish(() -> endOf(value, null, () -> rendered.apply(sent)), () -> {
             if (sent != null && sent.body() != null) {
                 method.answers().inPlaceOf(sent, call.call(), results.isAccepted(call.call().answer(), null))
                         .ifPresent(exchange::respondWith);
@@ -259,8 +260,8 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
     }
 
     /** Records the result, reads the answer, and closes the call whatever fails. */
-    private <T> CompletableFuture<T> finish(Supplier<Result> result, Supplier<T> readAnswer) {
-        return CompletableFuture.completedFuture(result).thenApply(Supplier::get).thenCompose(this::review)
+    private <T> CompletableFuture<T> finish(Supplier<AttemptEnd> end, Supplier<T> readAnswer) {
+        return CompletableFuture.completedFuture(end).thenApply(Supplier::get).thenCompose(this::decide)
                 .thenCompose(call::finish)
                 .thenApplyAsync(finished -> readAnswer.get(), subscription::resume).whenComplete((answer, failure) -> {
                     if (failure != null) {
@@ -271,32 +272,24 @@ final class MonoAttempt implements IdempotentContext, StepCaller, CallingAttempt
                 });
     }
 
-    private CompletableFuture<Result> review(Result result) {
-        boolean matters = method.contract().watchesWrites() && results.dependsOnWrites(result);
+    private CompletableFuture<Result> decide(AttemptEnd end) {
+        boolean matters = method.contract().watchesWrites() && results.dependsOnWrites(end);
         return (matters ? effects.resolveDoubtsLater() : Mono.<Void>empty()).toFuture()
-                .thenApply(resolved -> results.review(result));
+                .thenApply(resolved -> results.decide(end));
     }
 
-    private Result resultOf(Object value, Throwable failure, Supplier<Result> success) {
+    private AttemptEnd endOf(Object value, Throwable failure, Supplier<Result> success) {
         if (!called) {
             return results.notStarted(value, failure);
         }
         if (running.get() > 0) {
-            return Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono");
+            return AttemptEnd.of(Result.failed(Certainty.UNKNOWN, "advice has cancelled the Mono"));
         }
-        Ending ending = transaction.getNow(Ending.UNDECIDED);
         boolean succeedsWithoutWrites = failure == null && effects.writes() == Writes.NONE && results.maySucceed(value);
-        if (ending == Ending.UNDECIDED && !succeedsWithoutWrites) {
-            return results.ofUndecidedTransaction();
-        }
-        if (failure != null) {
-            return results.ofFailure(failure);
-        }
-        // A declared method that rolls its own transaction back has still chosen its value.
-        boolean undone = ending == Ending.ROLLED_BACK && !(ownsTransaction && method.effects().isDeclared());
-        if (!subscribed || undone || effects.savepointRollbacks() != savepointRollbacks) {
-            return results.ofRollback(Certainty.UNLISTED, success);
-        }
-        return results.ofValue(value, success.get(), ending == Ending.ROLLED_BACK);
+        TransactionEnd end = AttemptRules.transactionEnd(transaction.getNow(Ending.UNDECIDED),
+                ownsTransaction && method.effects().isDeclared(), succeedsWithoutWrites);
+        boolean isUndone = end.keepsValue() && (!subscribed || effects.savepointRollbacks() != savepointRollbacks);
+        return (failure != null ? results.ofFailure(failure) : results.ofValue(value, success.get()))
+                .after(isUndone ? TransactionEnd.ROLLED_BACK : end);
     }
 }

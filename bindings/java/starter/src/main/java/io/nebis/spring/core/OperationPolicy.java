@@ -250,6 +250,9 @@ final class OperationPolicy {
                     ? "a window; give it a key" : "effects; set them on each step"));
         }
         annotated.putIfAbsent("mode", "execute");
+        if (has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)) {
+            allowCorrectedRequests();
+        }
         return DeclaredEffects.EXTERNAL;
     }
 

@@ -6,9 +6,13 @@ import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.support.CallingAttempt;
 import java.util.concurrent.atomic.AtomicReference;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 
 /** What one attempt has done outside its databases, as far as it has said. It also counts for the calling attempt. */
 final class OutsideEffects implements CallingAttempt {
+    private static final Log LOG = LogFactory.getLog(OutsideEffects.class);
+
     private enum Start { PENDING, STARTED, RULED_OUT }
 
     private final ProtectedMethod method;
@@ -63,6 +67,7 @@ final class OutsideEffects implements CallingAttempt {
                     + "effects = \"external\", or give this method those effects. If the call changes nothing, send it "
                     + "with the header OutgoingCalls.READ.";
             if (method.has(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS)) {
+                LOG.warn("The call was not sent: " + problem); // a fallback may hide the exception
                 throw new IllegalStateException(problem); // Nebis' own exceptions would ask the client to retry
             }
             method.operation().reportUnenforced(Behaviour.REFUSES_CALLS_OUTSIDE_STEPS, problem);

@@ -110,7 +110,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
         exceptions = new ExceptionCodec(shared.valueJson(), targetClass.getClassLoader(), policy.writesOldFormats(),
                 step != null);
-        classifier = new FailureClassifier(operation, policy.effects().isDeclared(),
+        classifier = new FailureClassifier(operation, policy, contract.rules(),
                 shared.extension(policy, "exception-classifier", IdempotentExceptionClassifier.class));
         answers = new Answers(this, !"return".equals(operation.setting("duplicate-handler")) ? null
                 : new DuplicateValues(values().valueClass(), kind,
@@ -414,7 +414,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         Runnable untrack = trackForResolver(invocation);
         try {
             visitors.prepare(invocation);
-            NativeCall call = operation.begin(invocation.built().request());
+            NativeCall call = operation.begin(invocation.built().request().marksWrites(plan.marksWrites()));
             if (crashHooks != null) {
                 crashHooks.began(this, call);
             }

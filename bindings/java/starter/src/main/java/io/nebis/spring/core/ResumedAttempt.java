@@ -44,7 +44,8 @@ final class ResumedAttempt extends BackgroundAttempt {
         List<Object> advice = inner.getInterceptorsAndDynamicInterceptionAdvice(method.method(), method.targetClass());
         target = new ReflectiveMethodInvocation(proxy, AopProxyUtils.getSingletonTarget(proxy), method.method(),
                 SuspendFunctions.withContinuation(method.method(), arguments), method.targetClass(), advice) { };
-        results = new AttemptResults(method, new Invocation(method, target, InboundRequest.NONE, null, false), null);
+        results = new AttemptResults(method, call,
+                new Invocation(method, target, InboundRequest.NONE, null, false), null);
     }
 
     /** Waits for the method's result, and finishes the call. Returns the method's exception, or null. */
@@ -92,7 +93,8 @@ final class ResumedAttempt extends BackgroundAttempt {
     }
 
     /** The method may fail only because it misses its HTTP request or login. That must not refuse the request. */
-    private void finish(Result result) {
+    private void finish(AttemptEnd end) {
+        Result result = results.decide(end);
         boolean isFinal = !Collections.disjoint(result.exceptionTypes(),
                 FailureClassifier.names(protectedMethod().operation(), "final-exceptions"));
         boolean unexplained = result.certainty() == Certainty.UNLISTED && result.failedStep() == 0 && !isFinal;

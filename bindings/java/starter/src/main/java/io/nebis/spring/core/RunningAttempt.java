@@ -4,7 +4,6 @@ package io.nebis.spring.core;
 import io.nebis.jni.Answer;
 import io.nebis.jni.Attempt;
 import io.nebis.jni.Behaviour;
-import io.nebis.jni.Certainty;
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeCall;
 import io.nebis.jni.Response;
@@ -12,6 +11,8 @@ import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.Effects;
+import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.CurrentAttempt;
 import io.nebis.spring.web.ControllerExchange;
@@ -29,7 +30,7 @@ import org.springframework.aop.ProxyMethodInvocation;
 final class RunningAttempt implements Execution, IdempotentContext, StepCaller, CallingAttempt {
     private static final String ATTRIBUTE = RunningAttempt.class.getName();
     /** Stands for a controller's response until Spring has rendered it. */
-    private static final Result NOT_RENDERED = Result.doneNotStored();
+    private static final AttemptEnd NOT_RENDERED = AttemptEnd.of(Result.doneNotStored());
 
     /** Ends the call of a future that is dropped without being completed. Its thread starts with the first future. */
     private static final class Abandoned {
@@ -48,7 +49,6 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     private final MethodInvocation inner;
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private volatile Object returned;
-    private volatile boolean ownRollback;
     private volatile Function<Response, Result> afterRendering;
     private Response renderedEarly;
     private boolean started;
@@ -66,7 +66,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         if (effects != null && method.has(Behaviour.HOLDS_EFFECTS_OUTSIDE_TRANSACTION)) {
             effects.guardWrites();
         }
-        results = new AttemptResults(method, invocation, effects);
+        results = new AttemptResults(method, call, invocation, effects);
         exchange = inner == null && method.stored().storesResponses() ? invocation.exchange() : null;
     }
 
@@ -143,13 +143,13 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         try {
             value = proceed();
         } catch (Throwable t) {
-            finish(failure(t));
+            finish(failure(t), TransactionEnd.COMMITTED);
             throw t;
         }
         if (value != null && method.returnsFuture()) {
             return finishLater((CompletionStage<?>) value);
         }
-        finish(resultToFinish(value));
+        finish(returnedToFinish(value), TransactionEnd.COMMITTED);
         return value;
     }
 
@@ -166,9 +166,8 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     }
 
     @Override
-    public Result resultOf(Object value) {
-        return giveUpUnlessStarted() ? results.notStarted(value, null)
-                : results.ofValue(value, success(value), ownRollback);
+    public AttemptEnd returned(Object value) {
+        return giveUpUnlessStarted() ? results.notStarted(value, null) : results.ofValue(value, success(value));
     }
 
     @Override
@@ -177,14 +176,9 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     }
 
     @Override
-    public void noteOwnRollback() {
-        ownRollback = true;
-    }
-
-    @Override
-    public Result resultToFinish(Object value) {
+    public AttemptEnd returnedToFinish(Object value) {
         if (exchange == null || giveUpUnlessStarted()) {
-            return resultOf(value);
+            return returned(value);
         }
         returned = value;
         afterRendering = results.beforeRendering(value, exchange);
@@ -192,30 +186,19 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     }
 
     @Override
-    public Result failure(Throwable failure) {
+    public AttemptEnd failure(Throwable failure) {
         return giveUpUnlessStarted() ? results.notStarted(null, failure) : results.ofFailure(failure);
     }
 
     @Override
-    public Result committedFailure(Throwable failure) {
+    public AttemptEnd committedFailure(Throwable failure) {
         return results.ofCommittedFailure(failure);
     }
 
     @Override
-    public Result rolledBack(Certainty certainty) {
-        return giveUpUnlessStarted() ? Result.failed(Certainty.NOT_EXECUTED, "the method was not called")
-                : results.ofRollback(certainty, null);
-    }
-
-    @Override
-    public Result rolledBack(Certainty certainty, Object value) {
+    public AttemptEnd rolledBack(Object value) {
         return giveUpUnlessStarted() ? results.notStarted(value, null)
-                : results.ofRollback(certainty, () -> results.success(value));
-    }
-
-    @Override
-    public Result undecided() {
-        return results.ofUndecidedTransaction();
+                : results.ofUndoneValue(value, TransactionEnd.ATOMIC_ROLLBACK);
     }
 
     @Override
@@ -224,21 +207,29 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
     }
 
     @Override
-    public Result review(Result result) {
-        return results.review(result);
+    public Result decide(AttemptEnd end) {
+        return results.decide(end);
     }
 
     @Override
-    public void finish(Result result) {
-        if (result == NOT_RENDERED) {
+    public Result decide(AttemptEnd end, Writes known) {
+        return results.decide(end, known);
+    }
+
+    @Override
+    public void finish(AttemptEnd end, TransactionEnd transaction) {
+        if (end == NOT_RENDERED && transaction.keepsValue()) {
             detach();
-            exchange.whenRendered(this::finishWithResponse);
-        } else if (detached) {
-            try (call) {
-                call.finish(review(result));
+            exchange.whenRendered(sent -> finishWithResponse(sent, transaction));
+            return;
+        }
+        try {
+            call.finish(decide(end == NOT_RENDERED ? results.ofUndoneValue(returned, transaction)
+                    : end.after(transaction)));
+        } finally {
+            if (detached) {
+                call.close();
             }
-        } else {
-            call.finish(review(result));
         }
     }
 
@@ -251,15 +242,15 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         work.whenComplete((value, wrapped) -> {
             Throwable failure = wrapped instanceof CompletionException && wrapped.getCause() != null
                     ? wrapped.getCause() : wrapped;
-            Result result = null;
+            AttemptEnd result = null;
             try {
-                result = failure == null ? resultToFinish(value) : failure(failure);
+                result = failure == null ? returnedToFinish(value) : failure(failure);
                 if (result == NOT_RENDERED) {
-                    finish(result);
+                    finish(result, TransactionEnd.COMMITTED);
                     answered.complete(value);
                     return;
                 }
-                call.finish(result);
+                call.finish(decide(result));
                 answered.complete(isOwnResult(failure) ? value : method.answers().deliver(call, invocation, failure));
             } catch (Throwable t) {
                 method.answers().protectStatus(t, invocation);
@@ -360,6 +351,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
 
     @Override
     public void markEffectStart() {
+        effects().ifPresent(Effects::beforeUnseenWrite);
         results.outsideEffects().markStart();
     }
 
@@ -411,9 +403,9 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
         return started;
     }
 
-    private void finishWithResponse(Response sent) {
+    private void finishWithResponse(Response sent, TransactionEnd transaction) {
         try (call) {
-            call.finish(review(results.ofValue(returned, afterRendering.apply(sent), ownRollback)));
+            call.finish(decide(results.ofValue(returned, afterRendering.apply(sent)).after(transaction)));
             if (sent != null && sent.body() != null) {
                 method.answers().inPlaceOf(sent, call, results.isAccepted(call.answer(), null))
                         .ifPresent(exchange::respondWith);
@@ -439,7 +431,7 @@ final class RunningAttempt implements Execution, IdempotentContext, StepCaller, 
             return false;
         }
         if (answer != null) {
-            results.delivering(call, failure);
+            results.delivering(failure);
         }
         if (failure == null) {
             return true;

@@ -7,6 +7,7 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.key.ExpressionContext;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.listener.ListenerResults;
+import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
 import java.util.Arrays;
@@ -40,6 +41,7 @@ final class SuccessRule {
     private final FailureExpression expression;
     /** Why the general expression does not apply, or null. */
     private final String misfit;
+    private final boolean looksLikeEnvelope;
 
     SuccessRule(ProtectedMethod method, OperationPolicy policy, ConfigurableBeanFactory beans) {
         type = ResolvableType.forType(ValueCodec.valueType(method.method(), method.targetClass()));
@@ -47,11 +49,13 @@ final class SuccessRule {
         writesOwnResponse = isController && new Parameters(method.method()).has(OWN_RESPONSE);
         boolean applies = policy.effects() == DeclaredEffects.DATABASE && !method.isStep();
         boolean isOwn = policy.isOwn(FailureExpression.SETTING);
-        if (isOwn && !applies) {
+        boolean canFailWithoutEffect = policy.has(Behaviour.FREES_FAILURES_WITHOUT_EFFECT)
+                && (!policy.steps().isEmpty() || method.annotation().marksEffectStart());
+        if (isOwn && !applies && !canFailWithoutEffect) {
             throw new IllegalArgumentException("failureExpression is only for a method with effects = \"database\" "
                     + "that is no step; remove it, and call markNotExecuted() before you return a failure");
         }
-        String text = applies ? policy.requested(FailureExpression.SETTING) : null;
+        String text = applies || canFailWithoutEffect ? policy.requested(FailureExpression.SETTING) : null;
         FailureExpression parsed = text == null || FailureExpression.NONE.equalsIgnoreCase(text.strip()) ? null
                 : new FailureExpression(text, type, policy.name(), ExpressionContext.of(beans));
         misfit = parsed == null ? null : misfit(parsed.fit(), isOwn);
@@ -60,6 +64,8 @@ final class SuccessRule {
                     + misfit + ". Correct it, or write \"none\" if the method never returns a failure");
         }
         expression = misfit == null ? parsed : null;
+        String example = text != null && parsed == null && !isOwn ? FailureExpression.example(type) : "";
+        looksLikeEnvelope = example.contains("#result.");
         boolean hasSetting = text != null && misfit == null;
         successes = !applies ? Successes.NOT_ASKED
                 : hasSetting || needsNoExpression(method, text != null) ? Successes.DECLARED : Successes.UNDECLARED;
@@ -68,6 +74,11 @@ final class SuccessRule {
     /** Returns whether a success without a visible write would run again. */
     boolean needsExpression() {
         return successes == Successes.UNDECLARED && !(isController && returnsNothing() && !writesOwnResponse);
+    }
+
+    /** Returns whether only the general "none" makes a success of a value with a code or a success flag. */
+    boolean looksLikeEnvelope() {
+        return looksLikeEnvelope;
     }
 
     /** Returns the attribute that the method should get, with the reason if the general setting does not serve. */
@@ -87,8 +98,19 @@ final class SuccessRule {
     }
 
     /** {@code stored} is the rendered response or the encoded value. */
-    boolean isSuccess(Object value, Response stored, Invocation invocation, boolean hasSuccessfulCall) {
-        if (stored.status() >= 400 || !maySucceed(value, invocation, hasSuccessfulCall)) {
+    Exit exitOf(Object value, Response stored, Invocation invocation, boolean hasSuccessfulCall) {
+        if (stored.status() >= 400) {
+            return stored.status() == 429 || stored.status() == 503 ? Exit.RETRY_STATUS : Exit.ERROR_STATUS;
+        }
+        if (isSuccess(value, stored, invocation, hasSuccessfulCall)) {
+            return Exit.SUCCESS;
+        }
+        boolean failed = expression != null && expression.isFailure(value) || isFailureForEveryone(value, invocation);
+        return failed ? Exit.FAILURE_VALUE : Exit.OTHER_VALUE;
+    }
+
+    private boolean isSuccess(Object value, Response stored, Invocation invocation, boolean hasSuccessfulCall) {
+        if (!maySucceed(value, invocation, hasSuccessfulCall)) {
             return false;
         }
         if (successes == Successes.DECLARED || hasSuccessfulCall) {

@@ -18,6 +18,11 @@ public interface TransactionPlan {
     /** Is called once with the registered operation, whose effective settings may differ from those asked for. */
     default void registered(NativeOperation operation) { }
 
+    /** Returns whether a call that begins now, on this thread, will mark its record before each durable write. */
+    default boolean marksWrites() {
+        return false;
+    }
+
     /**
      * Calls {@link Execution#proceed}, and ends or detaches the call. The caller receives this method's value or
      * exception if the call's outcome is FRESH or it is detached, and otherwise the engine's answer.

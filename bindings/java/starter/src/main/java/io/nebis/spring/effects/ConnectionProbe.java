@@ -3,6 +3,7 @@ package io.nebis.spring.effects;
 
 import io.nebis.jni.SimulatedCrash;
 import java.sql.Connection;
+import java.util.Set;
 import org.springframework.beans.factory.BeanFactory;
 
 /** Lets a crash test get between the watcher and a connection, so that the watcher sees the injected failures. */
@@ -22,6 +23,6 @@ public interface ConnectionProbe {
     static boolean mayWrite(String text, String product) {
         SqlStatement sql = SqlStatement.of(text, SqlDialect.of(product));
         return !JdbcInquiries.isAsking() && (sql.kind() == SqlStatement.Kind.CHANGE
-                || sql.reach() != SqlStatement.Reach.NOTHING || sql.calls().stream().anyMatch(call -> !call.builtIn()));
+                || sql.mayWriteUncounted(new ReadOnlyFunctions(Set.of())));
     }
 }

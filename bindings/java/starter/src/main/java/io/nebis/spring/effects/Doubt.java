@@ -46,8 +46,7 @@ final class Doubt {
 
     /** Until the server has been asked, the text decides. */
     boolean remains(ReadOnlyFunctions readOnly) {
-        return remains != null ? remains : statement.reach() != SqlStatement.Reach.NOTHING
-                || statement.calls().stream().anyMatch(call -> !call.builtIn() && !readOnly.include(call));
+        return remains != null ? remains : statement.mayWriteUncounted(readOnly);
     }
 
     /** Returns a value that is equal for doubts which get the same answer. */

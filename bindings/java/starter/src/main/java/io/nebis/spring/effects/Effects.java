@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.effects;
 
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -24,6 +26,8 @@ public final class Effects implements WriteWatch {
     private volatile boolean ignoring;
     private volatile Runnable commitListener;
     private volatile boolean guardsWrites;
+    /** Null unless the attempt marks its writes. */
+    private volatile WriteMark mark;
     private int openWrites;
     private boolean openWritesRollBack;
     private boolean inCallersTransaction;
@@ -85,7 +89,16 @@ public final class Effects implements WriteWatch {
         }
 
         private List<Effects> affectedAttempts() {
-            return certain || possible ? attempts.subList(0, isExempt() ? firstExempt : attempts.size()) : List.of();
+            return certain || possible ? unexemptAttempts() : List.of();
+        }
+
+        /** Returns the marks that these statements need if they become durable now. */
+        Stream<WriteMark> marks() {
+            return unexemptAttempts().stream().map(attempt -> attempt.mark).filter(Objects::nonNull);
+        }
+
+        private List<Effects> unexemptAttempts() {
+            return attempts.subList(0, isExempt() ? firstExempt : attempts.size());
         }
 
         private boolean isExempt() {
@@ -136,6 +149,37 @@ public final class Effects implements WriteWatch {
     /** From now on, a JDBC transaction cannot commit once the server has discarded a write of this attempt. */
     public void guardWrites() {
         guardsWrites = true;
+    }
+
+    /** From now on, no write of this attempt becomes durable without the mark. */
+    public void markWrites(WriteMark own) {
+        mark = own;
+    }
+
+    /** Commits the marks of this attempt and its callers. If it throws, the write must not follow. */
+    public void beforeUnseenWrite() {
+        try {
+            for (WriteMark needed : wrote(false).marks().toList()) {
+                needed.commit();
+            }
+        } catch (SQLException refused) {
+            throw new IllegalStateException(refused.getMessage(), refused);
+        }
+    }
+
+    /** The same, if this attempt itself marks its writes. A caller's watch lasts longer. */
+    public void beforeUnwatchedCommit() {
+        if (mark != null) {
+            beforeUnseenWrite();
+        }
+    }
+
+    boolean needsMark() {
+        return mark != null && mark.isNeeded() || outer != null && outer.needsMark();
+    }
+
+    ReadOnlyFunctions readOnlyFunctions() {
+        return resolver.readOnly();
     }
 
     /** Open writes still report how they end. */

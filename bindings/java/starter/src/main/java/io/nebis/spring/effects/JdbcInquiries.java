@@ -17,11 +17,25 @@ final class JdbcInquiries {
     private static final Log LOG = LogFactory.getLog(JdbcInquiries.class);
     private static final ThreadLocal<Boolean> ASKING = new ThreadLocal<>();
 
+    interface OwnStatement {
+        boolean run() throws SQLException;
+    }
+
     private JdbcInquiries() { }
 
     /** Returns whether this thread's statements are Nebis's own questions. */
     static boolean isAsking() {
         return ASKING.get() != null;
+    }
+
+    /** Runs a statement of Nebis itself, which is no write of any attempt. */
+    static boolean unwatched(OwnStatement statement) throws SQLException {
+        ASKING.set(true);
+        try {
+            return statement.run();
+        } finally {
+            ASKING.remove();
+        }
     }
 
     /** Settles the doubts. It throws nothing, and leaves an open transaction as it was. */

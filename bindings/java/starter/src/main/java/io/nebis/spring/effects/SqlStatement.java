@@ -64,6 +64,11 @@ record SqlStatement(String text, Kind kind, Reach reach, Set<String> names, Set<
         return new SqlStatement(text, Kind.OTHER, reach, Set.of(), Set.of(), Set.of(), false, false);
     }
 
+    /** Returns whether its text leaves room for a write that no count of rows shows. */
+    boolean mayWriteUncounted(ReadOnlyFunctions readOnly) {
+        return reach != Reach.NOTHING || calls.stream().anyMatch(call -> !call.builtIn() && !readOnly.include(call));
+    }
+
     /** Returns whether its result has a row for each row that it changes. */
     boolean returnsChangedRows() {
         return kind == Kind.CHANGE && names.contains("returning");

@@ -30,6 +30,9 @@ final class UnwatchedTransactions implements TransactionExecutionListener {
         Effects effects = Effects.current();
         if (effects != null) {
             effects.connectionOpened(false);
+            if (!usesDataSource && !transaction.isReadOnly()) {
+                effects.beforeUnseenWrite();
+            }
         }
     }
 

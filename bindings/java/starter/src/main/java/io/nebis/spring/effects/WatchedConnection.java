@@ -18,7 +18,7 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.DirectFieldAccessor;
 
-/** Reports a connection's writes, commits and rollbacks. Only its {@link CommitGuard} can make a call fail. */
+/** Reports a connection's writes, commits and rollbacks. Only its guard and its marks can make a call fail. */
 final class WatchedConnection implements InvocationHandler, Doubt.Session {
     /** Under {@code @DSTransactional}, this class ignores commit and rollback, and ends its inner connection later. */
     private static final String DYNAMIC = "com.baomidou.dynamic.datasource.tx.ConnectionProxy";
@@ -36,6 +36,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     private final Effects opener;
     private final OpenWrites open = new OpenWrites();
     private final CommitGuard guard = new CommitGuard();
+    private final PendingMarks marks;
     /** These are null until a statement is watched. */
     private SqlDialect dialect;
     private String url;
@@ -49,6 +50,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     private WatchedConnection(Connection target, Effects opener) {
         this.target = target;
         this.opener = opener;
+        marks = new PendingMarks(target);
     }
 
     /** {@code declared} is the type that the data source returns; Druid's is a class. The probe may be null. */
@@ -89,6 +91,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
             rollBack();
             return null;
         }
+        marks.beforeCall(name, arguments);
         Object result = call(proxy, target, method, arguments);
         if (result instanceof Statement statement && method.getReturnType().isInterface()) {
             return proxy(statement, new WatchedStatement(this, statement, proxy, arguments));
@@ -115,6 +118,12 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         }
         guard.transactionEnded();
         announceCommit();
+        try {
+            marks.beforeCommit();
+        } catch (SQLException | RuntimeException unmarked) {
+            rollBack();
+            throw unmarked;
+        }
         Writes ending = Writes.IN_DOUBT;
         try {
             Object result = AopUtils.invokeJoinpointUsingReflection(target, method, arguments);
@@ -126,6 +135,7 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
             throw failure;
         } finally {
             open.end(ending);
+            marks.transactionEnded(ending == Writes.COMMITTED);
         }
     }
 
@@ -134,11 +144,13 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         try {
             target.rollback();
             guard.transactionEnded();
+            marks.transactionEnded(false);
             idle = true;
         } catch (SQLException failure) {
             if (target.isClosed() || Objects.toString(failure.getSQLState(), "").startsWith("08")
                     || target.unwrap(Connection.class).isClosed()) {
                 open.end(Writes.NONE);
+                marks.transactionEnded(false);
             }
             throw failure;
         }
@@ -185,6 +197,9 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
     void losesSight() throws SQLException {
         unwrapped = true;
         Effects effects = watcher();
+        if (effects != null) {
+            beforeStatement(effects, SqlStatement.UNSEEN, target.getAutoCommit());
+        }
         if (effects != null && effects.isDeclared()) {
             report(effects, target.getAutoCommit(), Writes.COMMITTED, new Doubt(SqlStatement.UNSEEN, this, false));
         }
@@ -195,6 +210,11 @@ final class WatchedConnection implements InvocationHandler, Doubt.Session {
         Effects current = Effects.current();
         Effects effects = current != null ? current : opener;
         return effects == null || effects.isIgnoring() || JdbcInquiries.isAsking() ? null : effects;
+    }
+
+    /** If it throws, the statement must not run. */
+    void beforeStatement(Effects effects, SqlStatement sql, boolean autoCommit) throws SQLException {
+        marks.beforeStatement(effects, sql, autoCommit);
     }
 
     /** Notes a statement. {@code doubt} is null if it has certainly written, or would have if its reply had come. */

@@ -87,6 +87,9 @@ final class WatchedStatement implements InvocationHandler {
         }
         List<SqlStatement> parsed = texts.stream().map(text -> SqlStatement.of(text, watch.dialect())).toList();
         boolean autoCommit = watch.isAutoCommit();
+        for (SqlStatement one : parsed) {
+            watch.beforeStatement(effects, one, autoCommit);
+        }
         boolean commits = parsed.stream().anyMatch(SqlStatement::commits);
         if (commits) {
             watch.announceCommit();

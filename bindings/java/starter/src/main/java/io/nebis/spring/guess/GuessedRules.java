@@ -5,17 +5,16 @@ import io.nebis.jni.Certainty;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.NativeRules;
 import io.nebis.jni.Response;
-import io.nebis.spring.effects.ResultRules;
-import io.nebis.spring.effects.Returned;
-import io.nebis.spring.effects.Verdict;
 import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.listener.ListenerResults;
+import io.nebis.spring.rules.Guesses;
+import io.nebis.spring.rules.Verdict;
 import io.nebis.spring.web.HttpValues;
 import java.util.List;
 import java.util.Set;
 
 /** The rules of release 0.3.0 for a method that does not declare its effects. They go by names and statuses. */
-public final class GuessedRules implements ResultRules {
+public final class GuessedRules implements Guesses {
     private static final Set<String> BUSINESS_FAILURES =
             Set.of("BizException", "BusinessException", "ServiceException", "AccessDeniedException");
 
@@ -31,10 +30,10 @@ public final class GuessedRules implements ResultRules {
     }
 
     @Override
-    public Verdict ofValue(Object value, Response stored, Returned returned) {
+    public Verdict ofValue(Object value, Response stored, boolean isFallback) {
         Certainty certainty = stored.status() == 200 ? Certainty.DONE
                 : NativeRules.httpCertainty(stored.status(), stored.headers());
-        boolean failed = returned == Returned.FALLBACK || stored.status() >= 400 || watchesEffects
+        boolean failed = isFallback || stored.status() >= 400 || watchesEffects
                 && (Envelopes.isFailure(HttpValues.bodyOf(value)) || ListenerResults.asksForRedelivery(value));
         return failed && certainty != Certainty.UNKNOWN ? Verdict.ifWritten(certainty, Certainty.DONE, Certainty.DONE)
                 : Verdict.always(certainty);
@@ -60,17 +59,7 @@ public final class GuessedRules implements ResultRules {
     }
 
     @Override
-    public Verdict ofRollback(Certainty unwatched) {
-        return Verdict.ifWritten(unwatched, Certainty.UNKNOWN, Certainty.UNKNOWN);
-    }
-
-    @Override
-    public Verdict ofUndecidedTransaction() {
-        return Verdict.always(Certainty.UNKNOWN);
-    }
-
-    @Override
-    public boolean decidesWhenHidden(Throwable failure, boolean listed) {
+    public boolean decidesWhenHidden(Throwable failure) {
         return watchesEffects && LostReplies.caused(failure);
     }
 

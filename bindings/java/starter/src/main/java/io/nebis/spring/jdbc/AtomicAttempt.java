@@ -11,9 +11,11 @@ import io.nebis.jni.Result;
 import io.nebis.jni.Statement;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
+import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -69,7 +71,7 @@ final class AtomicAttempt {
                 separate.endWithFailure(failure);
                 throw failure;
             }
-            end(() -> finishFailure != null ? rolledBack() : execution.failure(failure));
+            end(() -> finishFailure != null ? AttemptEnd.of(rolledBack()) : execution.failure(failure));
             keepFailureOfCommit();
             throw failure;
         }
@@ -77,9 +79,9 @@ final class AtomicAttempt {
             return separate.endWithValue(value);
         }
         if (wroteElsewhere() && leaveTransaction() == null) {
-            execution.finish(execution.resultToFinish(value));
+            execution.finish(execution.returnedToFinish(value), TransactionEnd.COMMITTED);
         } else if (!lostClaim()) {
-            end(() -> execution.rolledBack(Certainty.NOT_EXECUTED, value));
+            end(() -> execution.rolledBack(value));
         }
         return value;
     }
@@ -162,8 +164,9 @@ final class AtomicAttempt {
             throw failure;
         }
         finishRecord(status, () -> execution.maySucceed(value), () -> {
-            Result result = execution.resultOf(value);
-            return result.certainty() == Certainty.UNKNOWN ? execution.success(value) : result;
+            AttemptEnd end = execution.returned(value);
+            boolean looksUnknown = execution.decide(end, Writes.UNWATCHED).certainty() == Certainty.UNKNOWN;
+            return looksUnknown ? AttemptEnd.of(execution.success(value)) : end;
         });
         return value;
     }
@@ -221,7 +224,7 @@ final class AtomicAttempt {
         }
     }
 
-    private void finishRecord(TransactionStatus status, BooleanSupplier maySucceed, Supplier<Result> result) {
+    private void finishRecord(TransactionStatus status, BooleanSupplier maySucceed, Supplier<AttemptEnd> exit) {
         if (status.isRollbackOnly()) {
             noteRollback(status);
             return;
@@ -232,12 +235,12 @@ final class AtomicAttempt {
             if (declared && !keepsRecordInTransaction(maySucceed)) {
                 return;
             }
-            Result provisional = result.get();
-            Result stored = execution.review(provisional);
+            AttemptEnd end = exit.get();
+            Result stored = execution.decide(end);
             if (stored.certainty() == Certainty.DONE) {
                 writeRecord(stored);
-            } else if (stored.certainty() == Certainty.UNKNOWN && provisional.certainty() == Certainty.DONE) {
-                commitDoubtfulFailure(provisional);
+            } else if (stored.certainty() == Certainty.UNKNOWN && end.encoded().certainty() == Certainty.DONE) {
+                commitDoubtfulFailure(end.encoded());
             }
         } catch (RuntimeException | Error failure) {
             // The method's rules must not let this exception commit.
@@ -324,10 +327,10 @@ final class AtomicAttempt {
                 : database.finish(statement);
     }
 
-    private void end(Supplier<Result> reason) {
+    private void end(Supplier<AttemptEnd> reason) {
         NativeCall call = execution.call();
         if (watch == null) {
-            endWithFailure(execution.review(reason.get()));
+            endWithFailure(execution.decide(reason.get()));
         } else if (watch.ending() == null) {
             execution.detach();
             watch.whenEnded(ending -> {

@@ -2,9 +2,11 @@
 package io.nebis.spring.jdbc;
 
 import io.nebis.jni.ClaimResult;
+import io.nebis.jni.NativeCall;
 import io.nebis.jni.NativeRules;
 import io.nebis.jni.Statement;
 import io.nebis.spring.boot.Pools;
+import io.nebis.spring.effects.WriteMark;
 import io.nebis.spring.support.Wrappers;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -12,6 +14,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Types;
 import java.util.HashSet;
 import java.util.List;
@@ -24,11 +27,13 @@ import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
-/** One of the application's databases, and how to finish a record in its transactions. */
-final class Database {
+/** One of the application's databases, and how to finish or mark a record in its transactions. */
+final class Database implements WriteMark.RecordDatabase {
     private static final String GALERA = "wsrep_on";
     private static final String SNAPSHOTS = "innodb_snapshot_isolation";
     private static final String TIMEOUT_ROLLS_BACK = "innodb_rollback_on_timeout";
+    /** A missing table or right, and a read-only or failed transaction. A filter's refusal has no state. */
+    private static final String HARMLESS_ERRORS = "42...|90096|25006|25P02";
     private static final String REQUIRED = "trace_id, biz_type, status, version, owner, attempts, request_hash, "
             + "lease_expire_time, expire_time, create_time, update_time";
 
@@ -202,10 +207,8 @@ final class Database {
 
     /** Runs the statement in the current transaction. Returns false if another attempt owns the record. */
     boolean finish(Statement statement) {
-        // With that variable, MariaDB refuses to update a row whose lease was renewed after the transaction began.
-        String prefix = enabledVariables.contains(SNAPSHOTS) ? "SET STATEMENT " + SNAPSHOTS + " = OFF FOR " : "";
         Connection connection = DataSourceUtils.getConnection(dataSource);
-        try (PreparedStatement update = connection.prepareStatement(prefix + statement.text())) {
+        try (PreparedStatement update = connection.prepareStatement(withoutSnapshot(statement))) {
             DataSourceUtils.applyTransactionTimeout(update, dataSource);
             bind(update, statement);
             return update.executeUpdate() > 0;
@@ -216,6 +219,37 @@ final class Database {
         } finally {
             DataSourceUtils.releaseConnection(connection, dataSource);
         }
+    }
+
+    /** The session may have another schema, role or isolation level, so an error must leave its transaction usable. */
+    @Override
+    public boolean mark(NativeCall call, Connection connection, int isolation) throws SQLException {
+        boolean isHere = identity.equals(identityOf(connection)) && (!isPostgres() || isOwnUser(connection));
+        // The dialects of MySQL's family have the same statement.
+        Statement statement = !isHere || updatesFromSnapshot(isolation) ? null
+                : call.markStatement(isMysql() ? "mysql" : dialect());
+        if (statement == null) {
+            return false;
+        }
+        Savepoint before = null;
+        try (PreparedStatement update = connection.prepareStatement(withoutSnapshot(statement))) {
+            before = isPostgres() ? connection.setSavepoint() : null;
+            bind(update, statement);
+            return update.executeUpdate() > 0;
+        } catch (SQLException failure) {
+            if (before != null) {
+                connection.rollback(before);
+            } else if (failure.getSQLState() != null && !failure.getSQLState().matches(HARMLESS_ERRORS)) {
+                throw failure;
+            }
+            return false;
+        }
+    }
+
+    /** With that variable, MariaDB refuses to update a row whose lease was renewed after the transaction began. */
+    private String withoutSnapshot(Statement statement) {
+        return (enabledVariables.contains(SNAPSHOTS) ? "SET STATEMENT " + SNAPSHOTS + " = OFF FOR " : "")
+                + statement.text();
     }
 
     private static void bind(PreparedStatement prepared, Statement statement) throws SQLException {

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.jni.Certainty;
 import io.nebis.jni.Ending;
-import io.nebis.jni.Result;
+import io.nebis.spring.core.AttemptEnd;
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.AttemptRules;
+import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.aopalliance.intercept.MethodInvocation;
@@ -26,8 +27,7 @@ final class ExecuteAttempt {
     /** Retry advice ran the method again after a transaction that was not rolled back. */
     private boolean ranBefore;
     private boolean returned;
-    /** The method has succeeded without a write, so only a certain rollback of its caller frees the key. */
-    private boolean waitsForRollback;
+    private boolean succeedsWithoutWrites;
     private Object returnedValue;
 
     ExecuteAttempt(Execution execution, boolean transactional, boolean rollbackUndoesEffect) {
@@ -53,6 +53,9 @@ final class ExecuteAttempt {
         TransactionStatus status = watch != null && transactional ? DeferredWrites.currentStatus() : null;
         boolean owns = status != null && status.isNewTransaction();
         Effects declared = execution.method().effects().isDeclared() ? execution.effects().orElse(null) : null;
+        if (declared != null && watch != null && !transactional) {
+            declared.beforeUnwatchedCommit(); // an aspect has begun it, and its callbacks run after the watch
+        }
         try {
             Object value = invocation.proceed();
             if (owns || declared != null && watch != null) {
@@ -90,7 +93,7 @@ final class ExecuteAttempt {
 
     void endWithFailure(Throwable failure) {
         leaveCallersTransaction();
-        Result failed = execution.failure(failure);
+        AttemptEnd failed = execution.failure(failure);
         finish(watch == null || execution.method().returnsFuture() ? failed : committedDespite(failure, failed),
                 failed);
     }
@@ -100,13 +103,10 @@ final class ExecuteAttempt {
         if (watch != null && watch.ending() != Ending.COMMITTED) {
             execution.effects().filter(effects -> effects.writes() == Writes.POSSIBLE)
                     .ifPresent(Effects::resolveDoubts);
+            succeedsWithoutWrites = execution.effects().filter(effects -> effects.writes() == Writes.NONE).isPresent()
+                    && execution.maySucceed(value);
         }
-        waitsForRollback = watch != null && watch.ending() != Ending.COMMITTED
-                && execution.effects().filter(effects -> effects.writes() == Writes.NONE).isPresent()
-                && execution.maySucceed(value);
-        if (!waitsForRollback) {
-            leaveCallersTransaction();
-        }
+        leaveCallersTransaction();
         if (execution.method().returnsFuture() && value instanceof CompletionStage<?> stage) {
             if (watch == null || watch.ending() == Ending.COMMITTED) {
                 return execution.finishLater(stage);
@@ -115,24 +115,22 @@ final class ExecuteAttempt {
             execution.detach();
             return stage.whenComplete(this::completed);
         }
-        // A declared method that rolls its own transaction back has still chosen its value.
-        boolean keepsValue = execution.method().effects().isDeclared() && watch != null && watch.ending() != null;
-        if (keepsValue && watch.ending() == Ending.ROLLED_BACK) {
-            execution.noteOwnRollback();
-        }
-        Result result = execution.resultToFinish(value);
-        finish(result, keepsValue ? result : rolledBack(value));
+        AttemptEnd end = execution.returnedToFinish(value);
+        finish(end, end);
         return value;
     }
 
-    /** A declared method that has no open write does not wait for its caller's transaction. */
     private void leaveCallersTransaction() {
-        if (watch != null && watch.ending() == null && changesOnlyRows()) {
+        if (watch == null || watch.ending() != null) {
+            return;
+        }
+        if (changesOnlyRows() && !succeedsWithoutWrites) {
             execution.effects().ifPresent(Effects::resolveDoubts);
         }
-        boolean hasNoOpenWrite = execution.method().effects().isDeclared()
-                && execution.effects().filter(effects -> !effects.hasOpenWrites()).isPresent();
-        if (watch != null && watch.ending() == null && (hasNoOpenWrite || execution.method().needsAcceptance())) {
+        boolean mayHaveOpenWrites = !execution.method().effects().isDeclared()
+                || execution.effects().map(Effects::hasOpenWrites).orElse(true);
+        boolean hasSteps = execution.method().needsAcceptance();
+        if (!AttemptRules.waitsForCaller(mayHaveOpenWrites, succeedsWithoutWrites, hasSteps)) {
             watch = null;
             if (execution.effects().filter(Effects::hasOpenWrites).isPresent()) {
                 LOG.error("Operation '{}' cannot finish while a step waits for its caller's transaction. Call it "
@@ -175,48 +173,40 @@ final class ExecuteAttempt {
         }
     }
 
-    private Result committedDespite(Throwable failure, Result failed) {
+    private AttemptEnd committedDespite(Throwable failure, AttemptEnd failed) {
         if (returned) {
-            return execution.resultToFinish(returnedValue); // the exception is from a callback after the commit
+            return execution.returnedToFinish(returnedValue); // the exception is from a callback after the commit
         }
         return rollbackUndoesEffect && !execution.isRetryable(failure) ? execution.committedFailure(failure) : failed;
     }
 
     private void completed(Object value, Throwable failure) {
-        if (failure == null) {
-            finishAndClose(execution.resultToFinish(value), rolledBack(value));
-        } else {
-            boolean wrapped = failure instanceof CompletionException && failure.getCause() != null;
-            Result result = execution.failure(wrapped ? failure.getCause() : failure);
-            finishAndClose(result, result);
-        }
+        boolean wrapped = failure instanceof CompletionException && failure.getCause() != null;
+        AttemptEnd end = failure == null ? execution.returnedToFinish(value)
+                : execution.failure(wrapped ? failure.getCause() : failure);
+        finishAfterTransaction(end, end, false);
     }
 
-    private void finish(Result ifCommitted, Result ifRolledBack) {
+    private void finish(AttemptEnd ifCommitted, AttemptEnd otherwise) {
         if (watch == null) {
-            execution.finish(ifCommitted);
-        } else if (watch.ending() != null) {
-            execution.finish(choose(watch.ending(), ifCommitted, ifRolledBack));
-        } else {
+            execution.finish(ifCommitted, TransactionEnd.COMMITTED);
+            return;
+        }
+        boolean isOwn = watch.ending() != null;
+        if (!isOwn) {
             execution.detach();
-            finishAndClose(ifCommitted, ifRolledBack);
         }
+        finishAfterTransaction(ifCommitted, otherwise, isOwn && execution.method().effects().isDeclared());
     }
 
-    private void finishAndClose(Result ifCommitted, Result ifRolledBack) {
-        watch.whenEnded(ending -> execution.finish(choose(ending, ifCommitted, ifRolledBack)));
-    }
-
-    private Result choose(Ending ending, Result ifCommitted, Result ifRolledBack) {
-        if (ending == Ending.COMMITTED || ending == Ending.UNDECIDED && waitsForRollback) {
-            return ifCommitted;
-        }
-        execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
-        return ending == Ending.ROLLED_BACK && !ranBefore ? ifRolledBack : execution.undecided();
-    }
-
-    /** The setting `unlisted` decides, because a rollback does not undo effects in other systems. */
-    private Result rolledBack(Object value) {
-        return execution.rolledBack(Certainty.UNLISTED, value);
+    private void finishAfterTransaction(AttemptEnd ifCommitted, AttemptEnd otherwise, boolean isOwn) {
+        watch.whenEnded(ending -> {
+            TransactionEnd end = ranBefore && ending == Ending.ROLLED_BACK ? TransactionEnd.UNDECIDED
+                    : AttemptRules.transactionEnd(ending, isOwn, succeedsWithoutWrites);
+            if (end != TransactionEnd.COMMITTED) {
+                execution.effects().ifPresent(Effects::joinedTransactionRollsBack);
+            }
+            execution.finish(end == TransactionEnd.COMMITTED ? ifCommitted : otherwise, end);
+        });
     }
 }

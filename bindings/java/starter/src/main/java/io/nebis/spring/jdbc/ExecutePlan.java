@@ -3,16 +3,27 @@ package io.nebis.spring.jdbc;
 
 import io.nebis.spring.core.Execution;
 import io.nebis.spring.core.TransactionPlan;
+import io.nebis.spring.effects.WriteMark;
 import java.util.List;
 import org.aopalliance.intercept.MethodInvocation;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Runs a method whose record is finished separately, after any transaction in which the method ran.
  *
  * @param transactional the method has a {@code @Transactional} that writes
  * @param rollbackUndoesEffect the method's transaction is its whole effect, so a retry may run after a rollback
+ * @param marks null unless the method marks its writes
  */
-record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect) implements TransactionPlan {
+record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect, WriteMark.RecordDatabase marks)
+        implements TransactionPlan {
+    /** A caller's transaction commits after the method, with statements that the attempt does not see. */
+    @Override
+    public boolean marksWrites() {
+        return marks != null && !TransactionSynchronizationManager.isActualTransactionActive()
+                && DynamicTransactions.current() == null;
+    }
+
     @Override
     public List<String> settings() {
         return rollbackUndoesEffect ? List.of("unlisted=fail") : List.of();
@@ -20,6 +31,9 @@ record ExecutePlan(boolean transactional, boolean rollbackUndoesEffect) implemen
 
     @Override
     public Object run(Execution execution) throws Throwable {
+        if (marksWrites()) {
+            execution.effects().orElseThrow().markWrites(new WriteMark(execution.call(), marks));
+        }
         ExecuteAttempt attempt = new ExecuteAttempt(execution, transactional, rollbackUndoesEffect);
         execution.attach(attempt);
         return attempt.run();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
+import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentException;
@@ -10,6 +11,7 @@ import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
 import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.effects.WriteMark;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -65,12 +67,15 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         }
         boolean transactional = transaction != null && transaction.writes();
         if (mode != null || !transactional || expectsOtherEffects(method)) {
-            return new ExecutePlan(transactional, false);
+            boolean hasOnlyInnerTransactions = method.effects() == DeclaredEffects.DATABASE && !transactional
+                    && !method.returnsFuture();
+            return new ExecutePlan(transactional, false,
+                    hasOnlyInnerTransactions && method.has(Behaviour.MARKS_WRITES) ? recordDatabase(method) : null);
         }
         String obstacle = isOnRecordDatabase(method, transaction) ? obstacle(method, transaction) : ELSEWHERE;
         if (obstacle != null) {
             LOG.info("Operation '{}' commits its record after its transaction, because {}", method.name(), obstacle);
-            return new ExecutePlan(true, !declared);
+            return new ExecutePlan(true, !declared, null);
         }
         LOG.info("Operation '{}' commits its record in its transaction", method.name());
         return atomicPlan(method, transaction);
@@ -127,6 +132,31 @@ final class LocalTransactionStrategy implements TransactionStrategy {
         boolean borrowed = routes(transaction) ? records.isEmpty() && known.borrowedPool(name) != null
                 : known.borrowedDataSource(name) == transaction.dataSource();
         return borrowed || !records.isEmpty() && records.equals(database(method, transaction).location());
+    }
+
+    /** If the application has no certain way to the records, each mark commits first, on Nebis's own connection. */
+    private WriteMark.RecordDatabase recordDatabase(IdempotentMethod method) {
+        WriteMark.RecordDatabase none = (call, connection, isolation) -> false;
+        NebisSettings known = settings.getIfAvailable();
+        List<DataSource> sources = beans.getBeanProvider(DataSource.class).stream().toList();
+        if (known == null || method.requestedSetting("shards") != null
+                || sources.stream().flatMap(Pools::layers).anyMatch(Pools::shards)) {
+            return none;
+        }
+        DataSource borrowed = known.borrowedPool(dataSourceName(method));
+        String records = borrowed != null ? "" : recordLocation(dataSourceName(method));
+        for (DataSource pool : borrowed != null ? List.of(borrowed) : sources) {
+            try {
+                Database database = databases.computeIfAbsent(List.of(pool, pool), key -> Database.inspect(pool, pool));
+                boolean hasRecords = pool == borrowed || !records.isEmpty() && records.equals(database.location());
+                if (hasRecords && database.obstacle() == null) {
+                    return database;
+                }
+            } catch (RuntimeException unavailable) {
+                LOG.debug("Operation '{}' marks no record through this DataSource", method.name(), unavailable);
+            }
+        }
+        return none;
     }
 
     private static String dataSourceName(IdempotentMethod method) {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.effects;
+package io.nebis.spring.rules;
 
 import io.nebis.jni.Certainty;
+import io.nebis.spring.effects.Writes;
 
 /** What a value or an exception means for the record, for each state of the attempt's {@link Writes}. */
 public record Verdict(Certainty unwatched, Certainty withoutWrites, Certainty afterCommit, Certainty inDoubt) {

@@ -7,6 +7,7 @@ import io.nebis.jni.NativeException;
 import io.nebis.jni.Result;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.core.Execution;
+import io.nebis.spring.effects.Writes;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.aopalliance.intercept.MethodInvocation;
@@ -52,7 +53,7 @@ final class JoinedTransaction {
             }
         } catch (Throwable e) {
             failure = e;
-            classified = execution.failure(e);
+            classified = execution.decide(execution.failure(e), Writes.UNWATCHED);
             boolean noEffect = classified.certainty() == Certainty.NOT_EXECUTED || execution.isRetryable(e);
             if (noEffect && !attempt.isPrepared()) {
                 attempt.end(Ending.ROLLED_BACK, e, classified);

@@ -4,6 +4,7 @@ package io.nebis.spring.seata;
 import io.nebis.jni.Ending;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.core.Execution;
+import io.nebis.spring.effects.Writes;
 import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInvocation;
 import org.apache.seata.common.exception.FrameworkException;
@@ -59,7 +60,8 @@ final class OwnTransaction extends TransactionHookAdapter {
             throw failure;
         }
         Ending ending = ending(failure);
-        attempt.end(ending, failure, failure == null ? null : execution.failure(failure));
+        attempt.end(ending, failure,
+                failure == null ? null : execution.decide(execution.failure(failure), Writes.UNWATCHED));
         if (failure == null) {
             return returned;
         }
@@ -109,7 +111,7 @@ final class OwnTransaction extends TransactionHookAdapter {
         } catch (Throwable e) {
             thrown = e;
             if (!rollsBackOn.test(e)) {
-                attempt.prepare(attempt.execution().committedFailure(e));
+                attempt.prepare(attempt.execution().decide(attempt.execution().committedFailure(e), Writes.UNWATCHED));
             }
             throw e;
         }

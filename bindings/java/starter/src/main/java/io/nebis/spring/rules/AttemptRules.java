@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.rules;
+
+import io.nebis.jni.Certainty;
+import io.nebis.jni.Ending;
+import io.nebis.spring.effects.Writes;
+import io.nebis.spring.rules.Facts.Contract;
+import io.nebis.spring.rules.Facts.Declaration;
+import io.nebis.spring.rules.Facts.Exit;
+import io.nebis.spring.rules.Facts.TransactionEnd;
+
+/**
+ * Decides how an attempt ends, for every kind of method. Its components are the behaviours of the method's defaults.
+ *
+ * @param retriesStepsByStatus a response that asks its client to retry does not end a request with steps
+ * @param freesWithoutEffect every failure that provably left no effect frees the key
+ * @param limitsGeneralRules a general list or classifier frees no key by itself
+ */
+public record AttemptRules(boolean retriesStepsByStatus, boolean freesWithoutEffect, boolean limitsGeneralRules) {
+    /** Those of the newest defaults. */
+    public static final AttemptRules NEWEST = new AttemptRules(true, true, true);
+
+    private static final Verdict FINAL = Verdict.always(Certainty.DONE);
+    private static final Verdict FREE = Verdict.always(Certainty.NOT_EXECUTED);
+    private static final Verdict HELD = Verdict.always(Certainty.UNKNOWN);
+    /** In atomic mode, the writes are still open when the value is stored, and the record commits with them. */
+    private static final Verdict FINAL_IF_WRITTEN = Verdict.ifWritten(Certainty.DONE, Certainty.DONE, Certainty.DONE);
+    private static final Verdict HELD_IF_WRITTEN =
+            Verdict.ifWritten(Certainty.UNKNOWN, Certainty.UNKNOWN, Certainty.UNKNOWN);
+
+    /** Which fact has decided. */
+    public enum Reason { EARLIER_EFFECT, DECLARATION, DOUBTFUL_WRITE, TRANSACTION, EXIT }
+
+    /** With {@link Certainty#UNLISTED}, the engine decides, by a coordinator, the steps or its settings. */
+    public record Decision(Certainty certainty, Reason reason) { }
+
+    /** Returns what becomes of the record. */
+    public Decision decide(Facts facts, Writes writes) {
+        if (facts.earlierEffect()) {
+            return new Decision(Certainty.UNKNOWN, Reason.EARLIER_EFFECT);
+        }
+        Certainty declared = declared(facts, writes);
+        if (declared != null) {
+            return new Decision(declared, Reason.DECLARATION);
+        }
+        boolean transactionDecides = facts.transaction() == TransactionEnd.UNDECIDED
+                || facts.exit().isValue() && !facts.transaction().keepsValue();
+        Verdict verdict = transactionDecides ? ofTransaction(facts)
+                : facts.exit().isValue() ? ofValue(facts) : ofException(facts);
+        if (writes == Writes.POSSIBLE && !facts.keepsValue() && verdict.dependsOnWrites()) {
+            return new Decision(Certainty.UNKNOWN, Reason.DOUBTFUL_WRITE);
+        }
+        return new Decision(verdict.given(writes), transactionDecides ? Reason.TRANSACTION : Reason.EXIT);
+    }
+
+    /** Returns whether a write would change the decision. */
+    public boolean dependsOnWrites(Facts facts) {
+        Certainty without = decide(facts, Writes.NONE).certainty();
+        return without != decide(facts, Writes.COMMITTED).certainty()
+                || without != decide(facts, Writes.IN_DOUBT).certainty();
+    }
+
+    /** Returns whether a declaration is one that these rules follow. */
+    public boolean follows(Declaration declaration) {
+        return declaration != Declaration.NONE && !(limitsGeneralRules && declaration == Declaration.GENERAL_RETRY);
+    }
+
+    /**
+     * Returns whether a record waits for its caller's transaction. A success without a write does, because a rollback
+     * frees its key. A request with steps cannot, because the engine must accept its value before the caller gets it.
+     */
+    public static boolean waitsForCaller(boolean mayHaveOpenWrites, boolean succeedsWithoutWrites, boolean hasSteps) {
+        return !hasSteps && (mayHaveOpenWrites || succeedsWithoutWrites);
+    }
+
+    /** {@code isOwn} says that a declared method has begun the transaction itself. */
+    public static TransactionEnd transactionEnd(Ending ending, boolean isOwn, boolean succeedsWithoutWrites) {
+        if (ending == Ending.ROLLED_BACK) {
+            return isOwn ? TransactionEnd.OWN_ROLLBACK : TransactionEnd.ROLLED_BACK;
+        }
+        boolean stands = ending == Ending.COMMITTED || succeedsWithoutWrites;
+        return stands ? TransactionEnd.COMMITTED : TransactionEnd.UNDECIDED;
+    }
+
+    /** Returns null if no declaration decides. */
+    private Certainty declared(Facts facts, Writes writes) {
+        if (facts.declaration() == Declaration.MARKED_NOT_EXECUTED) {
+            return Certainty.NOT_EXECUTED;
+        }
+        // A declaration is about the exception, and cannot say whether a commit went through.
+        boolean mayHaveCommitted = facts.transaction() == TransactionEnd.UNDECIDED
+                && !(freesWithoutEffect && writes == Writes.NONE && changesOnlyRows(facts));
+        if (!follows(facts.declaration()) || facts.exit().isValue() || mayHaveCommitted) {
+            return null;
+        }
+        return facts.exit() == Exit.COMMITTED_EXCEPTION ? Certainty.DONE : switch (facts.declaration()) {
+            case RETRY, GENERAL_RETRY, MARKED_NOT_EXECUTED -> Certainty.NOT_EXECUTED;
+            case REFUSAL -> Certainty.REJECTED;
+            case UNKNOWN -> Certainty.UNKNOWN;
+            case DONE -> Certainty.DONE;
+            case LEFT_TO_ENGINE, NONE -> Certainty.UNLISTED;
+        };
+    }
+
+    /** If another transaction has committed, only a part of the work remains, and a value would hide that. */
+    private Verdict ofTransaction(Facts facts) {
+        boolean isUndecided = facts.transaction() == TransactionEnd.UNDECIDED;
+        return switch (facts.contract()) {
+            case DATABASE, DATABASE_STEP -> HELD_IF_WRITTEN;
+            case BEFORE_EFFECT -> isUndecided && !freesWithoutEffect ? HELD : HELD_IF_WRITTEN;
+            case EXTERNAL, STEPS, STEPS_WITHOUT_EFFECT -> HELD;
+            case UNDECLARED -> isUndecided ? HELD : Verdict.ifWritten(
+                    facts.transaction() == TransactionEnd.ATOMIC_ROLLBACK ? Certainty.NOT_EXECUTED : Certainty.UNLISTED,
+                    Certainty.UNKNOWN, Certainty.UNKNOWN);
+        };
+    }
+
+    private Verdict ofValue(Facts facts) {
+        Exit exit = facts.exit();
+        boolean rolledBack = facts.transaction() == TransactionEnd.OWN_ROLLBACK;
+        boolean hasErrorStatus = exit == Exit.ERROR_STATUS || exit == Exit.RETRY_STATUS;
+        boolean isFailure = hasErrorStatus || freesWithoutEffect && exit == Exit.FAILURE_VALUE;
+        boolean asksForRetry = retriesStepsByStatus && exit == Exit.RETRY_STATUS;
+        if (exit == Exit.FALLBACK && changesOnlyRows(facts)) {
+            return Verdict.ifWritten(Certainty.UNKNOWN, Certainty.DONE, Certainty.UNKNOWN);
+        }
+        return switch (facts.contract()) {
+            case DATABASE -> exit == Exit.SUCCESS && !rolledBack ? FINAL : FINAL_IF_WRITTEN;
+            case BEFORE_EFFECT -> isFailure || rolledBack ? FINAL_IF_WRITTEN : FINAL;
+            case DATABASE_STEP, EXTERNAL -> FINAL;
+            case STEPS -> asksForRetry ? FREE : FINAL;
+            case STEPS_WITHOUT_EFFECT -> asksForRetry || freesWithoutEffect && isFailure ? FREE : FINAL;
+            case UNDECLARED -> facts.guess();
+        };
+    }
+
+    /** The writes of a global transaction count as unwatched, so its coordinator decides. */
+    private Verdict ofException(Facts facts) {
+        boolean commits = facts.exit() == Exit.COMMITTED_EXCEPTION;
+        return switch (facts.contract()) {
+            case DATABASE, DATABASE_STEP -> commits ? FINAL_IF_WRITTEN
+                    : Verdict.ifWritten(Certainty.UNLISTED, Certainty.REJECTED, Certainty.UNKNOWN);
+            case BEFORE_EFFECT -> commits && !freesWithoutEffect ? HELD : HELD_IF_WRITTEN;
+            case EXTERNAL -> HELD;
+            // The engine frees the key of a request whose steps had no effect, also after HELD.
+            case STEPS, STEPS_WITHOUT_EFFECT ->
+                    facts.exit() == Exit.EXCEPTION ? Verdict.always(Certainty.UNLISTED) : HELD;
+            case UNDECLARED -> facts.guess();
+        };
+    }
+
+    private static boolean changesOnlyRows(Facts facts) {
+        return facts.contract() == Contract.DATABASE || facts.contract() == Contract.DATABASE_STEP
+                || facts.contract() == Contract.BEFORE_EFFECT;
+    }
+}
