@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.jni;
 
+import java.util.Arrays;
+import java.util.List;
+
 /** A registered operation. It is thread-safe, and usable until its engine is closed. */
 public final class NativeOperation {
     private final NativeEngine engine;
@@ -22,6 +25,11 @@ public final class NativeOperation {
     public String setting(String key) {
         byte[] packed = new Packer(64).name(key).array();
         return Unpacker.text(engine.use(unused -> Native.setting(handle, packed)));
+    }
+
+    /** Returns the items of a setting that is a list. */
+    public List<String> list(String key) {
+        return Arrays.stream(setting(key).split(",")).map(String::strip).filter(item -> !item.isEmpty()).toList();
     }
 
     /** Registers a consumer of one topic or queue, with the flags of {@link NativeConsumer}. */

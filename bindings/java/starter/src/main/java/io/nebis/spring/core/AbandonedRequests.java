@@ -10,6 +10,9 @@ import io.nebis.spring.StepState;
 import io.nebis.spring.caller.Caller;
 import io.nebis.spring.caller.RecordedCaller;
 import io.nebis.spring.key.SavedArguments;
+import io.nebis.spring.method.ExceptionCodec;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.web.UnfinishedRequest;
 import java.io.IOException;
 import java.time.Duration;
@@ -111,7 +114,7 @@ final class AbandonedRequests extends NativeAbandonedCallback {
         if (!stored.tenant().isEmpty() && !setsUpCaller(callback)) {
             return "it has a tenant; override runAsCaller() to set that up";
         }
-        if (!StartupChecks.isStorable(ValueCodec.storedClass(method.method(), method.targetClass()))) {
+        if (!ReturnTypes.isStorable(ValueCodec.storedClass(method.method(), method.targetClass()))) {
             return "the method's value can be stored only during an HTTP request";
         }
         return methods.proxyOf(method).isEmpty() ? "the method's class does not have exactly one bean" : null;

@@ -13,6 +13,11 @@ import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.RepeatSubmitException;
 import io.nebis.spring.listener.ListenerResults;
 import io.nebis.spring.listener.SkippedListener;
+import io.nebis.spring.method.ExceptionCodec;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.method.ValueCodec;
+import io.nebis.spring.steps.StepReplay;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.InboundRequest;
 import io.nebis.spring.web.UnfinishedRequest;
@@ -110,7 +115,7 @@ final class Answers {
         try {
             return isHttp(stored) ? values.decodeRendered(stored) : values.decode(stored);
         } catch (IOException | RuntimeException notOfThatType) {
-            return DuplicateValues.empty(values.valueClass());
+            return ReturnTypes.empty(values.valueClass());
         }
     }
 
@@ -146,7 +151,8 @@ final class Answers {
         if (invocation.stepCall() != null) {
             invocation.stepCall().answered(answer);
             if (replayed) {
-                return new StepReplay(method, invocation.stepCall(), answer).deliver();
+                replays.add(answer.notStored() ? 0 : 1);
+                return new StepReplay(method, values, method.exceptions(), invocation.stepCall(), answer).deliver();
             }
         }
         if (replayed && !answer.notStored()) {
@@ -200,7 +206,7 @@ final class Answers {
                 throw Problems.doneNotStored(null); // Java code calls the controller, and cannot use a response
             }
             invocation.exchange().respondWith(stored.with(REPLAYED));
-            return DuplicateValues.empty(values.valueClass());
+            return ReturnTypes.empty(values.valueClass());
         }
         if (kind == MethodKind.CONTROLLER) {
             REPLAYED.forEach(header -> invocation.request().setHeader(header.name(), header.value()));

@@ -15,6 +15,9 @@ import io.nebis.spring.core.FailureClassifier.Choice;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.WriteWatch;
 import io.nebis.spring.effects.Writes;
+import io.nebis.spring.method.ExceptionCodec;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.AttemptRules.Decision;
 import io.nebis.spring.rules.AttemptRules.Reason;
@@ -25,6 +28,9 @@ import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import io.nebis.spring.rules.Guesses;
 import io.nebis.spring.rules.Verdict;
+import io.nebis.spring.steps.CalledSteps;
+import io.nebis.spring.steps.CarriedValue;
+import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;
 import io.nebis.spring.web.UnfinishedRequest;
@@ -148,7 +154,8 @@ final class AttemptResults {
     Result success(Object value) {
         Result result = method.stored().success(value);
         if (stepCall != null) {
-            return method.requests().stepArguments().withChanges(result, stepCall.changes());
+            return method.requests().stepArguments().withChanges(result, stepCall.changes(),
+                    method.stored().maxResponseBytes());
         }
         return result.notStored() ? result : Result.done(stamp(result.response()));
     }
@@ -325,7 +332,7 @@ final class AttemptResults {
             return true;
         }
         return failure == nestedFailure || failure instanceof IdempotentException own && own.getHttpResponse() != null
-                && (method.effects().isDeclared() || ProtectedMethod.returnsMono(method.method()));
+                && (method.effects().isDeclared() || ReturnTypes.returnsMono(method.method()));
     }
 
     /** The engine removes credentials, unless {@code http.replay-headers} names them. */

@@ -2,6 +2,7 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.caller.ReactiveCaller;
+import io.nebis.spring.checks.StartupChecks;
 import java.lang.reflect.Method;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInterceptor;

@@ -9,6 +9,7 @@ import io.nebis.jni.Result;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentOutcomeResolver;
 import io.nebis.spring.IdempotentOutcomeResolver.Finding;
+import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.web.HttpValues;
 import java.time.Duration;
 import java.util.Arrays;

@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.spring.boot.NebisStartupException;
+import io.nebis.spring.checks.StartupChecks;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;

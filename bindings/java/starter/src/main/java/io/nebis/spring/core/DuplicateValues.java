@@ -5,16 +5,14 @@ import io.nebis.jni.Response;
 import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.IdempotentResponseProducer;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.web.HttpValues;
-import java.lang.reflect.Array;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.springframework.core.CollectionFactory;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
@@ -66,28 +64,13 @@ final class DuplicateValues {
             Optional.ofNullable(problem.header("Retry-After"))
                     .ifPresent(seconds -> invocation.request().setHeader("Retry-After", seconds));
         }
-        return empty(type);
+        return ReturnTypes.empty(type);
     }
 
     /** Spring MVC applies {@code @ResponseStatus} after the method has returned, whatever status was set before. */
     private static boolean hasFixedStatus(Method method) {
         return Stream.of(method, method.getDeclaringClass()).anyMatch(element -> MergedAnnotations
                 .from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(RESPONSE_STATUS));
-    }
-
-    static Object empty(Class<?> type) {
-        if (type == Optional.class) {
-            return Optional.empty();
-        }
-        if (type.isInterface() && type.getName().startsWith("java.util.")) {
-            if (Map.class.isAssignableFrom(type)) {
-                return CollectionFactory.createMap(type, 0);
-            }
-            if (Collection.class.isAssignableFrom(type)) {
-                return CollectionFactory.createCollection(type, 0);
-            }
-        }
-        return type.isPrimitive() && type != void.class ? Array.get(Array.newInstance(type, 1), 0) : null;
     }
 
     /** Finds a method such as {@code R.failed(String)}. */

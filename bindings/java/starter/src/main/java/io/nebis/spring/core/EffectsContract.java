@@ -7,6 +7,8 @@ import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.DoubtResolver;
 import io.nebis.spring.effects.R2dbcWatcher;
 import io.nebis.spring.guess.GuessedRules;
+import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.method.ReturnTypes;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Guesses;
 import io.nebis.spring.support.SuspendFunctions;
@@ -80,13 +82,13 @@ record EffectsContract(AttemptRules rules, Guesses guesses, boolean watchesWrite
 
     private static boolean seesAllWrites(IdempotentMethod method, Collaborators shared) {
         R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
-        return ProtectedMethod.returnsMono(method.method()) ? r2dbc.isComplete()
+        return ReturnTypes.returnsMono(method.method()) ? r2dbc.isComplete()
                 : !method.returnsFuture() && !r2dbc.hasFactories() && shared.dataSources().isComplete();
     }
 
     private static String obstacle(IdempotentMethod method, Collaborators shared) {
         R2dbcWatcher r2dbc = shared.beans().getBean(R2dbcWatcher.class);
-        if (ProtectedMethod.returnsMono(method.method())) {
+        if (ReturnTypes.returnsMono(method.method())) {
             String obstacle = r2dbc.obstacle();
             return obstacle == null || !SuspendFunctions.isSuspend(method.method()) ? obstacle
                     : "a suspend function runs as a Mono, and " + obstacle + " (for JDBC or JPA, move @Idempotent to "

@@ -5,6 +5,7 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.Result;
 import io.nebis.spring.effects.Effects;
 import io.nebis.spring.effects.Writes;
+import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.rules.Facts.TransactionEnd;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -166,7 +166,7 @@ final class FailureClassifier {
     static Set<String> names(NativeOperation operation, String... keys) {
         List<String> names = new ArrayList<>();
         for (String key : keys) {
-            for (String name : ProtectedMethod.list(operation, key)) {
+            for (String name : operation.list(key)) {
                 names.add(name.replace("::", "."));
             }
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.checks.ExpressionFit;
 import io.nebis.spring.web.HttpValues;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;

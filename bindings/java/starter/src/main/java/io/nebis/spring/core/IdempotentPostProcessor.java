@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.checks.StartupChecks;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.List;

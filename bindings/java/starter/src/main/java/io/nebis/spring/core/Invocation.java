@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentInvocation;
+import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
@@ -37,7 +38,8 @@ final class Invocation implements IdempotentInvocation {
 
     static Invocation ofStep(ProtectedMethod step, MethodInvocation target, StepCaller caller) {
         Invocation invocation = new Invocation(step, target, CurrentRequest.get(), null, true);
-        invocation.stepCall = new StepCall(step, caller, invocation.arguments());
+        invocation.stepCall = new StepCall(step, step.step().orElseThrow(), caller,
+                step.requests().stepArguments().watch(invocation.arguments()));
         return invocation;
     }
 

@@ -5,6 +5,7 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.Request;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.SkippedListener;
+import io.nebis.spring.method.ReturnTypes;
 
 /** The call of a protected method for a container's message. */
 final class ListenerCall implements Delivery.Call {
@@ -46,6 +47,6 @@ final class ListenerCall implements Delivery.Call {
     public Object skip() {
         SkippedListener.acknowledge(invocation.arguments());
         Class<?> type = method.method().getReturnType();
-        return method.asReturned(type.isPrimitive() ? DuplicateValues.empty(type) : null);
+        return method.asReturned(type.isPrimitive() ? ReturnTypes.empty(type) : null);
     }
 }

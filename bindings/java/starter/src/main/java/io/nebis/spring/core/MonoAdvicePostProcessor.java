@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.method.ReturnTypes;
 import java.lang.reflect.Method;
 import java.util.Arrays;
 import org.springframework.aop.Advisor;
@@ -16,7 +17,7 @@ final class MonoAdvicePostProcessor implements SmartInstantiationAwareBeanPostPr
     private final Advisor inner = new StaticMethodMatcherPointcutAdvisor(new AuthorizedMonoAdvice()) {
         @Override
         public boolean matches(Method method, Class<?> type) {
-            return ProtectedMethod.returnsMono(AopUtils.getMostSpecificMethod(method, type))
+            return ReturnTypes.returnsMono(AopUtils.getMostSpecificMethod(method, type))
                     && OuterAdvisor.POINTCUT.getMethodMatcher().matches(method, type) && methods.isEnabled();
         }
     };

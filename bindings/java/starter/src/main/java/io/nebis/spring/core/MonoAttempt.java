@@ -18,6 +18,8 @@ import io.nebis.spring.effects.Writes;
 import io.nebis.spring.reactive.ReactiveTransactions;
 import io.nebis.spring.rules.AttemptRules;
 import io.nebis.spring.rules.Facts.TransactionEnd;
+import io.nebis.spring.steps.CalledSteps;
+import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.support.CallingAttempt;
 import io.nebis.spring.support.ReactiveAttempt;
 import io.nebis.spring.web.ControllerExchange;

@@ -2,6 +2,8 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.steps.ParallelSteps;
+import io.nebis.spring.steps.StepCall;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.aopalliance.intercept.MethodInvocation;
 import reactor.core.publisher.Mono;

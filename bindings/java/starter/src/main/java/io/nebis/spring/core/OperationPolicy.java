@@ -4,6 +4,7 @@ package io.nebis.spring.core;
 import io.nebis.jni.Behaviour;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.effects.DeclaredEffects;
+import io.nebis.spring.steps.Step;
 import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.support.CallingAttempt;
 import java.util.concurrent.atomic.AtomicReference;

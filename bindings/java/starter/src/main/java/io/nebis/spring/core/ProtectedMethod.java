@@ -15,12 +15,20 @@ import io.nebis.spring.IdempotentException;
 import io.nebis.spring.IdempotentExceptionClassifier;
 import io.nebis.spring.IdempotentResponseProducer;
 import io.nebis.spring.StepFault;
+import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.checks.StepChecks;
+import io.nebis.spring.checks.SuspendChecks;
 import io.nebis.spring.effects.ConnectionProbe;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.listener.Delivery;
 import io.nebis.spring.listener.ListenerMethod;
 import io.nebis.spring.listener.Subscriptions;
-import io.nebis.spring.support.SuspendFunctions;
+import io.nebis.spring.method.ExceptionCodec;
+import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.method.ValueCodec;
+import io.nebis.spring.steps.Step;
 import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.CurrentRequest;
@@ -32,10 +40,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.annotation.MergedAnnotations;
 
 /** One {@code @Idempotent} method with its registered operation. All that does not depend on a call is decided here. */
 final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, ProtectedHandler {
@@ -71,8 +77,9 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
     private final CrashHooks crashHooks;
     private volatile AdviceChain advice;
 
-    ProtectedMethod(Method method, Class<?> targetClass, Collaborators shared, Step step) {
-        this.step = step;
+    /** {@code request} is null unless the method is one of its steps. */
+    ProtectedMethod(Method method, Class<?> targetClass, Collaborators shared, ProtectedMethod request) {
+        step = request == null ? null : new Step(method);
         this.method = method;
         this.targetClass = targetClass;
         crashHooks = ConnectionProbe.find(shared.beans(), CrashHooks.class);
@@ -80,8 +87,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         StartupChecks.checkInterceptable(method, targetClass);
         kind = MethodKind.of(method, targetClass);
         policy = new OperationPolicy(annotation, method, targetClass, shared.settings(),
-                shared.beans()::resolveEmbeddedValue, step == null ? null : step.parent().policy);
-        StepChecks.check(this, shared.beans());
+                shared.beans()::resolveEmbeddedValue, request == null ? null : request.policy);
+        StepChecks.check(this, request, shared.beans());
         EffectsContract.check(this, shared);
         successRule = new SuccessRule(this, policy, shared.beans());
         strategies = shared.strategies().toArray(TransactionStrategy[]::new);
@@ -128,12 +135,6 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         abandoned().ifPresent(operation::onAbandoned);
     }
 
-    /** Returns the items of a setting. */
-    static List<String> list(NativeOperation operation, String key) {
-        return Arrays.stream(operation.setting(key).split(",")).map(String::strip).filter(item -> !item.isEmpty())
-                .toList();
-    }
-
     @Override
     public Object invoke(MethodInvocation target) throws Throwable {
         InboundRequest request = CurrentRequest.get();
@@ -144,7 +145,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         if (invocation.exchange() != null) {
             invocation.exchange().called();
         }
-        if (!returnsMono(method)) {
+        if (!ReturnTypes.returnsMono(method)) {
             Delivery delivery = delivery();
             return delivery == null ? run(invocation, null)
                     : delivery.handle(listener, new ListenerCall(this, invocation));
@@ -161,12 +162,6 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     private Delivery delivery() {
         return listener == null || RunningAttempt.isActive() ? null : Delivery.to(listener);
-    }
-
-    /** Advice sees the result of a suspend function as a Mono too. */
-    static boolean returnsMono(Method method) {
-        return "reactor.core.publisher.Mono".equals(method.getReturnType().getName())
-                || SuspendFunctions.isSuspend(method);
     }
 
     /** Starts to claim the key. */
@@ -206,7 +201,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         return returnsFuture() ? CompletableFuture.completedFuture(value) : value;
     }
 
-    MethodKind kind() {
+    @Override
+    public MethodKind kind() {
         return kind;
     }
 
@@ -286,7 +282,8 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
         return successRule;
     }
 
-    boolean needsEffects() {
+    @Override
+    public boolean needsEffects() {
         return policy.needsEffects();
     }
 
@@ -357,7 +354,7 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
 
     @Override
     public boolean returnsFuture() {
-        return ValueCodec.returnsFuture(method) || returnsMono(method);
+        return ValueCodec.returnsFuture(method) || ReturnTypes.returnsMono(method);
     }
 
     @Override
@@ -434,10 +431,5 @@ final class ProtectedMethod implements AdvisedMethod, IdempotentMethod, Protecte
                             () -> asReturned(answers.preview(call, invocation))) : AdviceChain.PASSED;
             return checked == AdviceChain.PASSED ? asReturned(answers.deliver(call, invocation, null)) : checked;
         }
-    }
-
-    boolean hasAnnotation(String type) {
-        return Stream.of(method, targetClass).anyMatch(element ->
-                MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(type));
     }
 }

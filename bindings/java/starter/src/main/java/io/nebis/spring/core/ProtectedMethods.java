@@ -5,7 +5,9 @@ import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeEngine;
 import io.nebis.jni.NativeException;
 import io.nebis.spring.IdempotentStep;
+import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.effects.ConnectionProbe;
+import io.nebis.spring.steps.Step;
 import io.nebis.spring.web.ProtectedHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -80,7 +82,7 @@ final class ProtectedMethods {
             IdempotentStep step = Step.annotationOf(method);
             methods.putIfAbsent(key, step == null ? create(method, targetClass, null)
                     : new StepMethod(method, beans.resolveEmbeddedValue(step.value()),
-                            request -> create(method, targetClass, new Step(request, method))));
+                            request -> create(method, targetClass, request)));
         }
         return methods.get(key);
     }
@@ -122,12 +124,12 @@ final class ProtectedMethods {
         started = true;
     }
 
-    private ProtectedMethod create(Method method, Class<?> targetClass, Step step) {
+    private ProtectedMethod create(Method method, Class<?> targetClass, ProtectedMethod request) {
         if (shared == null) {
             shared = Collaborators.find(beans);
         }
         try {
-            ProtectedMethod created = new ProtectedMethod(method, targetClass, shared, step);
+            ProtectedMethod created = new ProtectedMethod(method, targetClass, shared, request);
             checkSharing(created, byName.putIfAbsent(created.name(), created));
             if (started) {
                 Declarations.check(List.of(created));

@@ -8,6 +8,7 @@ import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Response;
 import io.nebis.jni.Status;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.web.InboundRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -19,6 +19,11 @@ import io.nebis.spring.key.KeyParts;
 import io.nebis.spring.key.KeySource;
 import io.nebis.spring.key.ParameterKey;
 import io.nebis.spring.key.Parameters;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.method.ValueCodec;
+import io.nebis.spring.steps.Step;
+import io.nebis.spring.steps.StepArguments;
 import io.nebis.spring.web.BodyUse;
 import io.nebis.spring.web.CurrentRequest;
 import java.io.IOException;
@@ -87,7 +92,7 @@ final class RequestBuilder {
         this.shared = shared;
         this.kind = kind;
         this.policy = policy;
-        returnsMono = ProtectedMethod.returnsMono(method.method());
+        returnsMono = ReturnTypes.returnsMono(method.method());
         returnsNothing = method.method().getReturnType() == void.class
                 || returnsMono && ValueCodec.storedClass(method.method(), method.targetClass()) == Void.class;
         webFlux = shared.beans().containsBean(IdempotentConfiguration.WEBFLUX_FILTER);
@@ -176,7 +181,7 @@ final class RequestBuilder {
         operation = registered;
         unenforced.forEach(operation::reportUnenforced);
         List<String> noise = new ArrayList<>(List.of("clientRequestTime"));
-        for (String pointer : ProtectedMethod.list(operation, "noise")) {
+        for (String pointer : operation.list("noise")) {
             String[] levels = pointer.split("/");
             if (levels.length == 3) {
                 noise.add(levels[2]);
@@ -188,8 +193,8 @@ final class RequestBuilder {
         }
 
         Set<String> names = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-        names.addAll(ProtectedMethod.list(operation, "key-from-header"));
-        ProtectedMethod.list(operation, "key-from-token").stream().limit(1).forEach(names::add);
+        names.addAll(operation.list("key-from-header"));
+        operation.list("key-from-token").stream().limit(1).forEach(names::add);
         boolean keyInHeader = !names.isEmpty();
         if (keyInHeader && kind == MethodKind.LISTENER && !headers.readsMessages()) {
             throw new IllegalArgumentException("the key is in the header " + names + ", but no parameter has the "
@@ -225,8 +230,8 @@ final class RequestBuilder {
                         + "keyGenerator or keyFromHeader");
             }
         }
-        names.addAll(ProtectedMethod.list(operation, "scope-header"));
-        names.addAll(ProtectedMethod.list(operation, "hash-headers"));
+        names.addAll(operation.list("scope-header"));
+        names.addAll(operation.list("hash-headers"));
         if (kind == MethodKind.CONTROLLER) {
             names.add("X-Request-Id"); // for problem documents
         }
@@ -300,7 +305,7 @@ final class RequestBuilder {
         Request request = new Request().arguments(NO_ARGUMENTS)
                 .stepOf(invocation.stepCall().caller().call(), itemOfLoop);
         try {
-            request.stepArguments(stepArguments.digest(invocation));
+            request.stepArguments(stepArguments.digest(invocation, invocation.stepCall()));
         } catch (EvaluationException e) {
             throw misconfigured(invocation, "an expression in `arguments` failed: " + e.getMessage(), e);
         }

@@ -6,6 +6,8 @@ import io.nebis.jni.NativeCall;
 import io.nebis.jni.Result;
 import io.nebis.spring.IdempotentContext;
 import io.nebis.spring.caller.RecordedCaller;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.steps.CalledSteps;
 import io.nebis.spring.support.SuspendFunctions;
 import io.nebis.spring.web.InboundRequest;
 import java.util.Arrays;
@@ -35,7 +37,7 @@ final class ResumedAttempt extends BackgroundAttempt {
 
     ResumedAttempt(ProtectedMethod method, NativeCall call, Advised proxy, Object[] arguments) {
         super(method, call);
-        returnsMono = ProtectedMethod.returnsMono(method.method());
+        returnsMono = ReturnTypes.returnsMono(method.method());
         ProxyFactory inner = new ProxyFactory();
         inner.addAdvisor(ExposeInvocationInterceptor.ADVISOR);
         Arrays.stream(proxy.getAdvisors()).dropWhile(advisor -> !(advisor instanceof OuterAdvisor)).skip(1)

@@ -1,16 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
-import io.nebis.jni.NativeCall;
+import io.nebis.spring.steps.StepRequest;
 
-/** A running attempt, as the steps that its method calls see it. */
-interface StepCaller {
+/** A running attempt whose method may call steps. */
+interface StepCaller extends StepRequest {
     ProtectedMethod protectedMethod();
-
-    NativeCall call();
-
-    CalledSteps calledSteps();
-
-    /** Is called before each step is claimed. */
-    default void beforeStep() { }
 }

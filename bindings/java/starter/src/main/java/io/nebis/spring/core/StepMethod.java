@@ -2,6 +2,9 @@
 package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentException;
+import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.steps.StepCall;
 import io.nebis.spring.support.CurrentAttempt;
 import java.lang.reflect.Method;
 import java.util.Collection;
@@ -46,7 +49,7 @@ final class StepMethod implements AdvisedMethod {
 
     @Override
     public Object invoke(MethodInvocation target) throws Throwable {
-        if (ProtectedMethod.returnsMono(method)) {
+        if (ReturnTypes.returnsMono(method)) {
             return MonoStep.of(this, target, CurrentAttempt.get());
         }
         Invocation invocation = begin(target, CurrentAttempt.get());

@@ -5,7 +5,11 @@ import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
+import io.nebis.spring.checks.StartupChecks;
 import io.nebis.spring.json.ValueJson;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.web.HttpValues;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -72,7 +76,7 @@ final class StoredValues {
             return Result.doneNotStored();
         }
         Object body = storesResponses ? HttpValues.bodyOf(value) : null;
-        if (body != null && !StartupChecks.isStorable(body.getClass())) {
+        if (body != null && !ReturnTypes.isStorable(body.getClass())) {
             return Result.doneNotStored();
         }
         try {

@@ -3,10 +3,13 @@ package io.nebis.spring.core;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.jni.Response;
+import io.nebis.spring.checks.ExpressionFit;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.key.ExpressionContext;
 import io.nebis.spring.key.Parameters;
 import io.nebis.spring.listener.ListenerResults;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.rules.Facts.Exit;
 import io.nebis.spring.web.ControllerExchange;
 import io.nebis.spring.web.HttpValues;

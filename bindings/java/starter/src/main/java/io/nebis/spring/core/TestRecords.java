@@ -3,6 +3,7 @@ package io.nebis.spring.core;
 
 import io.nebis.spring.IdempotentRecords;
 import io.nebis.spring.StepFault;
+import io.nebis.spring.steps.Step;
 import java.util.List;
 
 /** The {@link IdempotentRecords} of an application's tests. */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.core;
 
+import io.nebis.spring.method.IdempotentMethod;
+
 /** A bean that ties records to one kind of transaction. Strategies are asked in their {@code @Order}. */
 public interface TransactionStrategy {
     /**

@@ -8,6 +8,7 @@ import io.nebis.spring.AbandonedAction;
 import io.nebis.spring.AbandonedCallback;
 import io.nebis.spring.AbandonedRequest;
 import io.nebis.spring.RejectedException;
+import io.nebis.spring.steps.CalledSteps;
 import java.lang.reflect.UndeclaredThrowableException;
 
 /** An abandoned request while its callback runs. The steps that the callback calls undo it. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.jdbc;
 
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.method.IdempotentMethod;
 import io.nebis.spring.support.Wrappers;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;

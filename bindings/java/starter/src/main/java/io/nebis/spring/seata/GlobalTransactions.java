@@ -2,7 +2,7 @@
 package io.nebis.spring.seata;
 
 import io.nebis.spring.NotExecutedException;
-import io.nebis.spring.core.IdempotentMethod;
+import io.nebis.spring.method.IdempotentMethod;
 import java.lang.reflect.AnnotatedElement;
 import java.util.List;
 import org.springframework.core.annotation.MergedAnnotation;

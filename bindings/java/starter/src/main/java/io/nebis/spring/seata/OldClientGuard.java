@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.nebis.spring.seata;
 
-import io.nebis.spring.core.IdempotentMethod;
 import io.nebis.spring.core.TransactionPlan;
 import io.nebis.spring.core.TransactionStrategy;
+import io.nebis.spring.method.IdempotentMethod;
 import java.lang.reflect.Method;
 import java.util.List;
 import org.springframework.context.ApplicationContext;

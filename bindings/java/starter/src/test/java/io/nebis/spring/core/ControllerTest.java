@@ -12,6 +12,7 @@ import io.nebis.spring.IdempotentTokenService;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.RejectedException;
 import io.nebis.spring.RepeatSubmitException;
+import io.nebis.spring.method.MethodKind;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpSession;
 import jakarta.validation.constraints.NotNull;

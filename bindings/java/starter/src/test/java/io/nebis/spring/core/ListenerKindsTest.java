@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.rabbitmq.client.Channel;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.listener.ListenerResults;
+import io.nebis.spring.method.MethodKind;
 import jakarta.jms.JMSException;
 import java.lang.reflect.Method;
 import java.util.Arrays;

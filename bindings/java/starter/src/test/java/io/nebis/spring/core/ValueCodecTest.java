@@ -19,6 +19,8 @@ import com.zaxxer.hikari.HikariConfig;
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
 import io.nebis.spring.json.ValueJson;
+import io.nebis.spring.method.ExceptionCodec;
+import io.nebis.spring.method.ValueCodec;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.math.BigDecimal;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import java.util.HashSet;
 import java.util.List;
@@ -11,20 +11,20 @@ import java.util.TreeMap;
  * Holds back the error of an independent Mono step until those that run beside it have ended. Otherwise {@code zip}
  * and {@code flatMap} would cancel them, and so interrupt every attempt. It is thread-safe.
  */
-final class ParallelSteps {
+public final class ParallelSteps {
     private final Set<Integer> running = new HashSet<>();
     /** Errors are released in the order of the calls, so that each attempt sees the same one first. */
     private final SortedMap<Integer, Runnable> held = new TreeMap<>();
     private int calls;
 
     /** Returns the number of a new call. */
-    synchronized int enter() {
+    public synchronized int enter() {
         running.add(++calls);
         return calls;
     }
 
     /** Runs {@code deliver} once no other step is running. */
-    void hold(int call, Runnable deliver) {
+    public void hold(int call, Runnable deliver) {
         synchronized (this) {
             if (running.remove(call)) {
                 held.put(call, deliver);
@@ -34,11 +34,11 @@ final class ParallelSteps {
     }
 
     /** Returns false once the call's error is released, even if another one then reaches the subscriber first. */
-    synchronized boolean isPending(int call) {
+    public synchronized boolean isPending(int call) {
         return running.contains(call) || held.containsKey(call);
     }
 
-    void leave(int call) {
+    public void leave(int call) {
         synchronized (this) {
             running.remove(call);
             held.remove(call);

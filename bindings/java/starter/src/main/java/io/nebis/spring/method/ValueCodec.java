@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.method;
 
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
@@ -25,13 +25,13 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.StringUtils;
 
 /** Stores one method's values by their fields or, failing that, as the application's JSON, and restores them. */
-final class ValueCodec {
+public final class ValueCodec {
     /** The class of the value or of the entity's body, if the declared type does not determine it. */
     private static final String CLASS = "Nebis-Class";
     /** Whether the value is a ResponseEntity, if the declared type suggests otherwise. */
     private static final String ENTITY = "Nebis-Entity";
     /** Absent if the body is the application's JSON. */
-    static final Header BY_FIELDS = new Header("Nebis-Format", "fields");
+    public static final Header BY_FIELDS = new Header("Nebis-Format", "fields");
     private static final String OWN_HEADERS = "Nebis-";
     private static final long DEFAULT_MAX_RESPONSE_BYTES = 256 * 1024;
     /** The part of max-response-bytes that is left for the status and the headers. */
@@ -47,16 +47,16 @@ final class ValueCodec {
     private final boolean writesOldFormat;
     private final long maxFieldBytes;
 
-    ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson) {
+    public ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson) {
         this(method, targetClass, valueJson, false);
     }
 
-    ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson, boolean writesOldFormat) {
+    public ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson, boolean writesOldFormat) {
         this(method, targetClass, valueJson, writesOldFormat, DEFAULT_MAX_RESPONSE_BYTES);
     }
 
     /** The old format is the application's JSON, which release 0.2.0 reads. It may also fit where fields do not. */
-    ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson, boolean writesOldFormat,
+    public ValueCodec(Method method, Class<?> targetClass, ValueJson valueJson, boolean writesOldFormat,
                long maxResponseBytes) {
         this.writesOldFormat = writesOldFormat;
         maxFieldBytes = Math.max(maxResponseBytes / 2, maxResponseBytes - HEADER_BYTES);
@@ -71,26 +71,26 @@ final class ValueCodec {
         fields = valueJson.fields().codec(isVoid() ? Object.class : body, targetClass, loader);
     }
 
-    static boolean returnsFuture(Method method) {
+    public static boolean returnsFuture(Method method) {
         return method.getReturnType() == CompletableFuture.class || method.getReturnType() == CompletionStage.class;
     }
 
     /** Returns the class that is stored: the declared one without a future or an entity around it. */
-    static Class<?> storedClass(Method method, Class<?> targetClass) {
+    public static Class<?> storedClass(Method method, Class<?> targetClass) {
         Type value = valueType(method, targetClass);
         return raw(HttpValues.isEntity(raw(value)) ? content(value) : value);
     }
 
     /** Returns the declared class without a future around it. */
-    Class<?> valueClass() {
+    public Class<?> valueClass() {
         return valueClass;
     }
 
-    boolean isVoid() {
+    public boolean isVoid() {
         return valueClass == void.class || valueClass == Void.class;
     }
 
-    Response encode(Object value) throws IOException {
+    public Response encode(Object value) throws IOException {
         HttpValues.Entity entity = HttpValues.split(value);
         Object body = entity == null ? value : entity.body();
         List<Header> headers = entity == null ? new ArrayList<>(0) : entity.headers();
@@ -98,7 +98,7 @@ final class ValueCodec {
         if (declaresEntity != (entity != null)) {
             headers.add(new Header(ENTITY, Boolean.toString(entity != null)));
         }
-        if (body != null && bodyClass == Object.class && !StartupChecks.isStorable(body.getClass())) {
+        if (body != null && bodyClass == Object.class && !ReturnTypes.isStorable(body.getClass())) {
             throw new IOException("a " + body.getClass().getName() + " is not data");
         }
         return new Response(entity == null ? 200 : entity.status(), headers,
@@ -106,7 +106,7 @@ final class ValueCodec {
     }
 
     /** Returns whether a duplicate would get the same data. Throws if it could not read the stored value at all. */
-    boolean replaysEqually(Object value, Response stored) throws IOException {
+    public boolean replaysEqually(Object value, Response stored) throws IOException {
         HttpValues.Entity entity = HttpValues.split(value);
         Object body = entity == null ? value : entity.body();
         Object replayed = decodeBody(stored);
@@ -126,12 +126,12 @@ final class ValueCodec {
     }
 
     /** Returns whether a replay would have a sorted map or set without its comparator. */
-    boolean losesComparator(Object value, Response stored) {
+    public boolean losesComparator(Object value, Response stored) {
         Object body = HttpValues.bodyOf(value);
         return body != null && !FieldJson.wrote(stored.body()) && fields.hasComparator(body, maxFieldBytes);
     }
 
-    Object decode(Response stored) throws IOException {
+    public Object decode(Response stored) throws IOException {
         if (isVoid()) {
             return null;
         }
@@ -149,14 +149,14 @@ final class ValueCodec {
     }
 
     /** Reads a controller's rendered response as the method's value. Advice may have made that impossible. */
-    Object decodeRendered(Response sent) throws IOException {
+    public Object decodeRendered(Response sent) throws IOException {
         if (isVoid()) {
             return null;
         }
         Object body = bodyClass == String.class ? sent.text()
                 : sent.body().length == 0 ? null : json.read(sent.body(), null);
         return declaresEntity ? HttpValues.join(sent.status(), List.of(), body)
-                : body == null ? DuplicateValues.empty(valueClass) : body;
+                : body == null ? ReturnTypes.empty(valueClass) : body;
     }
 
     private byte[] encodeBody(Object body, List<Header> headers) throws IOException {
@@ -204,7 +204,7 @@ final class ValueCodec {
     }
 
     /** Returns the declared type without a future around it. */
-    static Type valueType(Method method, Class<?> targetClass) {
+    public static Type valueType(Method method, Class<?> targetClass) {
         if (SuspendFunctions.isSuspend(method)) {
             return GenericTypeResolver.resolveType(SuspendFunctions.resultType(method), targetClass);
         }

@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import io.nebis.spring.IdempotentStep;
 import io.nebis.spring.OutcomeUnknownException;
 import io.nebis.spring.StepFault;
+import io.nebis.spring.checks.StartupChecks;
+import io.nebis.spring.method.IdempotentMethod;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 
 /** What makes a protected method a step of one request. */
-final class Step {
-    private final ProtectedMethod parent;
+public final class Step {
     private final IdempotentStep annotation;
     private final AtomicReference<StepFault> nextFault = new AtomicReference<>();
 
@@ -24,8 +25,7 @@ final class Step {
         }
     }
 
-    Step(ProtectedMethod parent, Method method) {
-        this.parent = parent;
+    public Step(Method method) {
         annotation = annotationOf(method);
         if (!List.of("", "ordered", "independent", "optional", "lookup").contains(annotation.kind())) {
             throw StartupChecks.refusal(method, "its kind is '" + annotation.kind() + "'; write ordered, independent, "
@@ -34,23 +34,19 @@ final class Step {
     }
 
     /** Returns null if the method is not a step. */
-    static IdempotentStep annotationOf(Method method) {
+    public static IdempotentStep annotationOf(Method method) {
         return AnnotatedElementUtils.findMergedAnnotation(method, IdempotentStep.class);
     }
 
-    ProtectedMethod parent() {
-        return parent;
-    }
-
-    String itemExpression() {
+    public String itemExpression() {
         return annotation.item();
     }
 
-    String kind() {
+    public String kind() {
         return annotation.kind();
     }
 
-    boolean isLookup() {
+    public boolean isLookup() {
         return "lookup".equals(kind());
     }
 
@@ -58,16 +54,16 @@ final class Step {
         return "optional".equals(kind());
     }
 
-    boolean isIndependent() {
+    public boolean isIndependent() {
         return "independent".equals(kind());
     }
 
-    void failNext(StepFault fault) {
+    public void failNext(StepFault fault) {
         nextFault.set(fault);
     }
 
     /** Throws if a test has asked for this fault. */
-    void reach(StepFault point, ProtectedMethod method) {
+    public void reach(StepFault point, IdempotentMethod method) {
         if (nextFault.get() != point || !nextFault.compareAndSet(point, null)) {
             return;
         }

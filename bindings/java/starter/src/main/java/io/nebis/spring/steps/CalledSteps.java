@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import io.nebis.spring.support.Causes;
 import java.util.Arrays;
@@ -10,7 +10,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /** What one attempt of a request has received from its steps. It is thread-safe. */
-final class CalledSteps {
+public final class CalledSteps {
     private record Failure(int stepId, boolean refusal) { }
 
     private final Map<Throwable, Failure> failures = Collections.synchronizedMap(new IdentityHashMap<>(2));
@@ -18,20 +18,20 @@ final class CalledSteps {
     private volatile boolean replayed;
 
     /** A {@code refusal} ends the request too, unless that catches it. */
-    void failed(Throwable failure, int stepId, boolean refusal) {
+    public void failed(Throwable failure, int stepId, boolean refusal) {
         failures.put(failure, new Failure(stepId, refusal));
     }
 
-    boolean threw(Throwable failure) {
+    public boolean threw(Throwable failure) {
         return failures.containsKey(failure);
     }
 
-    boolean isRefusal(Throwable failure) {
+    public boolean isRefusal(Throwable failure) {
         return threw(failure) && failures.get(failure).refusal();
     }
 
     /** Returns the id of the step whose exception this is or wraps, or 0. */
-    int failedStep(Throwable failure) {
+    public int failedStep(Throwable failure) {
         Stream<Throwable> parts = Causes.of(failure).flatMap(cause -> isComposite(cause)
                 ? Arrays.stream(cause.getSuppressed()).flatMap(Causes::of) : Stream.of(cause));
         return parts.map(failures::get).filter(Objects::nonNull).findFirst().map(Failure::stepId).orElse(0);
@@ -45,7 +45,7 @@ final class CalledSteps {
         return replayed;
     }
 
-    ParallelSteps parallel() {
+    public ParallelSteps parallel() {
         return parallel;
     }
 

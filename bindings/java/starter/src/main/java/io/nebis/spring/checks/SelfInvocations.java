@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.checks;
 
 import io.nebis.spring.json.Supertypes;
 import java.io.IOException;

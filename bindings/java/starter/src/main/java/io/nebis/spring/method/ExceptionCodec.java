@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.method;
 
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
@@ -27,7 +27,7 @@ import org.springframework.util.ClassUtils;
  * Stores a final exception with its message and its own fields, such as an error code, and builds it again. The
  * application's exception handlers then give a duplicate the same answer as the first request.
  */
-final class ExceptionCodec {
+public final class ExceptionCodec {
     private static final Log LOG = LogFactory.getLog(ExceptionCodec.class);
     private static final String CLASS = "Nebis-Exception";
     /** Followed by a field's name. The value is its stored form in base64, or "class#NAME" for an enum constant. */
@@ -40,34 +40,34 @@ final class ExceptionCodec {
     private final boolean writesOldFormat;
     private final boolean keepsType;
 
-    ExceptionCodec(ValueJson json, ClassLoader loader) {
+    public ExceptionCodec(ValueJson json, ClassLoader loader) {
         this(json, loader, false);
     }
 
     /** The old format is the application's JSON, which release 0.2.0 reads. */
-    ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat) {
+    public ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat) {
         this(json, loader, writesOldFormat, false);
     }
 
     /** With {@code keepsType}, a field that cannot be stored is left out, so that the same catch block runs. */
-    ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat, boolean keepsType) {
+    public ExceptionCodec(ValueJson json, ClassLoader loader, boolean writesOldFormat, boolean keepsType) {
         this.keepsType = keepsType;
         this.writesOldFormat = writesOldFormat;
         this.json = json;
         this.loader = loader;
     }
 
-    static boolean isException(Response stored) {
+    public static boolean isException(Response stored) {
         return stored.header(CLASS) != null;
     }
 
     /** Returns whether {@link #decode} has returned a RejectedException in place of the stored class. */
-    static boolean isStandIn(Throwable decoded, Response stored) {
+    public static boolean isStandIn(Throwable decoded, Response stored) {
         return decoded.getClass() == RejectedException.class
                 && !List.of("", RejectedException.class.getName()).contains(stored.header(CLASS));
     }
 
-    Response encode(Throwable failure) {
+    public Response encode(Throwable failure) {
         boolean errorResponse = HttpValues.isErrorResponse(failure.getClass());
         List<Header> headers = new ArrayList<>(List.of(new Header(CLASS, failure.getClass().getName())));
         try {
@@ -85,7 +85,7 @@ final class ExceptionCodec {
     }
 
     /** Returns the stored exception, or a RejectedException if its class is missing or cannot be built. */
-    Throwable decode(Response stored) {
+    public Throwable decode(Response stored) {
         String name = stored.header(CLASS);
         Class<?> type = name == null ? null : Supertypes.loadSubtype(name, Throwable.class, loader);
         if (type != null) {
@@ -101,7 +101,7 @@ final class ExceptionCodec {
     }
 
     /** Creates an exception for a refusal that an operator has settled. It has the message, but no fields. */
-    Throwable create(Class<?> type, Response settled) {
+    public Throwable create(Class<?> type, Response settled) {
         if (type == NotExecutedException.class) {
             return new NotExecutedException(settled.text());
         }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.checks;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.spring.Idempotent;
+import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.method.MethodKind;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
@@ -17,10 +19,11 @@ import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Stops the start for a step that cannot be protected. A request resumes by itself, so it would run again. */
-final class StepChecks {
+public final class StepChecks {
     private StepChecks() { }
 
-    static void check(ProtectedMethod method, BeanFactory beans) {
+    /** {@code request} is null unless the method is one of its steps. */
+    public static void check(IdempotentMethod method, IdempotentMethod request, BeanFactory beans) {
         checkDeclaration(method);
         if (!method.isStep()) {
             return;
@@ -30,18 +33,18 @@ final class StepChecks {
             throw new IllegalArgumentException("a step with @Async would run outside its request; remove @Async, and "
                     + "call the step through IdempotentContext.stepExecutor()");
         }
-        checkCallsOnThis(method);
+        checkCallsOnThis(method, request);
     }
 
-    private static void checkDeclaration(ProtectedMethod method) {
-        if (method.step().isPresent() && method.kind() != MethodKind.SERVICE) {
+    private static void checkDeclaration(IdempotentMethod method) {
+        if (method.isStep() && method.kind() != MethodKind.SERVICE) {
             throw new IllegalArgumentException("a controller or listener cannot be a step; move the step to a service");
         }
-        if (method.step().isPresent() && method.needsEffects()) {
+        if (method.isStep() && method.needsEffects()) {
             throw new IllegalArgumentException("a step says what it changes; set effects = \"database\" if that is "
                     + "only rows, and otherwise effects = \"external\"");
         }
-        if (!method.steps().isEmpty() && Stream.of("io.seata", "org.apache.seata")
+        if (method.annotation().steps().length > 0 && Stream.of("io.seata", "org.apache.seata")
                 .anyMatch(seata -> method.hasAnnotation(seata + ".spring.annotation.GlobalTransactional"))) {
             throw new IllegalArgumentException("it has steps, which a rollback would undo; move @GlobalTransactional "
                     + "to a step");
@@ -49,7 +52,7 @@ final class StepChecks {
     }
 
     /** Follows the calls on {@code this} back from the step. A caller with a record of its own protects the effect. */
-    private static void checkCallsOnThis(ProtectedMethod step) {
+    private static void checkCallsOnThis(IdempotentMethod step, IdempotentMethod request) {
         List<Method> all = Arrays.stream(ReflectionUtils.getUniqueDeclaredMethods(step.targetClass()))
                 .filter(method -> !method.isBridge()).toList();
         Set<SelfInvocations.Call> calls = SelfInvocations.find(step.targetClass(), all);
@@ -65,12 +68,12 @@ final class StepChecks {
                     throw new IllegalArgumentException(describe(call));
                 }
                 if (from == null) {
-                    refuseOrReport(step, call);
+                    refuseOrReport(step, request, call);
                 } else if (!AnnotatedElementUtils.hasAnnotation(from, Idempotent.class)
                         && !unprotected.contains(from)) {
                     unprotected.add(from);
                     if (!Modifier.isPrivate(from.getModifiers())) {
-                        refuseOrReport(step, call);
+                        refuseOrReport(step, request, call);
                     }
                 }
             }
@@ -78,11 +81,11 @@ final class StepChecks {
     }
 
     /** Other beans can reach this call. Whether a request does is not known. */
-    private static void refuseOrReport(ProtectedMethod step, SelfInvocations.Call call) {
+    private static void refuseOrReport(IdempotentMethod step, IdempotentMethod request, SelfInvocations.Call call) {
         if (step.has(Behaviour.ENFORCES_STEP_RULES)) {
             throw new IllegalArgumentException(describe(call));
         }
-        step.step().orElseThrow().parent().operation().countUnenforced(Behaviour.ENFORCES_STEP_RULES);
+        request.operation().countUnenforced(Behaviour.ENFORCES_STEP_RULES);
     }
 
     private static boolean hasSteps(Method method) {

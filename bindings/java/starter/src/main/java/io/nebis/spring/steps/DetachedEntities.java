@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import io.nebis.spring.json.ArgumentChanges;
 import io.nebis.spring.json.ArgumentChanges.ChangedField;

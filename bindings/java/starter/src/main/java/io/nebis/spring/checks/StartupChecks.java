@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.checks;
 
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.IdempotentException;
-import io.nebis.spring.json.Supertypes;
 import io.nebis.spring.key.Parameters;
+import io.nebis.spring.method.MethodKind;
+import io.nebis.spring.method.ReturnTypes;
+import io.nebis.spring.method.ValueCodec;
 import io.nebis.spring.support.SuspendFunctions;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -20,26 +22,13 @@ import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** Names the methods that cannot be protected, so that none runs unprotected in silence. */
-final class StartupChecks {
+public final class StartupChecks {
     private static final Log LOG = LogFactory.getLog(StartupChecks.class);
-    /** Types whose work goes on after the method returns. */
-    private static final Set<String> DEFERRED = Set.of("org.reactivestreams.Publisher",
-            "java.util.concurrent.Flow$Publisher", "java.util.concurrent.Future", "java.util.concurrent.Callable",
-            "java.util.concurrent.CompletionStage", "kotlinx.coroutines.flow.Flow", "io.smallrye.mutiny.Uni",
-            "io.reactivex.rxjava3.core.SingleSource", "io.reactivex.rxjava3.core.MaybeSource",
-            "io.reactivex.rxjava3.core.ObservableSource", "io.reactivex.rxjava3.core.CompletableSource",
-            "org.springframework.web.context.request.async.DeferredResult",
-            "org.springframework.web.context.request.async.WebAsyncTask",
-            "org.springframework.web.servlet.mvc.method.annotation.ResponseBodyEmitter",
-            "org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody");
-    private static final Set<String> NOT_DATA = Set.of("java.io.InputStream", "java.io.Reader", "java.util.Iterator",
-            "java.util.stream.BaseStream", "org.springframework.core.io.InputStreamSource",
-            "org.springframework.web.servlet.ModelAndView", "org.springframework.web.servlet.View");
 
     private StartupChecks() { }
 
     /** Returns the {@code @Idempotent} methods of a bean's class, or throws for one that a proxy cannot protect. */
-    static List<Method> protectedMethods(Class<?> type) {
+    public static List<Method> protectedMethods(Class<?> type) {
         List<Method> methods = new ArrayList<>();
         if (Proxy.isProxyClass(type) || !AnnotationUtils.isCandidateClass(type, Idempotent.class)) {
             return methods;
@@ -63,7 +52,7 @@ final class StartupChecks {
         return methods;
     }
 
-    static void checkInterceptable(Method method, Class<?> type) {
+    public static void checkInterceptable(Method method, Class<?> type) {
         String fault = fault(method, type);
         if (fault != null) {
             throw refusal(method, fault, null);
@@ -71,9 +60,9 @@ final class StartupChecks {
     }
 
     /** Refuses a method whose value cannot be replayed. */
-    static void checkStorable(Method method, Class<?> targetClass, boolean losesOwnResponse) {
+    public static void checkStorable(Method method, Class<?> targetClass, boolean losesOwnResponse) {
         Class<?> stored = ValueCodec.storedClass(method, targetClass);
-        if (!isStorable(stored)) {
+        if (!ReturnTypes.isStorable(stored)) {
             throw new IllegalArgumentException("a " + stored.getSimpleName() + " cannot be stored for duplicates; "
                     + "return data such as byte[] or a view's name, or set max-response-bytes=0 or the mode mark");
         }
@@ -84,16 +73,12 @@ final class StartupChecks {
         }
     }
 
-    static boolean isStorable(Class<?> type) {
-        return !Supertypes.include(type, NOT_DATA) && !Supertypes.include(type, DEFERRED);
-    }
-
-    static IdempotentException refusal(Method method, String reason, Throwable cause) {
+    public static IdempotentException refusal(Method method, String reason, Throwable cause) {
         return new IdempotentException("misconfigured",
                 "@Idempotent cannot protect " + describe(method) + ": " + reason, 0, null, cause);
     }
 
-    static String describe(Method method) {
+    public static String describe(Method method) {
         return method.getDeclaringClass().getName() + "." + method.getName() + "()";
     }
 
@@ -118,7 +103,7 @@ final class StartupChecks {
             return "a proxy cannot intercept a package-private method of another package; make it public";
         }
         Class<?> stored = ValueCodec.storedClass(method, type);
-        if (Supertypes.include(stored, DEFERRED)) {
+        if (ReturnTypes.isDeferred(stored)) {
             return "its work goes on after it returns (" + stored.getSimpleName() + "), and only Mono, "
                     + "CompletableFuture and CompletionStage are followed to their end; return one of those or the "
                     + "value itself";
@@ -128,7 +113,7 @@ final class StartupChecks {
             return !isListener ? SuspendChecks.fault(method) : "a suspend listener cannot hold back a message that is "
                     + "still in progress; remove suspend, and use runBlocking";
         }
-        if (isListener && ProtectedMethod.returnsMono(method)) {
+        if (isListener && ReturnTypes.returnsMono(method)) {
             return "a listener's Mono cannot hold back a message that is still in progress; call block() on it";
         }
         return null;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import io.nebis.jni.Answer;
 import io.nebis.jni.Behaviour;
@@ -8,6 +8,9 @@ import io.nebis.jni.StepReport;
 import io.nebis.spring.IdempotentException;
 import io.nebis.spring.NotExecutedException;
 import io.nebis.spring.RejectedException;
+import io.nebis.spring.method.ExceptionCodec;
+import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.method.ValueCodec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -18,20 +21,20 @@ import org.apache.commons.logging.LogFactory;
 import org.springframework.util.ClassUtils;
 
 /** Turns a step's stored result into the value or the exception that its request got the first time. */
-record StepReplay(ProtectedMethod method, StepCall call, Answer answer) {
+public record StepReplay(IdempotentMethod method, ValueCodec values, ExceptionCodec exceptions, StepCall call,
+        Answer answer) {
     private static final Log LOG = LogFactory.getLog(StepReplay.class);
 
-    Object deliver() throws Throwable {
+    public Object deliver() throws Throwable {
         CalledSteps steps = call.caller().calledSteps();
         steps.noteReplay();
         if (answer.notStored()) {
-            if (method.values().isVoid() && !answer.rejected()) {
+            if (values.isVoid() && !answer.rejected()) {
                 call.report(StepReport.NEEDS_NO_VALUE);
                 return null;
             }
             throw unreadable("its result was not stored", null);
         }
-        method.answers().replays().increment();
         Response stored = answer.response();
         if (CarriedValue.isIn(stored) || !answer.rejected() && !ExceptionCodec.isException(stored)) {
             return value();
@@ -46,11 +49,11 @@ record StepReplay(ProtectedMethod method, StepCall call, Answer answer) {
         Object value;
         try {
             stored = CarriedValue.isIn(stored) ? CarriedValue.read(stored) : stored;
-            value = method.values().decode(stored);
+            value = values.decode(stored);
         } catch (IOException | RuntimeException e) {
-            throw unreadable("its stored value is not a " + method.values().valueClass().getSimpleName(), e);
+            throw unreadable("its stored value is not a " + values.valueClass().getSimpleName(), e);
         }
-        if (!method.requests().stepArguments().restoreChanges(stored, call.changes())) {
+        if (!StepArguments.restoreChanges(stored, call.changes())) {
             String problem = "its changes to its arguments cannot be repeated";
             if (method.has(Behaviour.ENFORCES_STEP_RULES)) {
                 throw unreadable(problem, null);
@@ -62,7 +65,7 @@ record StepReplay(ProtectedMethod method, StepCall call, Answer answer) {
 
     /** A RejectedException in place of a class that a deploy has removed would pass the request's catch blocks. */
     private Throwable storedException() {
-        Throwable failure = method.exceptions().decode(answer.response());
+        Throwable failure = exceptions.decode(answer.response());
         if (method.has(Behaviour.ENFORCES_STEP_RULES) && ExceptionCodec.isStandIn(failure, answer.response())) {
             throw unreadable("the class of its stored exception is missing", null);
         }
@@ -78,19 +81,19 @@ record StepReplay(ProtectedMethod method, StepCall call, Answer answer) {
         List<Class<?>> finals = listed("final-exceptions");
         String name = answer.refusalType().replace("::", ".");
         if (name.isEmpty()) {
-            return method.exceptions().create(finals.size() == 1 ? finals.get(0) : RejectedException.class, stored);
+            return exceptions.create(finals.size() == 1 ? finals.get(0) : RejectedException.class, stored);
         }
         Class<?> type = Stream.of(finals, listed("retryable-exceptions"), List.of(method.method().getExceptionTypes()),
                         List.<Class<?>>of(RejectedException.class, NotExecutedException.class)).flatMap(List::stream)
                 .filter(one -> Arrays.asList(one.getName(), one.getCanonicalName(), one.getSimpleName()).contains(name))
                 .findFirst().orElseThrow(() -> unreadable("it neither lists nor declares the exception " + name, null));
-        return method.exceptions().create(type, stored);
+        return exceptions.create(type, stored);
     }
 
     private List<Class<?>> listed(String setting) {
         List<Class<?>> types = new ArrayList<>();
         ClassLoader loader = method.targetClass().getClassLoader();
-        for (String listed : ProtectedMethod.list(method.operation(), setting)) {
+        for (String listed : method.operation().list(setting)) {
             String name = listed.replace("::", ".");
             if (ClassUtils.isPresent(name, loader)) {
                 types.add(ClassUtils.resolveClassName(name, loader));

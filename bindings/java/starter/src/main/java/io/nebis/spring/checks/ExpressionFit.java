@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.checks;
 
 import io.nebis.spring.json.Supertypes;
 import java.lang.reflect.Method;
@@ -25,7 +25,7 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /** Checks a condition against the declared type of {@code #result}, which SpEL itself does only with a value. */
-final class ExpressionFit {
+public final class ExpressionFit {
     private static final ResolvableType UNKNOWN = ResolvableType.NONE;
     private static final ResolvableType BOOLEAN = ResolvableType.forClass(Boolean.class);
     private static final List<String> COMPARISONS = List.of("==", "!=", "<", "<=", ">", ">=");
@@ -34,7 +34,7 @@ final class ExpressionFit {
     private String problem;
     private boolean dependsOnValue;
 
-    ExpressionFit(SpelNode condition, ResolvableType result) {
+    public ExpressionFit(SpelNode condition, ResolvableType result) {
         this.result = result;
         if (!testsType(condition)) {
             requireBoolean(condition);
@@ -42,12 +42,12 @@ final class ExpressionFit {
     }
 
     /** Returns why the condition cannot work on this type, or null. */
-    String problem() {
+    public String problem() {
         return problem;
     }
 
     /** Returns whether the declared type has everything that the condition reads. {@code Object} has nothing. */
-    boolean isCertain() {
+    public boolean isCertain() {
         return problem == null && !dependsOnValue;
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import io.nebis.jni.Answer;
 import io.nebis.jni.Behaviour;
@@ -12,12 +12,15 @@ import io.nebis.spring.StepFault;
 import io.nebis.spring.effects.DeclaredEffects;
 import io.nebis.spring.effects.Writes;
 import io.nebis.spring.json.ArgumentChanges;
+import io.nebis.spring.method.ExceptionCodec;
+import io.nebis.spring.method.IdempotentMethod;
 import java.lang.reflect.Field;
 
 /** One call of a step. It tells the request when its method gets something other than what the engine has recorded. */
-final class StepCall {
-    private final ProtectedMethod method;
-    private final StepCaller caller;
+public final class StepCall {
+    private final IdempotentMethod method;
+    private final Step step;
+    private final StepRequest caller;
     private final ArgumentChanges changes;
     /** What the step's attempt has handed to the engine; null if that is not known. */
     private volatile Result recorded;
@@ -25,22 +28,23 @@ final class StepCall {
     /** The result for the request's method is the one that the engine has, or will get. */
     private volatile boolean matchesRecord;
 
-    StepCall(ProtectedMethod method, StepCaller caller, Object[] arguments) {
+    public StepCall(IdempotentMethod method, Step step, StepRequest caller, ArgumentChanges changes) {
+        this.step = step;
         this.method = method;
         this.caller = caller;
-        changes = method.requests().stepArguments().watch(arguments);
+        this.changes = changes;
     }
 
-    StepCaller caller() {
+    public StepRequest caller() {
         return caller;
     }
 
-    ArgumentChanges changes() {
+    public ArgumentChanges changes() {
         return changes;
     }
 
-    void starting() {
-        method.reach(StepFault.BEFORE);
+    public void starting() {
+        step.reach(StepFault.BEFORE, method);
         caller.beforeStep();
     }
 
@@ -49,7 +53,7 @@ final class StepCall {
      * exception, which is null after a value, unless the step may be repeated.
      */
     @SuppressWarnings("unchecked")
-    <T extends Throwable> void checkRepeat(Throwable earlier) throws T {
+    public <T extends Throwable> void checkRepeat(Throwable earlier) throws T {
         if ("retry".equals(method.operation().setting("on-unknown"))) {
             return;
         }
@@ -61,7 +65,7 @@ final class StepCall {
     }
 
     /** Call it in the step's transaction, after its method. Throws if that has changed an entity in vain. */
-    void checkEntities() {
+    public void checkEntities() {
         Field unsaved = caller.calledSteps().hasReplayed()
                 ? DetachedEntities.findUnsavedChange(changes).orElse(null) : null;
         if (unsaved == null) {
@@ -77,12 +81,12 @@ final class StepCall {
         method.operation().reportUnenforced(Behaviour.ENFORCES_STEP_RULES, problem);
     }
 
-    void recording(Result result) {
+    public void recording(Result result) {
         recorded = result;
     }
 
     /** The step has run, and the request gets its value or, if {@code failure} is not null, its exception. */
-    void ran(Answer answer, Throwable failure, Writes writes) {
+    public void ran(Answer answer, Throwable failure, Writes writes) {
         id = answer.stepId();
         matchesRecord = recorded == null || replaysAs(recorded, failure);
         if (failure != null) {
@@ -94,24 +98,24 @@ final class StepCall {
     }
 
     /** The step ends with its future, or with its caller's transaction. Until then, the engine sees it running. */
-    void endsLater() {
+    public void endsLater() {
         matchesRecord = true;
     }
 
     /** The request gets the engine's answer. */
-    void answered(Answer answer) {
+    public void answered(Answer answer) {
         id = answer.stepId();
         matchesRecord = true;
     }
 
-    void returned() {
-        method.reach(StepFault.AFTER);
+    public void returned() {
+        step.reach(StepFault.AFTER, method);
         if (!matchesRecord) {
             interrupt();
         }
     }
 
-    void threw(Throwable failure) {
+    public void threw(Throwable failure) {
         if (!caller.calledSteps().threw(failure)) {
             caller.calledSteps().failed(failure, id, false);
         }
@@ -120,8 +124,8 @@ final class StepCall {
         }
     }
 
-    void interrupt() {
-        if (!method.step().orElseThrow().isOptional()) {
+    public void interrupt() {
+        if (!step.isOptional()) {
             report(StepReport.INTERRUPTED);
         }
     }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import io.nebis.jni.Header;
 import io.nebis.jni.NativeRules;
@@ -15,7 +15,7 @@ import org.springframework.util.StringUtils;
  * The value that a step's caller got although the step failed, as after {@code markNotExecuted()} or a rollback. It is
  * kept in the failure's headers, because the engine logs a failure's body.
  */
-final class CarriedValue {
+public final class CarriedValue {
     private static final String STATUS = "Nebis-Value-Status";
     /** Absent if the value could not be stored. */
     private static final String BODY = "Nebis-Value";
@@ -24,7 +24,7 @@ final class CarriedValue {
 
     private CarriedValue() { }
 
-    static Result attach(Result failure, Result success) {
+    public static Result attach(Result failure, Result success) {
         Response value = success.response();
         List<Header> headers = new ArrayList<>(List.of(new Header(STATUS, Integer.toString(value.status()))));
         if (!success.notStored() && value.body().length <= MAX_BYTES) {

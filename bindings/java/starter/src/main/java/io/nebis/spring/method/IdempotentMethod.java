@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.method;
 
 import io.nebis.jni.Behaviour;
 import io.nebis.jni.NativeOperation;
 import io.nebis.spring.Idempotent;
 import io.nebis.spring.effects.DeclaredEffects;
 import java.lang.reflect.Method;
+import java.util.stream.Stream;
+import org.springframework.core.annotation.MergedAnnotations;
 
-/** A protected method, as a {@link TransactionStrategy} sees it. */
+/** A protected method, as its checks, steps and transaction strategies see it. */
 public interface IdempotentMethod {
     /** Returns the operation's name. */
     String name();
@@ -40,10 +42,10 @@ public interface IdempotentMethod {
         return false;
     }
 
-    /** Returns the operation; null during {@link TransactionStrategy#plan}. */
+    /** Returns the operation; null until it is registered. */
     NativeOperation operation();
 
-    /** Returns the effective mode, such as "atomic"; null during {@link TransactionStrategy#plan}. */
+    /** Returns the effective mode, such as "atomic"; null until it is registered. */
     String mode();
 
     /** Returns whether the method's {@code defaults} switch this on. */
@@ -59,5 +61,17 @@ public interface IdempotentMethod {
     /** Returns whether the engine may refuse the method's value because of its steps, so that the caller must wait. */
     default boolean needsAcceptance() {
         return false;
+    }
+
+    /** Returns what calls the method. */
+    MethodKind kind();
+
+    /** Returns whether nothing but guessing would tell what the method's failures mean. */
+    boolean needsEffects();
+
+    /** Returns whether the method or its class has an annotation, which may be missing from the class path. */
+    default boolean hasAnnotation(String type) {
+        return Stream.of(method(), targetClass()).anyMatch(element ->
+                MergedAnnotations.from(element, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY).isPresent(type));
     }
 }

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.steps;
 
 import io.nebis.jni.Header;
 import io.nebis.jni.Response;
 import io.nebis.jni.Result;
+import io.nebis.spring.IdempotentInvocation;
 import io.nebis.spring.json.ArgumentChanges;
 import io.nebis.spring.json.ArgumentSnapshot;
 import io.nebis.spring.json.FieldJson;
 import io.nebis.spring.key.ExpressionKey;
+import io.nebis.spring.method.IdempotentMethod;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
@@ -18,20 +20,20 @@ import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /** Hashes the arguments of one step for the engine to compare, and stores the step's changes to them with its value. */
-final class StepArguments {
+public final class StepArguments {
     private static final Log LOG = LogFactory.getLog(StepArguments.class);
     /** The changes in base64, or {@link #NOT_STORED}. */
     private static final String CHANGES = "Nebis-Argument-Changes";
     private static final String NOT_STORED = "-";
     private static final int OTHER_HEADER_BYTES = 1024;
 
-    private final ProtectedMethod method;
+    private final IdempotentMethod method;
     private final FieldJson json;
     /** Null if all arguments count. */
     private final List<ExpressionKey> named;
     private final Set<String> warnings = ConcurrentHashMap.newKeySet();
 
-    StepArguments(ProtectedMethod method, FieldJson json, Function<String, ExpressionKey> parser) {
+    public StepArguments(IdempotentMethod method, FieldJson json, Function<String, ExpressionKey> parser) {
         this.method = method;
         this.json = json;
         List<String> sources = List.of(Step.annotationOf(method.method()).arguments());
@@ -42,12 +44,12 @@ final class StepArguments {
         }
     }
 
-    ArgumentChanges watch(Object[] arguments) {
+    public ArgumentChanges watch(Object[] arguments) {
         return new ArgumentChanges(method.method(), method.targetClass(), arguments.clone(), json);
     }
 
-    String digest(Invocation invocation) {
-        ArgumentSnapshot compared = named == null ? invocation.stepCall().changes().before()
+    public String digest(IdempotentInvocation invocation, StepCall call) {
+        ArgumentSnapshot compared = named == null ? call.changes().before()
                 : new ArgumentSnapshot(named.stream().map(expression -> expression.value(invocation)).toArray(), json);
         if (!compared.skippedTypes().isEmpty()) {
             warnOnce("has arguments that a retry cannot compare; name those that count in `arguments`",
@@ -56,8 +58,8 @@ final class StepArguments {
         return compared.digest();
     }
 
-    Result withChanges(Result success, ArgumentChanges changes) {
-        long room = method.stored().maxResponseBytes() - success.response().body().length - OTHER_HEADER_BYTES;
+    public Result withChanges(Result success, ArgumentChanges changes, int maxResponseBytes) {
+        long room = maxResponseBytes - success.response().body().length - OTHER_HEADER_BYTES;
         String text;
         try {
             text = Base64.getEncoder().encodeToString(changes.write(room / 4 * 3));
@@ -70,7 +72,7 @@ final class StepArguments {
     }
 
     /** Returns false if the stored step had changed its arguments, and that cannot be repeated. */
-    boolean restoreChanges(Response stored, ArgumentChanges changes) {
+    static boolean restoreChanges(Response stored, ArgumentChanges changes) {
         String text = stored.header(CHANGES);
         if (text == null || text.equals(NOT_STORED)) {
             return text == null;

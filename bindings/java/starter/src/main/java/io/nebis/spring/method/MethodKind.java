@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.method;
 
 import io.nebis.spring.json.Supertypes;
 import java.lang.reflect.Method;
@@ -10,7 +10,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 
 /** What calls a protected method. */
-enum MethodKind {
+public enum MethodKind {
     CONTROLLER,
     LISTENER,
     SERVICE;
@@ -40,12 +40,12 @@ enum MethodKind {
     private static final Set<String> CALLBACKS =
             Set.of("onMessage", "onMessageBatch", "consumeMessage", "consume", "received");
 
-    static MethodKind of(Method method) {
+    public static MethodKind of(Method method) {
         return of(method, method.getDeclaringClass());
     }
 
     /** The bean's class may implement a listener interface with a method that it inherits. */
-    static MethodKind of(Method method, Class<?> targetClass) {
+    public static MethodKind of(Method method, Class<?> targetClass) {
         MethodKind kind = forKeys(method);
         MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
         return kind == SERVICE && (OTHER_LISTENERS.stream().anyMatch(annotations::isPresent)
@@ -53,7 +53,7 @@ enum MethodKind {
     }
 
     /** Returns the kind whose rules choose the key. Stored records depend on it, so it must not change for a method. */
-    static MethodKind forKeys(Method method) {
+    public static MethodKind forKeys(Method method) {
         MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
         if (annotations.isPresent("org.springframework.web.bind.annotation.RequestMapping")) {
             return CONTROLLER;
@@ -61,7 +61,7 @@ enum MethodKind {
         return LISTENERS.stream().anyMatch(annotations::isPresent) ? LISTENER : SERVICE;
     }
 
-    static boolean isScheduled(Method method) {
+    public static boolean isScheduled(Method method) {
         MergedAnnotations annotations = MergedAnnotations.from(method, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY);
         return annotations.isPresent("org.springframework.scheduling.annotation.Scheduled");
     }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.nebis.spring.core;
+package io.nebis.spring.checks;
 
 import io.nebis.spring.IdempotentContext;
+import io.nebis.spring.method.IdempotentMethod;
+import io.nebis.spring.method.MethodKind;
 import io.nebis.spring.support.SuspendFunctions;
 import java.io.IOException;
 import java.io.InputStream;
@@ -20,7 +22,7 @@ import org.springframework.core.KotlinDetector;
 import org.springframework.util.ClassUtils;
 
 /** Finds what would keep a suspend function from being protected. */
-final class SuspendChecks {
+public final class SuspendChecks {
     /** With this class, Spring's transaction advice calls the function itself, and skips the advice inside it. */
     private static final String OLD_TRANSACTIONS =
             "org.springframework.transaction.interceptor.TransactionAspectSupport$KotlinDelegate";
@@ -55,7 +57,7 @@ final class SuspendChecks {
     }
 
     /** Throws if a service could miss its caller. Users would then share keys, and a retry could get another key. */
-    static void checkCallerIsVisible(ProtectedMethod method, ConfigurableBeanFactory beans) {
+    public static void checkCallerIsVisible(IdempotentMethod method, ConfigurableBeanFactory beans) {
         boolean isService = method.kind() == MethodKind.SERVICE && !method.isStep();
         if (!isService || !SuspendFunctions.isSuspend(method.method())) {
             return;

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.nebis.spring.steps;
+
+import io.nebis.jni.NativeCall;
+
+/** A running attempt, as the steps that its method calls see it. */
+public interface StepRequest {
+    NativeCall call();
+
+    CalledSteps calledSteps();
+
+    /** Is called before each step is claimed. */
+    default void beforeStep() { }
+}
